@@ -36,6 +36,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -181,7 +182,16 @@ public final class ProxyServer implements AutoCloseable {
     return new ProxyServer(config, configFile, connector, Optional.of(client));
   }
 
-  private static void requireConfirmed(ProxyServerConfig config, Map<String, String> confirmed) {
+  private static void requireConfirmed(ProxyServerConfig config, Map<String, String> offered) {
+    var confirmed = new LinkedHashMap<>(offered);
+    for (var login : config.loginDigests().entrySet()) {
+      var digest = confirmed.remove(login.getKey());
+      if (digest != null && !digest.equals(login.getValue())) {
+        throw new TakeOverException(
+            "The login in %s differs from the running proxy's. If that is intended, apply it with 'sluice reload' first."
+                .formatted(login.getKey()));
+      }
+    }
     var keys = config.keys().findUnconfirmed(confirmed);
     if (keys.stream().anyMatch(ProtectedKeys::isFromEnvironment)) {
       throw new TakeOverException(

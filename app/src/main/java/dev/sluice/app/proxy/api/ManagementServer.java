@@ -124,7 +124,7 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
 
   @Override
   public Map<String, String> confirmedKeys() {
-    return reloader.confirmedKeys();
+    return reloader.confirmedKeysAndLogins();
   }
 
   /** Starts accepting on an {@linkplain ManagementConnector#inherit inherited} socket. */

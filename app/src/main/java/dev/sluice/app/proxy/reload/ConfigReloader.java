@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -157,8 +158,18 @@ public final class ConfigReloader {
     return submit(trigger, false);
   }
 
-  /** Returns the {@link ProtectedKeys#values} that a process which takes over is compared with. */
-  public Map<String, String> confirmedKeys() {
+  /**
+   * Returns what a process that takes over is compared with: the {@link ProtectedKeys#values} and
+   * the {@link ProxyServerConfig#loginDigests}.
+   */
+  public Map<String, String> confirmedKeysAndLogins() {
+    var config = requestedConfig;
+    var values = new LinkedHashMap<>(config.keys().values());
+    values.putAll(config.loginDigests());
+    return values;
+  }
+
+  private Map<String, String> confirmedKeys() {
     return requestedConfig.keys().values();
   }
 

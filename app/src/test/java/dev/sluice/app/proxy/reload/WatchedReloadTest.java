@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.reload;
 
 import static dev.sluice.app.ConfigChecksums.withChecksum;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -42,6 +43,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -71,12 +74,15 @@ class WatchedReloadTest {
     startServer();
   }
 
+  private ReloadableConfigFile configFile() {
+    return new ReloadableConfigFile(
+        new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty()),
+        file,
+        FileWatcher.digests(List.of(file)));
+  }
+
   private void startServer() {
-    var source =
-        new ReloadableConfigFile(
-            new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty()),
-            file,
-            FileWatcher.digests(List.of(file)));
+    var source = configFile();
     server = ProxyServer.start(((Accepted) source.load()).config(), source);
     await().atMost(TIMEOUT).until(() -> server.proxy().state() == ProxyState.SERVING);
   }
@@ -226,6 +232,20 @@ class WatchedReloadTest {
     assertThat(send("POST", "/api/v1/reload").toString()).contains("cannot verify the login");
     Files.writeString(dir.resolve("a.properties"), PLAINTEXT);
     awaitOutcome("unchanged");
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void shouldNotTakeOverWithChangedLogin() throws Exception {
+    var running = startWithLogin();
+    stopServer();
+    Files.writeString(file, withChecksum(running.replace("port: 0", "port: " + (port + 5))));
+    startServer();
+    Files.writeString(dir.resolve("a.properties"), PLAINTEXT + "# for someone else");
+    var source = configFile();
+
+    assertThatThrownBy(() -> ProxyServer.beginTakeOver(((Accepted) source.load()).config(), source))
+        .hasMessageContainingAll("a.properties", "sluice reload");
   }
 
   @Test
