@@ -2,6 +2,7 @@ package dev.sluice.proxy.cluster;
 
 import static dev.sluice.proxy.net.NettyFutures.toStage;
 
+import dev.sluice.filter.ClientIdentity;
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.lifecycle.switchover.FenceLog;
@@ -12,6 +13,7 @@ import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.TrustPolicy;
 import dev.sluice.proxy.connection.setup.ConnectionLimiter;
@@ -306,13 +308,25 @@ final class GenerationFactory {
       obstacle =
           current
               .findBypassObstacle(gateway.config())
-              .map(reason -> reason + "; change that in a separate reload first");
+              .map(reason -> "in the running configuration, " + reason);
     }
     failIfPresent(obstacle.map(reason -> bypassRefused(gateway, reason)));
     var servers = gateway.config().bypassServers();
+    var mechanisms =
+        serving.stream()
+            .flatMap(current -> current.connections().stream())
+            .map(ClientConnection::info)
+            .filter(client -> client.gateway().equals(gateway.name()))
+            .flatMap(client -> client.identity().sasl().stream())
+            .map(ClientIdentity.SaslLogin::mechanism)
+            .distinct()
+            .toList();
     try {
       var addresses =
-          await(() -> toStage(BypassLookup.run(upstream, servers, proxy.workerGroup().next())));
+          await(
+              () ->
+                  toStage(
+                      BypassLookup.run(upstream, servers, mechanisms, proxy.workerGroup().next())));
       LOG.atDebug()
           .addKeyValue("virtualCluster", config.name())
           .log("Verified the bypass addresses of {}: {}", gateway, addresses);

@@ -61,9 +61,14 @@ public final class AccessProbes {
 
   static <T extends ApiMessage> Future<T> send(
       Channel channel, ApiMessage request, short version, T response) {
+    return send(channel, "sluice-login", request, version, response);
+  }
+
+  static <T extends ApiMessage> Future<T> send(
+      Channel channel, String clientId, ApiMessage request, short version, T response) {
     return BrokerClient.exchange(
         channel,
-        allocator -> MetadataProbeCodec.encode(request, version, "sluice-login", allocator),
+        allocator -> MetadataProbeCodec.encode(request, version, clientId, allocator),
         frame -> {
           var _ =
               MessageCodec.decodeResponse(

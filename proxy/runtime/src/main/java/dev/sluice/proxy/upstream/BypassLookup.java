@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
 
 /**
  * Finds the broker addresses that a gateway with {@code bypass} advertises.
@@ -21,20 +24,34 @@ import java.util.TreeMap;
  */
 public final class BypassLookup {
 
+  /**
+   * A gateway closes connections with this client ID, because it is otherwise just like a broker.
+   */
+  public static final String CLIENT_ID = "sluice-bypass-check";
+
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final UpstreamCluster upstream;
+  private final List<String> mechanisms;
   private final EventLoop eventLoop;
 
-  private BypassLookup(UpstreamCluster upstream, EventLoop eventLoop) {
+  private BypassLookup(UpstreamCluster upstream, List<String> mechanisms, EventLoop eventLoop) {
     this.upstream = upstream;
+    this.mechanisms = mechanisms;
     this.eventLoop = eventLoop;
   }
 
-  /** Returns the addresses by node ID, or fails with a message that has no secret. Thread-safe. */
+  /**
+   * Returns the addresses by node ID, or fails with a message that has no secret. Thread-safe.
+   *
+   * @param mechanisms the SASL mechanisms that the connected clients use
+   */
   public static Future<Map<Integer, Endpoint>> run(
-      UpstreamCluster upstream, List<Endpoint> servers, EventLoop eventLoop) {
-    var lookup = new BypassLookup(upstream, eventLoop);
+      UpstreamCluster upstream,
+      List<Endpoint> servers,
+      List<String> mechanisms,
+      EventLoop eventLoop) {
+    var lookup = new BypassLookup(upstream, mechanisms, eventLoop);
     Promise<Map<Integer, Endpoint>> result = eventLoop.newPromise();
     NettyFutures.onTimeout(
         result,
@@ -104,10 +121,42 @@ public final class BypassLookup {
         eventLoop,
         brokers ->
             address.equals(brokers.get(nodeId))
-                ? eventLoop.newSucceededFuture(brokers)
+                ? NettyFutures.map(verifyHandshake(address), eventLoop, _ -> brokers)
                 : fail(
                     "broker %d advertises %s, which leads to a proxy or another listener"
                         .formatted(nodeId, address)));
+  }
+
+  /** A broker responds with its mechanisms, even if it has none or not the requested one. */
+  private Future<SaslHandshakeResponseData> verifyHandshake(Endpoint address) {
+    var request =
+        new SaslHandshakeRequestData()
+            .setMechanism(mechanisms.isEmpty() ? "PLAIN" : mechanisms.getFirst());
+    Future<SaslHandshakeResponseData> handshake =
+        NettyFutures.then(
+            upstream.connectorFor(Optional.empty()).connect(address, eventLoop),
+            eventLoop,
+            channel ->
+                AccessProbes.send(
+                        channel, CLIENT_ID, request, (short) 1, new SaslHandshakeResponseData())
+                    .addListener(_ -> channel.close()));
+    return NettyFutures.handle(
+        handshake,
+        eventLoop,
+        response -> {
+          if (!response.isSuccess()) {
+            return fail(
+                "%s may be a gateway of Sluice instead of a broker (%s)"
+                    .formatted(address, response.cause().getMessage()));
+          }
+          var offered = response.getNow().mechanisms();
+          if (!offered.containsAll(mechanisms)) {
+            return fail(
+                "%s offers the SASL mechanisms %s, but connected clients use %s"
+                    .formatted(address, offered, mechanisms));
+          }
+          return response;
+        });
   }
 
   private <T> Future<T> fail(String problem) {

@@ -18,11 +18,13 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -104,11 +106,20 @@ class BypassTest {
   }
 
   @Test
+  void shouldRefuseGatewayOfAnotherVirtualCluster() throws Exception {
+    int otherPort = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+    try (var _ = start(ProxyFixture.clusterConfig("other", proxyListener.address(), otherPort));
+        var proxy = start(config)) {
+      assertRefused(proxy, bypassed(new Endpoint("127.0.0.1", otherPort)), "may be a gateway");
+    }
+  }
+
+  @Test
   void shouldRefuseUntilEarlierReloadHasRemovedFilter() throws Exception {
     var filter = new ScriptedFilter(ApiSelector.NONE.withRequests(ApiKeys.PRODUCE));
     var next = bypassed(first.address());
     try (var proxy = start(ScriptedFilter.addTo(config, filter))) {
-      assertRefused(proxy, next, "in a separate reload");
+      assertRefused(proxy, next, "in the running configuration, clients would skip filter");
       assertApplied(proxy, config);
       assertRefused(proxy, ScriptedFilter.addTo(next, filter), "clients would skip filter");
       assertApplied(proxy, next);
@@ -171,7 +182,7 @@ class BypassTest {
     }
   }
 
-  /** A broker listener that responds to every request with its metadata. */
+  /** A broker listener without SASL, which responds to other requests with its metadata. */
   private static final class Listener {
     volatile String clusterId = CLUSTER_ID;
     volatile Map<Integer, Endpoint> brokers = Map.of();
@@ -183,7 +194,13 @@ class BypassTest {
 
     private void serve(TestSocket client) throws IOException {
       for (var frame = client.tryReadFrame(); frame.isPresent(); frame = client.tryReadFrame()) {
-        client.write(metadata(KafkaFrames.correlationIdOfRequest(frame.get())));
+        int id = KafkaFrames.correlationIdOfRequest(frame.get());
+        boolean handshake = ByteBuffer.wrap(frame.get()).getShort(4) == ApiKeys.SASL_HANDSHAKE.id;
+        client.write(
+            handshake
+                ? KafkaFrames.response(
+                    ApiKeys.SASL_HANDSHAKE, 1, id, new SaslHandshakeResponseData())
+                : metadata(id));
       }
     }
 

@@ -23,7 +23,6 @@ import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,12 +33,16 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +56,8 @@ class AdoptionGuideIT {
 
   private static final String PAGE = "docs/proxy/adoption.md";
   private static final String HOST = "127.0.0.1";
+  private static final String SCRAM = "SCRAM-SHA-512";
+  private static final String SCRAM_MODULE = ScramLoginModule.class.getName() + " required";
   private static final List<Integer> BROKERS = List.of(1, 2, 3);
   private static final String CLIENTS = "java-idempotent,java-classic,confluent-kafka,kafka-python";
 
@@ -90,6 +95,10 @@ class AdoptionGuideIT {
         advertise(cluster, id -> address(cluster, id, "CLIENT"));
         DeliveryAudits.awaitProgress(audit);
         assertThat(proxiedConnections(shell)).as("after the roll").contains("apache-kafka-java");
+        var scramOnly = bypassed.replace("kafka-1:9093,kafka-2:9093", address(cluster, 1, "SCRAM"));
+        Files.writeString(dir.resolve("sluice.yaml"), shell.applyReplacements(scramOnly));
+        assertThat(shell.run("sluice reload")).contains("connected clients use [PLAIN]");
+        Files.writeString(dir.resolve("sluice.yaml"), shell.applyReplacements(bypassed));
         shell.runSuccessfully("sluice reload");
         roll(cluster);
         DeliveryAudits.awaitProgress(audit);
@@ -107,21 +116,38 @@ class AdoptionGuideIT {
   private static LocalClusterConfig withProxyListener(LocalClusterConfig config) {
     var protocols = "listener.security.protocol.map";
     var accounts = config.properties().get("listener.name.client.plain.sasl.jaas.config");
+    for (var listener : List.of("client", "sluice", "scram")) {
+      var prefix = "listener.name." + listener;
+      config =
+          config
+              .withProperty(
+                  prefix + ".sasl.enabled.mechanisms",
+                  listener.equals("scram") ? SCRAM : "PLAIN," + SCRAM)
+              .withProperty(prefix + ".scram-sha-512.sasl.jaas.config", SCRAM_MODULE + ";");
+    }
     return config
         .withListener("SLUICE", "SASL_SSL")
-        .withProperty(protocols, config.properties().get(protocols) + ",SLUICE:SASL_SSL")
+        .withListener("SCRAM", "SASL_SSL")
+        .withProperty(
+            protocols, config.properties().get(protocols) + ",SLUICE:SASL_SSL,SCRAM:SASL_SSL")
         .withProperty("listener.name.sluice.plain.sasl.jaas.config", requireNonNull(accounts));
   }
 
   /** Also writes the files that the guide's configuration names. */
-  private GuideShell createShell(SecuredCluster cluster) throws IOException {
+  private GuideShell createShell(SecuredCluster cluster) throws Exception {
     var certificate = cluster.authority().issue("sluice", "ip:" + HOST);
     certificate.writeCertificateChain(dir.resolve("sluice.crt"));
     certificate.writePrivateKey(dir.resolve("sluice.key"));
     Files.copy(cluster.caCertificate(), dir.resolve("kafka-ca.pem"));
-    Files.copy(
-        cluster.writeProperties(cluster.clientConfig(cluster.newUser())),
-        dir.resolve("discovery.properties"));
+    var credential =
+        new UserScramCredentialUpsertion(
+            "discovery", new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 4096), "secret");
+    JavaClients.getResult(cluster.admin().alterUserScramCredentials(List.of(credential)).all());
+    cluster.awaitMetadataPropagation();
+    var discovery = cluster.clientConfig("discovery");
+    discovery.put("sasl.mechanism", SCRAM);
+    discovery.put("sasl.jaas.config", SCRAM_MODULE + " username=discovery password=secret;");
+    Files.copy(cluster.writeProperties(discovery), dir.resolve("discovery.properties"));
     var shell =
         GuideShell.create(dir)
             .withManagementUrl("http://" + HOST + ":" + managementPort)

@@ -13,6 +13,8 @@ import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.ConnectionTimeouts;
 import dev.sluice.proxy.connection.state.InFlightRequests;
 import dev.sluice.proxy.memory.MemoryPurpose;
+import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.upstream.BypassLookup;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -175,17 +177,23 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
         || memory.tryReserve(MemoryPurpose.REQUEST, FrameMemory.opaqueDecodedSize(frameBytes));
   }
 
-  /** Records the client ID and software name if the parsed request is the connection's first. */
-  private void maybeIdentifyClient(ByteBuf in, int index) {
-    if (!clientIdentified) {
-      clientIdentified = true;
-      clientInfo.onFirstRequest(
-          headerParser,
-          ClientIdentityParser.clientId(in, index, in.writerIndex()),
-          needsLocalResponse()
-              ? null
-              : ClientIdentityParser.softwareName(in, index, in.writerIndex()));
+  /**
+   * Records the client ID and software name of the first request. Returns false if it has closed
+   * the connection.
+   */
+  private boolean identifyClient(ByteBuf in, int index) {
+    clientIdentified = true;
+    clientInfo.onFirstRequest(
+        headerParser,
+        ClientIdentityParser.clientId(in, index, in.writerIndex()),
+        needsLocalResponse()
+            ? null
+            : ClientIdentityParser.softwareName(in, index, in.writerIndex()));
+    if (clientInfo.clientId().equals(BypassLookup.CLIENT_ID)) {
+      state.close(DisconnectCause.BAD_REQUEST, "a bypass names this gateway instead of a broker");
+      return false;
     }
+    return true;
   }
 
   /**
@@ -195,7 +203,10 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
    * @return false if it must wait, or if the connection was closed
    */
   boolean tryStartFrame(ByteBuf in, int index) {
-    maybeIdentifyClient(in, index); // The reconnect barrier needs the client ID.
+    // The reconnect barrier needs the client ID.
+    if (!clientIdentified && !identifyClient(in, index)) {
+      return false;
+    }
     clientInfo.onRequestHeader(headerParser.apiKey());
     boolean needsBroker = !needsLocalResponse();
     if (!state.setup().tryPass(headerParser, needsBroker) || (needsBroker && !tryReserveMemory())) {
