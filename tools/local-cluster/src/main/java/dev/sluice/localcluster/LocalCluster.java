@@ -26,7 +26,7 @@ public final class LocalCluster implements AutoCloseable {
    * The maximum time for a cluster to become ready. Three nodes take about 6 seconds on an idle
    * machine.
    */
-  public static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+  public static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   /** How long the nodes of a non-temporary cluster may take to stop before they are killed. */
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);

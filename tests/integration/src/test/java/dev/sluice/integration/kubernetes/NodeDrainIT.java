@@ -49,6 +49,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Drains three Kubernetes nodes at once under audit load. Each runs a broker and a dedicated
@@ -60,6 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @RequiresKubernetes
 @Tag("acceptance")
+@Isolated("Restarting six secured nodes under load starves any other cluster")
 class NodeDrainIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(8);

@@ -1,5 +1,6 @@
 package dev.sluice.integration.kubernetes;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -44,7 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("acceptance")
 class PodRollIT {
 
-  private static final Duration ROLL_TIMEOUT = Duration.ofMinutes(8);
   private static final String COMMIT_RETRY_VIOLATION = "java-consumer: exceptions";
 
   @TempDir private Path dir;

@@ -34,12 +34,14 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Upgrades the secured cluster from Kafka 3.9.1 to 4.4.0 with one command, under load. The command
  * runs on a terminal, and reaches hosts with skewed clocks through a real sshd.
  */
 @Tag("integration")
+@Isolated("Restarting six secured nodes under load starves any other cluster")
 class SecuredUpgradeIT {
   private static final String USER = "roller";
   private static final String NOTICE =

@@ -1,5 +1,6 @@
 package dev.sluice.integration.security;
 
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.KafkaVersion;
@@ -9,7 +10,6 @@ import dev.sluice.integration.fixture.SecuredRoller;
 import dev.sluice.integration.security.SecuredProxyProcess.Change;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
@@ -74,7 +74,7 @@ class SecuredMaintenanceIT {
         }
         var roller = new SecuredRoller(cluster, directory, "roller").grantRunAcls();
         try (var roll = roller.start("run", "--reason", "OS patch", "--node", "1,2")) {
-          assertThat(roll.awaitExit(Duration.ofMinutes(6))).as(roll.output()).isZero();
+          assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         }
         assertThat(cluster.kafka().statuses())
             .as("brokers 1 and 2 restarted once")
