@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.proxy.login.ScramVerifier;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -19,6 +20,20 @@ import java.util.TreeMap;
  * @param lastOffset where the dump ends; nothing in it shows whether the log continues
  */
 record ScramHistory(Map<String, List<ScramVerifier>> users, long lastOffset, Instant lastTime) {
+
+  private static final Duration MAX_AGE = Duration.ofHours(1);
+
+  /**
+   * Fails unless the history is recent. Even an idle controller writes twice a second (KIP-835), so
+   * an old last record means that the dump is outdated or has lost its end.
+   */
+  void requireRecent(Instant now) {
+    if (lastTime.isBefore(now.minus(MAX_AGE))) {
+      throw new CommandFailedException(
+          "The dump ends at %s, more than %d minutes ago, so it may have users or passwords that were removed since. Make a new dump on the active controller, including the newest .log file. With metadata.max.idle.interval.ms=0, create a topic first."
+              .formatted(lastTime, MAX_AGE.toMinutes()));
+    }
+  }
 
   /** Fails if there is a gap, which could hide a removal or a new password. */
   static ScramHistory replay(List<Path> dumps) {

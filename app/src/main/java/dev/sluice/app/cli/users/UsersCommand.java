@@ -10,6 +10,7 @@ import dev.sluice.proxy.login.UsersFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -203,6 +204,7 @@ public final class UsersCommand implements Runnable {
     @Override
     public Integer call() throws IOException, InterruptedException {
       var history = ScramHistory.replay(dumps);
+      history.requireRecent(Instant.now());
       terminal
           .out()
           .println(

@@ -16,6 +16,8 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -29,13 +31,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The dumps are unedited output of {@code kafka-dump-log.sh}. In each cluster, admin was created by
- * the format command, and three other users afterwards. Then alice got a new password for
- * SCRAM-SHA-512 and lost SCRAM-SHA-256, and bob was removed.
+ * The dumps are output of {@code kafka-dump-log.sh}, in which only the times are replaced. In each
+ * cluster, admin was created by the format command, and three other users afterwards. Then alice
+ * got a new password for SCRAM-SHA-512 and lost SCRAM-SHA-256, and bob was removed.
  */
 class UsersCommandTest {
 
   private final StringWriter output = new StringWriter();
+  private final Instant now = Instant.now();
   private final Path dir;
   private final Path file;
 
@@ -173,6 +176,14 @@ class UsersCommandTest {
   }
 
   @Test
+  void shouldRefuseDumpThatEndsLongAgo() throws IOException {
+    var dump = writtenAt(now.minus(Duration.ofHours(2)), String.join("", logs("4.4")));
+
+    assertThat(importText(dump)).contains("exit 1", "Make a new dump");
+    assertThat(file).doesNotExist();
+  }
+
+  @Test
   void shouldNeitherReplaceNorKeepUserSilently() throws Exception {
     add("mine", "alice");
     add("mine", "bob");
@@ -228,12 +239,16 @@ class UsersCommandTest {
     }
   }
 
-  private static List<String> logs(String version) throws IOException {
+  private List<String> logs(String version) throws IOException {
     var text = Files.readString(Path.of("src/test/resources/metadata-" + version + ".dump"));
-    return new ArrayList<>(List.of(text.split("(?m)^(?=Dumping )", -1)));
+    return new ArrayList<>(List.of(writtenAt(now, text).split("(?m)^(?=Dumping )", -1)));
   }
 
-  private static List<String> segments(String version) throws IOException {
+  private static String writtenAt(Instant time, String dump) {
+    return dump.replaceAll("CreateTime: \\d+", "CreateTime: " + time.toEpochMilli());
+  }
+
+  private List<String> segments(String version) throws IOException {
     return logs(version).stream().filter(log -> log.contains("Log starting offset")).toList();
   }
 
