@@ -5,7 +5,6 @@ import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.reload.ClusterChange;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +29,7 @@ public final class ConfigWatcher implements AutoCloseable {
   private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(30);
 
   private final ConfigReloader reloader;
-  private final List<FileWatcher> watchers = new ArrayList<>();
+  private final List<FileWatcher> watchers;
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("reload-retry").factory());
   private final Task reload;
@@ -49,12 +48,16 @@ public final class ConfigWatcher implements AutoCloseable {
             () -> configFile.path().stream().toList(),
             configFile.initialDigests(),
             () -> reload.start("configuration file change"));
-    // A change can be reloaded on request and reverted between two polls.
-    reloader.setLoadListener(fileWatcher::onLoaded);
-    watchers.add(fileWatcher);
-    watchers.add(
+    var referenceWatcher =
         new FileWatcher(
-            reloader::referencedFiles, reloader.loadedDigests(), this::onReferencedFileChanged));
+            reloader::referencedFiles, reloader.loadedDigests(), this::onReferencedFileChanged);
+    // A change can be reloaded on request and reverted between two polls.
+    reloader.setLoadListener(
+        digests -> {
+          fileWatcher.onLoaded(digests);
+          referenceWatcher.rememberChange();
+        });
+    watchers = List.of(fileWatcher, referenceWatcher);
   }
 
   public void start() {

@@ -65,6 +65,16 @@ public final class FileWatcher implements AutoCloseable {
     notifiedDigests = digests;
   }
 
+  /**
+   * Reports a change that exists now even if it is reverted before a poll, because someone else may
+   * load it. Thread-safe; blocks on file I/O.
+   */
+  void rememberChange() {
+    if (!digests(files.get()).equals(notifiedDigests)) {
+      notifiedDigests = new TreeMap<>();
+    }
+  }
+
   private void pollLoop() {
     try {
       while (true) {

@@ -86,6 +86,20 @@ class FileWatcherTest {
   }
 
   @Test
+  void shouldReportTransientChangeThatMayHaveBeenLoaded() throws IOException {
+    watcher.rememberChange();
+    poll(3);
+    assertThat(notifications).hasValue(0);
+
+    Files.writeString(file, "two");
+    watcher.rememberChange();
+    Files.writeString(file, "one");
+    poll(3);
+
+    assertThat(notifications).hasValue(1);
+  }
+
+  @Test
   void shouldIgnoreRewriteWithSameContent() throws IOException {
     Files.writeString(file, "one");
     poll(3);
