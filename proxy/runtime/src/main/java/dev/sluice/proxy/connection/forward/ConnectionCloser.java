@@ -90,7 +90,10 @@ public final class ConnectionCloser implements CloseController {
     onProgress();
   }
 
-  /** Handles the closed client channel. Requests already read are still forwarded. */
+  /**
+   * Handles the closed client channel. Requests already read are still forwarded, unless they wait
+   * behind a response. A broker drops those too, when it fails to write that response.
+   */
   @Override
   public void onClientInactive() {
     state.markClientInputClosed();
