@@ -26,7 +26,7 @@ final class AccessCheck {
   private final Set<String> logins = new LinkedHashSet<>();
 
   /** Makes every instance that maps logins try them on the target. */
-  static AccessCheck run(SwitchoverParties parties, Situation situation)
+  static AccessCheck run(SwitchoverParties parties, Situation situation, MoveOptions options)
       throws IOException, InterruptedException {
     var mapping =
         situation.instances().stream()
@@ -39,7 +39,8 @@ final class AccessCheck {
     var request =
         toRequest(
             situation,
-            ClusterFacts.deniesByDefault(parties.source(), situation.source().topology()));
+            ClusterFacts.deniesByDefault(parties.source(), situation.source().topology()),
+            options.aclOnlyUsers());
     var reports = new ConcurrentSkipListMap<String, LoginReport>();
     parties.onInstances(
         instance ->
@@ -52,7 +53,8 @@ final class AccessCheck {
     return new AccessCheck(situation, reports);
   }
 
-  static LoginReport.Request toRequest(Situation situation, boolean deniesByDefault) {
+  static LoginReport.Request toRequest(
+      Situation situation, boolean deniesByDefault, List<String> aclOnlyUsers) {
     var source = situation.source();
     var users = new TreeMap<String, List<String>>();
     source
@@ -84,7 +86,8 @@ final class AccessCheck {
         List.copyOf(situation.transactions().keySet()),
         users,
         acls,
-        deniesByDefault);
+        deniesByDefault,
+        aclOnlyUsers);
   }
 
   private static LoginReport ask(ProxyInstance instance, LoginReport.Request request)

@@ -10,6 +10,11 @@ import java.util.Optional;
  * @param since earlier records are only counted, unless a group has yet to read them
  * @param acceptedGaps the topics whose records may get other offsets before a gap
  * @param stoppedTransactionalIds prefixes
+ * @param aclOnlyUsers the users and token subjects whom the source allows no more than their ACLs
+ *     do
  */
 public record MoveOptions(
-    Optional<Instant> since, TopicPatterns acceptedGaps, List<String> stoppedTransactionalIds) {}
+    Optional<Instant> since,
+    TopicPatterns acceptedGaps,
+    List<String> stoppedTransactionalIds,
+    List<String> aclOnlyUsers) {}

@@ -96,7 +96,7 @@ final class Preflight {
     var after = reader.read();
     var refusals = new LinkedHashSet<>(Refusals.ofCopy(after));
     refusals.addAll(Refusals.ofMove(after, options));
-    var access = AccessCheck.run(parties, after);
+    var access = AccessCheck.run(parties, after, options);
     refusals.addAll(access.refusals());
     refusals.addAll(ofLogs);
     var warnings = new ArrayList<>(access.warnings());

@@ -130,7 +130,7 @@ public final class Switchover {
 
   private void warnOfRefusals(Situation situation) throws IOException, InterruptedException {
     operator.warnOfRefusals(Refusals.ofMove(situation, options));
-    operator.warnOfRefusals(AccessCheck.run(parties, situation).refusals());
+    operator.warnOfRefusals(AccessCheck.run(parties, situation, options).refusals());
   }
 
   private Cutover cutover() {

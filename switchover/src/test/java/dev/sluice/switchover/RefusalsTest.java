@@ -551,7 +551,7 @@ class RefusalsTest {
     Stream.of("*", TOPIC, "billing")
         .forEach(it -> source.acls.add(acl(ResourceType.TOPIC, it, "bob")));
 
-    var request = AccessCheck.toRequest(situation(), true);
+    var request = AccessCheck.toRequest(situation(), true, List.of());
 
     assertThat(request.topics()).containsExactly(TOPIC);
     assertThat(request.groups()).containsExactly("ord-readers");
@@ -575,7 +575,8 @@ class RefusalsTest {
     var gaps = new TopicPatterns(allowGaps ? List.of("ord*") : List.of("other"));
     return Stream.of(
             Refusals.ofCopy(situation),
-            Refusals.ofMove(situation, new MoveOptions(Optional.empty(), gaps, stoppedIds)),
+            Refusals.ofMove(
+                situation, new MoveOptions(Optional.empty(), gaps, stoppedIds, List.of())),
             new AccessCheck(situation, reports).refusals(),
             Refusals.ofLogs(logs, gaps),
             Refusals.ofTopology(situation.source().topology(), situation.target().topology(), map))

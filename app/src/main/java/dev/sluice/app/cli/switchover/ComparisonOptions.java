@@ -26,7 +26,8 @@ final class ComparisonOptions {
     return new MoveOptions(
         Optional.ofNullable(since),
         new TopicPatterns(file.acceptGaps()),
-        file.stoppedTransactionalIds());
+        file.stoppedTransactionalIds(),
+        file.aclOnlyUsers());
   }
 
   /** Accepts a time, or how long ago it was. */

@@ -30,6 +30,7 @@ public record SwitchoverFile(
     List<String> excludedTopics,
     List<String> acceptGaps,
     List<String> stoppedTransactionalIds,
+    List<String> aclOnlyUsers,
     MirrorControl mirror) {
 
   /** The source or the target. */

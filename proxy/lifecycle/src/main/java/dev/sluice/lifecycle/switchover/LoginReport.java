@@ -15,6 +15,7 @@ public record LoginReport(List<String> refusals, List<String> warnings, List<Log
    * @param scramUsers the mechanisms of each user
    * @param acls none if it withholds them or has no authorizer
    * @param deniesByDefault whether a resource without any ACL is known to be closed
+   * @param aclOnlyUsers those who, according to the operator, have no access beyond their ACLs
    */
   public record Request(
       List<String> topics,
@@ -22,7 +23,8 @@ public record LoginReport(List<String> refusals, List<String> warnings, List<Log
       List<String> transactionalIds,
       Map<String, List<String>> scramUsers,
       List<Acl> acls,
-      boolean deniesByDefault) {}
+      boolean deniesByDefault,
+      List<String> aclOnlyUsers) {}
 
   /** An ACL, with Kafka's names for the resource type and the operation. */
   public record Acl(

@@ -26,11 +26,13 @@ final class SourceAccess {
   private static final String REMEDY =
       ". To require less, give targetCluster logins, which can be probed, or let the source's ACLs name ";
 
+  private final Set<String> aclOnlyUsers;
   private final List<LoginReport.Acl> acls;
   private final Set<Permission> all;
   private final Set<Permission> withoutAcl;
 
   SourceAccess(LoginReport.Request source) {
+    aclOnlyUsers = Set.copyOf(source.aclOnlyUsers());
     acls = source.acls();
     all =
         PermissionProbe.permissionsOn(source.topics(), source.groups(), source.transactionalIds());
@@ -57,6 +59,11 @@ final class SourceAccess {
               + " anything, as for a super user or without an authorizer"
               + REMEDY
               + "that user");
+    }
+    if (!aclOnlyUsers.contains(name)) {
+      return unknown(
+          "Kafka does not show who is a super user. If the source's brokers do not have %s in super.users, and only ACLs give it access, add %s to aclOnlyUsers"
+              .formatted(principal, name));
     }
     var own = acls.stream().filter(acl -> appliesTo(acl, principal)).toList();
     return List.of(

@@ -298,28 +298,30 @@ final class TargetLoginCheck {
             .add(permission.operation());
       }
     }
-    var byOperations =
-        missing.entrySet().stream()
-            .collect(
-                Collectors.groupingBy(
-                    Map.Entry::getValue,
-                    Collectors.mapping(Map.Entry::getKey, Collectors.toList())));
-    var reason =
+    if (missing.isEmpty()) {
+      return;
+    }
+    var resourcesByOperations = new TreeMap<String, List<String>>();
+    missing.forEach(
+        (resource, operations) ->
+            resourcesByOperations
+                .computeIfAbsent(
+                    operations.stream().map(AclOperation::name).collect(Collectors.joining(", ")),
+                    _ -> new ArrayList<>())
+                .add(resource));
+    var permissions =
+        resourcesByOperations.entrySet().stream()
+            .map(it -> it.getKey() + " on " + TruncatedListFormat.format(it.getValue()))
+            .collect(Collectors.joining("; "));
+    // Granting what a client is only assumed to have could show it other clients' data.
+    var advice =
         need.doubt()
-            .map(it -> "is assumed to have it on the source, because " + it)
-            .orElse("has it on the source");
-    byOperations.forEach(
-        (operations, resources) ->
-            refusals.add(
-                "Login %s lacks %s on %s. Grant that on the target: %s %s."
-                    .formatted(
-                        login.name(),
-                        operations.stream()
-                            .map(AclOperation::name)
-                            .collect(Collectors.joining(", ")),
-                        TruncatedListFormat.format(resources),
-                        client,
-                        reason)));
+            .map(
+                it ->
+                    "The source may allow %s that, because %s. Grant it on the target only if the client has it today"
+                        .formatted(client, it))
+            .orElse("Grant that on the target: %s has it on the source".formatted(client));
+    refusals.add("Login %s lacks %s. %s.".formatted(login.name(), permissions, advice));
   }
 
   private boolean keepsPrincipal(BrokerLogin login) {
@@ -347,7 +349,7 @@ final class TargetLoginCheck {
     }
     if (!judgedByAcls.isEmpty()) {
       warnings.add(
-          "Not verified: that the source allows these clients no more than their ACLs do, because Kafka does not show super.users: "
+          "Not verified: that the source allows these clients no more than their ACLs do, as aclOnlyUsers says: "
               + String.join(", ", judgedByAcls)
               + ".");
     }

@@ -14,6 +14,8 @@ class SourceAccessTest {
 
   private static final String READER = "allow User:alice * READ TOPIC orders";
 
+  private List<String> aclOnlyUsers = List.of("alice");
+
   @ParameterizedTest
   @CsvSource({
     "allow User:bob * ALL TOPIC *, orders DESCRIBE; orders READ",
@@ -47,8 +49,15 @@ class SourceAccessTest {
         .containsExactly("orders DESCRIBE", "orders READ", "tx DESCRIBE", "tx WRITE");
   }
 
+  @Test
+  void shouldNeedEverythingForUserWithAclsWhoMayBeSuperUser() {
+    aclOnlyUsers = List.of("bob");
+
+    assertThat(needsOfAlice(true, READER)).contains("orders WRITE").isEqualTo(needsOfAlice(true));
+  }
+
   /** A name that ends in {@code +} is a prefix. */
-  private static List<String> needsOfAlice(boolean deniesByDefault, String... lines) {
+  private List<String> needsOfAlice(boolean deniesByDefault, String... lines) {
     var acls =
         Stream.of(lines)
             .map(line -> line.split(" ", -1))
@@ -66,7 +75,13 @@ class SourceAccessTest {
     var access =
         new SourceAccess(
             new LoginReport.Request(
-                List.of("orders"), List.of("g"), List.of("tx"), Map.of(), acls, deniesByDefault));
+                List.of("orders"),
+                List.of("g"),
+                List.of("tx"),
+                Map.of(),
+                acls,
+                deniesByDefault,
+                aclOnlyUsers));
     return access.ofUser("alice").stream()
         .flatMap(need -> need.permissions().stream())
         .map(it -> it.name() + " " + it.operation())

@@ -226,7 +226,7 @@ class SwitchoverControllerTest {
       assertThat(checkLogins(proxy).refusals()).isEmpty();
 
       source.authorizedOperations = MetadataResponse.AUTHORIZED_OPERATIONS_OMITTED;
-      assertThat(checkLogins(proxy).refusals()).singleElement().asString().contains("is assumed");
+      assertThat(checkLogins(proxy).refusals()).singleElement().asString().contains("may allow");
 
       target.authorizedOperations = MetadataResponse.AUTHORIZED_OPERATIONS_OMITTED;
       assertThat(checkLogins(proxy).refusals()).singleElement().asString().contains("Cannot find");
@@ -369,7 +369,13 @@ class SwitchoverControllerTest {
             .checkTargetLogins(
                 NAME,
                 new LoginReport.Request(
-                    List.of("orders"), List.of(), List.of(), Map.of(), List.of(), true)));
+                    List.of("orders"),
+                    List.of(),
+                    List.of(),
+                    Map.of(),
+                    List.of(),
+                    true,
+                    List.of())));
   }
 
   @Test

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /**
  * Moves SCRAM clients, whose passwords the operator does not know, to a cluster that has only PLAIN
  * and other user names. Both clusters deny admin APIs, as managed services do. On the source, alice
- * is a super user, and batch has a few ACLs.
+ * is a super user who also has an ACL, and batch has only a few ACLs.
  */
 @Tag("acceptance")
 @ResourceLock(SwitchoverLab.LOCK)
@@ -146,7 +146,8 @@ class SwitchoverLoginsIT {
           assertThat(plan.json().path("logins").toString())
               .contains("discovery has 7 of the 7 permissions");
           assertThat(plan.json().path("warnings").toString())
-              .contains("after the move: user forgotten", "quotas", "super.users: user batch.");
+              .contains(
+                  "after the move: user forgotten", "quotas", "aclOnlyUsers says: user batch.");
           scenario.load().beginEvents();
           scenario.move();
           scenario.checkAfterMove();
@@ -175,7 +176,7 @@ class SwitchoverLoginsIT {
     var offsets = Map.of(new TopicPartition(scenario.topic(), 0), new OffsetAndMetadata(0));
     getResult(admin.alterConsumerGroupOffsets(BATCH, offsets).all());
     getResult(admin.fenceProducers(List.of(BATCH)).all());
-    scenario.configure("stoppedTransactionalIds: [ " + BATCH + " ]");
+    scenario.configure("stoppedTransactionalIds: [ " + BATCH + " ]", "aclOnlyUsers: [ batch ]");
     setPassword("batch", SwitchoverLab.PASSWORD + "-new");
     mapTo(scenario, login("batch", SwitchoverLab.OPERATOR, SwitchoverLab.PASSWORD));
     assertThat(refusals(scenario, "plan"))
@@ -203,6 +204,7 @@ class SwitchoverLoginsIT {
             .all());
     allow(lab.sourceAdmin(), "batch", AclOperation.WRITE, topic, id);
     allow(lab.sourceAdmin(), "batch", AclOperation.ALL, group);
+    allow(lab.sourceAdmin(), "alice", AclOperation.READ, topic);
     allow(lab.targetAdmin(), SwitchoverLab.DISCOVERY, AclOperation.DESCRIBE, topic, group, id);
     mapTo(
         scenario,
@@ -211,13 +213,10 @@ class SwitchoverLoginsIT {
 
     assertThat(refusals(scenario, "run"))
         .contains(
-            "Login discovery lacks WRITE on TOPIC "
-                + scenario.topic()
-                + ", TRANSACTIONAL_ID "
-                + BATCH,
-            "Login discovery lacks READ, DELETE on GROUP " + BATCH,
+            "Login discovery lacks READ, DELETE on GROUP %s; WRITE on TOPIC %s, TRANSACTIONAL_ID %s."
+                .formatted(BATCH, scenario.topic(), BATCH),
             "Login app lacks WRITE, DESCRIBE on TRANSACTIONAL_ID " + BATCH,
-            "user alice is assumed");
+            "add alice to aclOnlyUsers");
     assertThat(scenario.instances().serving()).containsOnly("source");
 
     allow(lab.targetAdmin(), SwitchoverLab.DISCOVERY, AclOperation.WRITE, topic, id);
