@@ -11,6 +11,7 @@ import dev.sluice.proxy.login.LoginRegistry;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,13 +27,18 @@ public final class Generation {
   private final ConnectionRegistry connections;
   private final GatewayEndpoints endpoints;
   private final Set<ListenerKey> listenerKeys;
+  private final List<GatewayBypass> bypasses;
 
   Generation(
-      ConnectionRegistry connections, GatewayEndpoints endpoints, Set<ListenerKey> listenerKeys) {
+      ConnectionRegistry connections,
+      GatewayEndpoints endpoints,
+      Set<ListenerKey> listenerKeys,
+      List<GatewayBypass> bypasses) {
     this.context = connections.context();
     this.connections = connections;
     this.endpoints = endpoints;
     this.listenerKeys = Set.copyOf(listenerKeys);
+    this.bypasses = List.copyOf(bypasses);
   }
 
   VirtualClusterConfig config() {
@@ -57,6 +63,14 @@ public final class Generation {
 
   GatewayEndpoints endpoints() {
     return endpoints;
+  }
+
+  List<GatewayBypass> bypasses() {
+    return bypasses;
+  }
+
+  void pollBypasses() {
+    bypasses.forEach(bypass -> bypass.poll(connections));
   }
 
   TrustPolicy trustPolicy() {

@@ -2,7 +2,6 @@ package dev.sluice.proxy.cluster;
 
 import static dev.sluice.proxy.net.NettyFutures.toStage;
 
-import dev.sluice.filter.ClientIdentity;
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
 import dev.sluice.lifecycle.switchover.FenceLog;
@@ -13,7 +12,6 @@ import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.TrustPolicy;
 import dev.sluice.proxy.connection.setup.ConnectionLimiter;
@@ -39,7 +37,6 @@ import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.PeerVerifier;
-import dev.sluice.proxy.upstream.BypassLookup;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.LoginTrial;
@@ -50,6 +47,7 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -286,21 +284,23 @@ final class GenerationFactory {
       begin("trying the logins, which needs every broker and the identity provider");
       verifyLogins(context);
     }
+    var bypasses = new ArrayList<GatewayBypass>();
     for (var gateway : gateways) {
       if (gateway.config().isBypassed()) {
         begin("checking the brokers' client addresses");
-        bypass(gateway, upstream);
+        bypasses.add(bypass(gateway, upstream));
       }
     }
     // A revocation since the files were loaded has not reached this generation.
     var _ = tls.reloadCrls();
     var _ = logins.reloadUsers();
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
-    return new Generation(connections, endpoints, listenerKeys);
+    return new Generation(connections, endpoints, listenerKeys, bypasses);
   }
 
-  /** At startup, clients stay on the proxy if the addresses cannot be verified. */
-  private void bypass(NodeAddressMapping gateway, UpstreamCluster upstream) throws Exception {
+  /** Unverified addresses fail only a new bypass, and not the startup or an unrelated change. */
+  private GatewayBypass bypass(NodeAddressMapping gateway, UpstreamCluster upstream)
+      throws Exception {
     var obstacle = config.findBypassObstacle(gateway.config());
     if (obstacle.isEmpty() && serving.isPresent()) {
       // A reload can restore a filter or a login only while the clients are still here.
@@ -311,37 +311,18 @@ final class GenerationFactory {
               .map(reason -> "in the running configuration, " + reason);
     }
     failIfPresent(obstacle.map(reason -> bypassRefused(gateway, reason)));
-    var servers = gateway.config().bypassServers();
-    var mechanisms =
-        serving.stream()
-            .flatMap(current -> current.connections().stream())
-            .map(ClientConnection::info)
-            .filter(client -> client.gateway().equals(gateway.name()))
-            .flatMap(client -> client.identity().sasl().stream())
-            .map(ClientIdentity.SaslLogin::mechanism)
-            .distinct()
-            .toList();
+    var bypass = new GatewayBypass(config.name(), gateway, upstream, proxy);
+    boolean unchanged = serving.isPresent() && onControlThread(() -> bypass.inherit(serving.get()));
     try {
-      var addresses =
-          await(
-              () ->
-                  toStage(
-                      BypassLookup.run(upstream, servers, mechanisms, proxy.workerGroup().next())));
-      LOG.atDebug()
-          .addKeyValue("virtualCluster", config.name())
-          .log("Verified the bypass addresses of {}: {}", gateway, addresses);
-      gateway.bypass(addresses);
+      await(
+          () -> toStage(bypass.lookUp(serving.stream().flatMap(it -> it.connections().stream()))));
     } catch (IOException e) {
-      var refusal = bypassRefused(gateway, e.getMessage());
-      if (purpose != Purpose.STARTUP) {
-        throw refusal;
+      if (purpose != Purpose.STARTUP && !unchanged) {
+        throw bypassRefused(gateway, e.getMessage());
       }
-      LOG.atWarn()
-          .addKeyValue("virtualCluster", config.name())
-          .log(
-              "{} Clients stay on the proxy; try again with 'sluice restart'.",
-              refusal.getMessage());
+      proxy.controlExecutor().execute(() -> bypass.warn(e));
     }
+    return bypass;
   }
 
   private static InitializationException bypassRefused(

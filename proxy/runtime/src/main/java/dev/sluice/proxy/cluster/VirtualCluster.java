@@ -265,6 +265,7 @@ public final class VirtualCluster {
     generations.checkTimeouts();
     generations.releaseSwitched();
     healthMonitor.poll();
+    generations.find(lifecycle().generation()).ifPresent(Generation::pollBypasses);
     switchover.poll();
     updatePortMetrics();
     maybeLogBackpressure();

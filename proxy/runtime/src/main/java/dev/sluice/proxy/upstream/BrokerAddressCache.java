@@ -61,7 +61,7 @@ public final class BrokerAddressCache implements BrokerAddressListener {
   }
 
   /** Returns the latest broker list from any connection; empty if there is none. */
-  Map<Integer, Endpoint> liveBrokers() {
+  public Map<Integer, Endpoint> liveBrokers() {
     return liveBrokers;
   }
 

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.upstream;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.filter.ApiSelector;
@@ -8,6 +9,7 @@ import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.ProxyOperations;
@@ -66,7 +68,7 @@ class BypassTest {
   }
 
   @Test
-  void shouldServeBrokerThatWasDownDuringReload() throws Exception {
+  void shouldServeLateBrokerUntilItsAddressIsVerified() throws Exception {
     var all = proxyListener.brokers;
     proxyListener.brokers = Map.of(1, proxyListener.address());
     advertise(Map.of(1, first.address()));
@@ -74,6 +76,30 @@ class BypassTest {
       assertApplied(proxy, bypassed(first.address()));
       proxyListener.brokers = all;
       assertThat(advertised(proxy)).isEqualTo(Map.of(1, first.address(), 2, proxy.node(2)));
+      await()
+          .until(
+              () ->
+                  proxy
+                      .log()
+                      .atLeast(Level.WARN)
+                      .toString()
+                      .contains("broker 2 does not advertise"));
+
+      advertise(Map.of(1, first.address(), 2, second.address()));
+
+      await().until(() -> advertised(proxy), first.brokers::equals);
+    }
+  }
+
+  @Test
+  void shouldKeepVerifiedAddressesIfCheckFailsDuringUnrelatedChange() throws Exception {
+    var running = bypassed(first.address());
+    try (var proxy = start(running)) {
+      second.clusterId = "other";
+
+      assertApplied(proxy, ConfigOverrides.withClusterId(running, CLUSTER_ID));
+
+      assertThat(advertised(proxy)).isEqualTo(first.brokers);
     }
   }
 

@@ -1,0 +1,135 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.filter.ClientIdentity;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.NodeAddressMapping;
+import dev.sluice.proxy.connection.ClientConnection;
+import dev.sluice.proxy.connection.ConnectionRegistry;
+import dev.sluice.proxy.net.NettyFutures;
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.upstream.BypassLookup;
+import dev.sluice.proxy.upstream.UpstreamCluster;
+import io.netty.util.concurrent.Future;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives a gateway with {@code bypass} the brokers' verified client addresses, and looks again while
+ * a live broker has none. A broker that is down keeps its address, so that a roll does not bring
+ * its clients back to the proxy.
+ *
+ * <p>Not thread-safe; use only on the control thread.
+ */
+final class GatewayBypass {
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
+  private static final Logger LOG = LoggerFactory.getLogger(GatewayBypass.class);
+
+  private final String virtualCluster;
+  private final NodeAddressMapping gateway;
+  private final UpstreamCluster upstream;
+  private final ProxyContext proxy;
+  private final Map<Integer, Endpoint> clientAddresses = new HashMap<>();
+
+  /** Where the proxy reached each broker at its lookup. One that has moved is looked up again. */
+  private final Map<Integer, Endpoint> verifiedBrokers = new HashMap<>();
+
+  private boolean lookingUp;
+  private long lastLookupNanos;
+  private String lastWarning = "";
+
+  GatewayBypass(
+      String virtualCluster,
+      NodeAddressMapping gateway,
+      UpstreamCluster upstream,
+      ProxyContext proxy) {
+    this.virtualCluster = virtualCluster;
+    this.gateway = gateway;
+    this.upstream = upstream;
+    this.proxy = proxy;
+  }
+
+  /**
+   * Starts with the addresses of the same bypass in another generation. Returns whether it has one.
+   */
+  boolean inherit(Generation serving) {
+    for (var other : serving.bypasses()) {
+      if (other.gateway.hasSameName(gateway)
+          && other.gateway.config().bypassServers().equals(gateway.config().bypassServers())
+          && serving.clusterId().equals(upstream.clusterId())) {
+        advertise(other.clientAddresses, other.verifiedBrokers);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Advertises the result of a {@link BypassLookup} for these clients, or fails with its error. */
+  Future<Map<Integer, Endpoint>> lookUp(Stream<ClientConnection> clients) {
+    var mechanisms =
+        clients
+            .map(ClientConnection::info)
+            .filter(client -> client.gateway().equals(gateway.name()))
+            .flatMap(client -> client.identity().sasl().stream())
+            .map(ClientIdentity.SaslLogin::mechanism)
+            .distinct()
+            .toList();
+    var brokers = new HashMap<>(upstream.brokers().liveBrokers());
+    lookingUp = true;
+    return NettyFutures.handle(
+        BypassLookup.run(
+            upstream, gateway.config().bypassServers(), mechanisms, proxy.workerGroup().next()),
+        proxy.controlExecutor(),
+        lookup -> {
+          lookingUp = false;
+          lastLookupNanos = System.nanoTime();
+          if (lookup.isSuccess()) {
+            brokers.keySet().retainAll(lookup.getNow().keySet());
+            advertise(lookup.getNow(), brokers);
+            lastWarning = "";
+            LOG.atInfo()
+                .addKeyValue("virtualCluster", virtualCluster)
+                .log("Verified the bypass addresses of {}: {}", gateway, lookup.getNow());
+          }
+          return lookup;
+        });
+  }
+
+  private void advertise(Map<Integer, Endpoint> addresses, Map<Integer, Endpoint> brokers) {
+    clientAddresses.putAll(addresses);
+    verifiedBrokers.putAll(brokers);
+    gateway.bypass(clientAddresses);
+  }
+
+  /** Repeats the lookup if a broker needs it. Call periodically after the first one. */
+  void poll(ConnectionRegistry connections) {
+    if (!lookingUp
+        && System.nanoTime() - lastLookupNanos >= RETRY_DELAY.toNanos()
+        && !verifiedBrokers.entrySet().containsAll(upstream.brokers().liveBrokers().entrySet())) {
+      lookUp(connections.stream())
+          .addListener(
+              lookup -> {
+                if (!lookup.isSuccess()) {
+                  warn(lookup.cause());
+                }
+              });
+    }
+  }
+
+  /** Logs why a lookup has failed, unless the previous one failed for the same reason. */
+  void warn(Throwable failure) {
+    var reason = String.valueOf(failure.getMessage());
+    if (!reason.equals(lastWarning)) {
+      lastWarning = reason;
+      LOG.atWarn()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .log(
+              "Cannot verify the bypass of {}: {}. Clients stay on the proxy for each broker until its address is verified.",
+              gateway,
+              reason);
+    }
+  }
+}
