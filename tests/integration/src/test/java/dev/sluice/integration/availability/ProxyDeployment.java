@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.audit.config.AuditConfig;
-import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
@@ -35,8 +34,8 @@ final class ProxyDeployment implements AutoCloseable {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** Shorter than the drain timeout, which must never end a drain. */
-  private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(3);
+  /** For a start or exit. Shorter than the drain timeout, which must never end a drain. */
+  private static final Duration PROCESS_TIMEOUT = Duration.ofMinutes(3);
 
   private final int bootstrapPort = FreePorts.allocateRange(BROKERS + 2);
   private final int managementPort = bootstrapPort + BROKERS + 1;
@@ -144,7 +143,7 @@ final class ProxyDeployment implements AutoCloseable {
     var next = launch(0, config(0), "--take-over");
     var old = instances.set(0, next);
     await("either process to exit")
-        .atMost(EXIT_TIMEOUT)
+        .atMost(PROCESS_TIMEOUT)
         .until(() -> old.exitsWithin(Duration.ZERO) || next.exitsWithin(Duration.ZERO));
     assertThat(next.exitsWithin(Duration.ZERO)).as("take-over failed: %s", next.output()).isFalse();
     assertThat(awaitExit(old)).as("exit status of the old process").isZero();
@@ -224,7 +223,7 @@ final class ProxyDeployment implements AutoCloseable {
   private void awaitReady(int instance) {
     var process = instances.get(instance);
     await("instance " + (instance + 1) + " to be ready")
-        .atMost(JavaClients.TIMEOUT)
+        .atMost(PROCESS_TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
         .failFast(
             () -> assertThat(process.exitsWithin(Duration.ZERO)).as(process::output).isFalse())
@@ -237,7 +236,7 @@ final class ProxyDeployment implements AutoCloseable {
   }
 
   private int awaitExit(SluiceProcess process) throws IOException, InterruptedException {
-    int status = process.awaitExit(EXIT_TIMEOUT);
+    int status = process.awaitExit(PROCESS_TIMEOUT);
     timeline.add(logFiles.get(process) + " exited with status " + status);
     for (var line : process.output().lines().toList()) {
       if (line.startsWith("{") && line.contains("Drained virtual cluster orders")) {
