@@ -42,6 +42,9 @@ public final class BenchCluster implements AutoCloseable {
   private final String tlsBootstrapServers = "127.0.0.1:" + FreePorts.allocate();
   private final Admin admin;
 
+  /** From the controller, because the broker may not know a new topic yet. */
+  private final Map<String, Uuid> topicIds = new HashMap<>();
+
   private BenchCluster(LocalCluster cluster) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.certificates = BenchCertificates.create(Files.createDirectories(dir()));
@@ -122,15 +125,16 @@ public final class BenchCluster implements AutoCloseable {
 
   public void createTopics(List<String> names, int partitions)
       throws ExecutionException, InterruptedException {
-    admin
-        .createTopics(
-            names.stream().map(name -> new NewTopic(name, partitions, (short) 1)).toList())
-        .all()
-        .get();
+    var result =
+        admin.createTopics(
+            names.stream().map(name -> new NewTopic(name, partitions, (short) 1)).toList());
+    for (var name : names) {
+      topicIds.put(name, result.topicId(name).get());
+    }
   }
 
-  Uuid topicId(String name) throws ExecutionException, InterruptedException {
-    return topicId(admin, name);
+  Uuid topicId(String name) {
+    return Objects.requireNonNull(topicIds.get(name));
   }
 
   /** Returns a topic's ID as the clients of a plaintext proxy see it. */
@@ -138,14 +142,9 @@ public final class BenchCluster implements AutoCloseable {
       throws ExecutionException, InterruptedException {
     try (var client =
         Admin.create(clientConfig(proxy.bootstrapServers(), ProxyVariant.Security.NONE))) {
-      return topicId(client, name);
+      var topics = client.describeTopics(List.of(name)).allTopicNames().get();
+      return Objects.requireNonNull(topics.get(name)).topicId();
     }
-  }
-
-  private static Uuid topicId(Admin admin, String name)
-      throws ExecutionException, InterruptedException {
-    var topics = admin.describeTopics(List.of(name)).allTopicNames().get();
-    return Objects.requireNonNull(topics.get(name)).topicId();
   }
 
   /** Returns the plaintext address of the broker. */
