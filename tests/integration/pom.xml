@@ -428,6 +428,7 @@
       </activation>
       <properties>
         <skipITs>true</skipITs>
+        <failIfNoTests>false</failIfNoTests>
       </properties>
     </profile>
     <profile>
