@@ -219,10 +219,10 @@ final class ReplicationChecks {
 
   /** A follower that has itself restarted in the meantime proves nothing against the leader. */
   private boolean wasFollowing(int nodeId) {
-    Instant changedAt = change.restart().map(Restart::startedAt).orElse(change.since());
+
     return shouldFollow(nodeId)
         && !(snapshot.node(nodeId).platform() instanceof Known<PlatformStatus>(var process, _)
-            && process.localSince().isAfter(changedAt));
+            && process.localSince().isAfter(change.startedAt()));
   }
 
   /** A follower that is restarting or receiving new replicas lags for reasons of its own. */

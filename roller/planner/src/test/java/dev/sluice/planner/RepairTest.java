@@ -110,6 +110,17 @@ class RepairTest {
   }
 
   @Test
+  void shouldGiveRestartedFollowerTimeBeforeStoppingOnlyInSyncReplica() {
+    var roll = nextRun(haltWith(() -> cluster.offlineLogDirs(1, "/data/b")));
+    cluster.isr("a", 1).restart(3);
+
+    roll.runFor(RollPolicy.DEFAULT.timeouts().restartProgressTimeout());
+
+    assertThat(roll.blockingRules()).containsExactly(SafetyRule.MIN_ISR);
+    assertThat(roll.finish().restartOrder()).containsExactly(1);
+  }
+
+  @Test
   void shouldKeepMinIsrOfOwnPartitionThatStillAcceptsWrites() {
     assertRepairBlocked(() -> cluster.shrinkIsr("a", 3), SafetyRule.MIN_ISR);
   }

@@ -62,4 +62,9 @@ public record Change(
   public boolean hasLostStorage() {
     return reported.isPresent() && reported.get().type() == Failure.Type.STORAGE_LOST;
   }
+
+  /** Returns when the restart began, or when the update took effect. */
+  public Instant startedAt() {
+    return restart.map(Restart::startedAt).orElse(since);
+  }
 }

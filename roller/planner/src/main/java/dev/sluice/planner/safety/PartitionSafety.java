@@ -1,5 +1,7 @@
 package dev.sluice.planner.safety;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.sluice.planner.batching.BatchConstraints;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.NodeAssessment;
@@ -7,8 +9,14 @@ import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.PartitionSet;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.snapshot.Observed.Known;
 import dev.sluice.planner.snapshot.PartitionCursor;
 import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.snapshot.PlatformStatus;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -32,6 +40,8 @@ public final class PartitionSafety {
 
   private final PartitionTable partitions;
   private final Map<Integer, NodeAssessment> nodes;
+  private final ClusterSnapshot snapshot;
+  private final Duration rejoinTimeout;
   private final int minIsrMargin;
   private final int[] nodeIds;
   private final boolean[] serving;
@@ -48,13 +58,16 @@ public final class PartitionSafety {
    *     steps
    */
   PartitionSafety(
+      ClusterSnapshot snapshot,
       PartitionTable partitions,
       Map<Integer, NodeAssessment> nodes,
-      int minIsrMargin,
+      RollPolicy policy,
       Set<Integer> assumedInSync) {
     this.partitions = partitions;
     this.nodes = nodes;
-    this.minIsrMargin = minIsrMargin;
+    this.snapshot = snapshot;
+    this.rejoinTimeout = policy.timeouts().restartProgressTimeout();
+    this.minIsrMargin = policy.minIsrMargin();
     this.nodeIds = partitions.nodeIds();
     this.serving = new boolean[nodeIds.length];
     this.stopped = new boolean[nodeIds.length];
@@ -295,7 +308,25 @@ public final class PartitionSafety {
   private boolean awaitsRepair(PartitionCursor partition) {
     return !partition.isOffline()
         && repairing[partition.nodeIndex(partition.leaderPosition())]
-        && partition.hasIsolatedLeader(id -> nodes.containsKey(id) && nodes.get(id).isActive());
+        && partition.hasIsolatedLeader(id -> nodes.containsKey(id) && nodes.get(id).isActive())
+        && !hasRejoiningFollower(partition);
+  }
+
+  /** A follower that has restarted since its leader was changed may only need time to catch up. */
+  private boolean hasRejoiningFollower(PartitionCursor partition) {
+    NodeAssessment leader =
+        requireNonNull(nodes.get(partition.replica(partition.leaderPosition())));
+    Instant changedAt = leader.change().pending().orElseThrow().startedAt();
+    for (int i = 0; i < partition.replicaCount(); i++) {
+      if (!isInSync(partition, i)
+          && snapshot.node(partition.replica(i)).platform()
+              instanceof Known<PlatformStatus>(var process, _)
+          && process.localSince().isAfter(changedAt)
+          && process.localSince().isAfter(snapshot.now().minus(rejoinTimeout))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean isInSync(PartitionCursor partition, int position) {

@@ -43,7 +43,7 @@ public final class SafetyChecks {
     this.policy = policy;
     this.partitions =
         snapshot.partitions() instanceof Known<PartitionTable>(PartitionTable table, _)
-            ? Optional.of(new PartitionSafety(table, nodes, policy.minIsrMargin(), assumedInSync))
+            ? Optional.of(new PartitionSafety(snapshot, table, nodes, policy, assumedInSync))
             : Optional.empty();
   }
 

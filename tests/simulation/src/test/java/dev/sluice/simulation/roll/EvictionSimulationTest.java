@@ -22,6 +22,11 @@ class EvictionSimulationTest {
     runner(Mutation.NONE).runAll(LongStream.range(0, SEED_COUNT));
   }
 
+  @Test
+  void shouldNotRepairLeaderWhileEvictedFollowerCatchesUp() {
+    runner(Mutation.NONE).runAll(LongStream.of(2669));
+  }
+
   @Tag("acceptance")
   @Test
   void shouldNeverApproveUnsafeCombinationForManySeeds() {
