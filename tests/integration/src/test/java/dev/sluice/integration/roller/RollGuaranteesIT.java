@@ -166,6 +166,7 @@ class RollGuaranteesIT {
           killed.awaitExit();
         }
         roller.release();
+        cluster.electPreferredLeader(topic);
         cluster.write(topic, 200, 1);
       }
       for (int run = 0; run < 2; run++) {

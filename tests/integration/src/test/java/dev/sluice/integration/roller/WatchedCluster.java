@@ -4,6 +4,7 @@ import static dev.sluice.integration.fixture.JavaClients.getResult;
 import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
@@ -31,9 +32,12 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ElectionNotNeededException;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.awaitility.Awaitility;
@@ -217,6 +221,24 @@ final class WatchedCluster implements AutoCloseable {
         send.get();
       }
     }
+  }
+
+  /**
+   * Waits until the preferred replica of partition 0 can lead, and elects it. If a broker with
+   * another disk is unfenced before it has assigned its replicas to that disk (KIP-858), Kafka
+   * elects no leader, and this cluster has no automatic rebalancing to do so later.
+   */
+  void electPreferredLeader(String topic) {
+    var partition = Set.of(new TopicPartition(topic, 0));
+    Awaitility.await()
+        .atMost(LocalCluster.START_TIMEOUT)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(
+            () -> {
+              var election = admin.electLeaders(ElectionType.PREFERRED, partition);
+              assertThatThrownBy(() -> getResult(election.all()))
+                  .hasCauseInstanceOf(ElectionNotNeededException.class);
+            });
   }
 
   int activeController() throws Exception {
