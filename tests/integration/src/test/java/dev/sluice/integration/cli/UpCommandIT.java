@@ -11,9 +11,12 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code sluice up} from the tools archive. */
 @Tag("integration")
@@ -23,20 +26,16 @@ class UpCommandIT {
 
   @Test
   @Tag("acceptance")
-  void shouldServeClientsAndStopAllProcessesOnSigint() throws Exception {
+  void shouldServeClientsAndStopAllProcessesOnSigint(@TempDir Path dir) throws Exception {
     var port = FreePorts.allocateRange(PORTS);
+    var link = Files.createSymbolicLink(dir.resolve("my sluice"), SluiceProcess.toolsLauncher());
     try (var up =
-        SluiceProcess.start(
-            SluiceProcess.toolsLauncher(),
-            "up",
-            "--base-port",
-            "" + port,
-            "--management-port",
-            "0")) {
+        SluiceProcess.start(link, "up", "--base-port", "" + port, "--management-port", "0")) {
       up.awaitOutput("Press Ctrl-C to stop.");
       var managementUrl = up.managementUrl();
 
       assertThat(up.output()).contains("--management-port 9191", "roll at http://127.0.0.1:9191");
+      assertThat(up.output()).contains("'" + link + "' status", "'" + link + "' roll run");
       assertThat(runSluice("status", "--management-url", managementUrl))
           .contains("orders    serving", "payments  serving");
       assertThat(runSluice("reload", "--management-url", managementUrl))

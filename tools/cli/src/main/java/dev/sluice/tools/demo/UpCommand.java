@@ -76,6 +76,7 @@ public final class UpCommand implements Callable<Integer> {
     var managementUrl = "http://127.0.0.1:" + port;
     var orders = bootstrapAddress(config, 0);
     var payments = bootstrapAddress(config, 1);
+    var command = quoteForShell(System.getProperty("sluice.command", "sluice"));
     int rollPort = port == 9191 ? 9190 : 9191;
     var managementOption = port == 9190 ? "" : " --management-url " + managementUrl;
     return """
@@ -104,16 +105,20 @@ public final class UpCommand implements Callable<Integer> {
             managementUrl,
             file,
             noTraffic ? "none" : "sample producers and consumers   (--no-traffic turns them off)",
-            System.getProperty("sluice.command", "sluice"),
+            command,
             managementOption,
             orders,
             orders,
             payments,
             managementUrl,
-            System.getProperty("sluice.command", "sluice"),
-            PlaygroundRollConfigWriter.write(kafka),
+            command,
+            quoteForShell(PlaygroundRollConfigWriter.write(kafka).toString()),
             rollPort,
             rollPort);
+  }
+
+  private static String quoteForShell(String path) {
+    return path.matches("[\\w./-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
   }
 
   /** Writes the file that a reload reads to the cluster's directory and returns its path. */
