@@ -17,6 +17,7 @@ import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,6 +63,7 @@ class LogComparisonPropertyTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("integration")
   void shouldAcceptExactlyCompleteCopiesAndResumeGroupsExactly(boolean since) throws Exception {
     int accepted = 0;
     for (int seed = 0; seed < SEEDS; seed++) {
