@@ -15,6 +15,7 @@ import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.config.LimitsConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -234,12 +235,13 @@ class ShutdownDrainTest {
           ProxyFixture.start(
               TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, clusters, listener)) {
         clusters.forEach(cluster -> proxy.awaitServing(cluster.name()));
-        for (var cluster : clusters) {
-          TestSocket.connect(cluster.gateways().getFirst().bootstrapAddress())
-              .write(KafkaFrames.heartbeat(1));
+        // The garbage collector closes a socket that nothing refers to.
+        try (var _ = sendRequest(clusters.get(0));
+            var _ = sendRequest(clusters.get(1));
+            var _ = sendRequest(clusters.get(2))) {
+          await().until(broker::connectionCount, count -> count == 3);
+          proxy.stop();
         }
-        await().until(broker::connectionCount, count -> count == 3);
-        proxy.stop();
         assertThat(states.stream().takeWhile(state -> state != Kind.STOPPED))
             .as("states before the first virtual cluster stops")
             .filteredOn(Kind.DRAINING::equals)
@@ -249,6 +251,11 @@ class ShutdownDrainTest {
             .allSatisfy(drain -> assertThat(drain.counts().forceClosed()).isOne());
       }
     }
+  }
+
+  private static TestSocket sendRequest(VirtualClusterConfig cluster) throws IOException {
+    return TestSocket.connect(cluster.gateways().getFirst().bootstrapAddress())
+        .write(KafkaFrames.heartbeat(1));
   }
 
   @Test
