@@ -60,6 +60,11 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   Runnable beforeExecute = () -> {};
   Runnable afterObserve = () -> {};
   int ignoredElections;
+
+  /** Adds a partition on node 2 alone, which stays offline after a restart until an election. */
+  boolean hasUnreplicatedPartition;
+
+  private boolean unreplicatedOffline;
   private int partitionLeader = 1;
 
   public FakeRollCluster() {
@@ -135,11 +140,18 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
 
   private PartitionTable partitions() {
     int[] isr = startTimes.keySet().stream().filter(this::isUp).mapToInt(id -> id).toArray();
-    return PartitionTable.builder()
-        .topic("t", 2)
-        .partition(0, partitionLeader, new int[] {1, 2, 3}, isr, new int[0])
-        .replication(partitionLeader, ReplicationStatus.ADVANCING)
-        .build();
+    var table =
+        PartitionTable.builder()
+            .topic("t", 2)
+            .partition(0, partitionLeader, new int[] {1, 2, 3}, isr, new int[0])
+            .replication(partitionLeader, ReplicationStatus.ADVANCING);
+    if (hasUnreplicatedPartition) {
+      int[] replicas = {2};
+      table
+          .topic("unreplicated", 1)
+          .partition(0, unreplicatedOffline ? -1 : 2, replicas, replicas, new int[0]);
+    }
+    return table.build();
   }
 
   @Override
@@ -156,6 +168,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
             id -> {
               actions.add("restart " + id);
               startTimes.put(id, now);
+              unreplicatedOffline |= id == 2;
               partitionLeader = partitionLeader == id ? id % NODE_COUNT + 1 : partitionLeader;
               results.add(new ActionResult(id, Optional.empty()));
             });
@@ -165,7 +178,10 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   @Override
   public void electPreferredLeaders(List<TopicPartition> partitions) {
     partitions.forEach(partition -> actions.add("elect " + partition));
-    if (ignoredElections-- <= 0) {
+    if (partitions.contains(new TopicPartition("unreplicated", 0))) {
+      unreplicatedOffline = !isUp(2);
+    }
+    if (partitions.contains(new TopicPartition("t", 0)) && ignoredElections-- <= 0) {
       partitionLeader = 1;
     }
   }

@@ -90,6 +90,14 @@ class RollLoopTest {
   }
 
   @Test
+  void shouldElectOnlyReplicaOfPartitionThatStaysOffline() throws Exception {
+    cluster.hasUnreplicatedPartition = true;
+
+    assertThat(roll()).isInstanceOf(RollOutcome.Finished.class);
+    assertThat(cluster.actions).startsWith("restart 2", "elect unreplicated-0", "restart 3");
+  }
+
+  @Test
   void shouldJournalBatchBeforeExecutingIt() throws Exception {
     List<String> journaled = new ArrayList<>();
     cluster.beforeExecute =
