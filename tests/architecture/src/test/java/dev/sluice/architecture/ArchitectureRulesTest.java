@@ -5,13 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Verifies that the architecture rules detect violations and cover every module. */
+@AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class ArchitectureRulesTest {
 
   private static final JavaClasses VIOLATING_CLASSES =
@@ -24,9 +26,9 @@ class ArchitectureRulesTest {
     assertThat(rule.evaluate(VIOLATING_CLASSES).hasViolation()).isTrue();
   }
 
-  @Test
-  void shouldImportEveryModule() {
-    assertThat(ProductionClasses.ALL.stream().map(JavaClass::getPackageName))
+  @ArchTest
+  void shouldImportEveryModule(JavaClasses classes) {
+    assertThat(classes.stream().map(JavaClass::getPackageName))
         .contains(
             "dev.sluice.lifecycle",
             "dev.sluice.planner",

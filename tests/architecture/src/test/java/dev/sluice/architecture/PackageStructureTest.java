@@ -4,6 +4,9 @@ import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,50 +17,53 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks the direction of dependencies within each module and the size of class cycles. */
+@AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class PackageStructureTest {
 
   private static final String PREFIX = "dev.sluice.";
   private static final int MAX_CYCLE_SIZE = 5;
 
-  /** Dependencies between top-level classes, named without the common prefix. */
-  private static final Map<String, Set<String>> DEPENDENCIES = importDependencies();
-
   /**
    * A package may use only the layers to its right. Packages within one layer must not use each
    * other, and {@code .} is the module's root package.
    */
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = ':',
-      textBlock =
-          """
-          proxy: . > reload > cluster > drain > connection > connection.setup connection.quiesce > connection.forward > connection.state > filter > listener > upstream > login > net > metrics > config memory > tls
+  private static final String LAYERS =
+      """
+      proxy: . > reload > cluster > drain > connection > connection.setup connection.quiesce > connection.forward > connection.state > filter > listener > upstream > login > net > metrics > config memory > tls
 
-          protocol: rewrite > scan > .
+      protocol: rewrite > scan > .
 
-          planner: . > safety history > policy > model > change > batching snapshot > config
+      planner: . > safety history > policy > model > change > batching snapshot > config
 
-          roller: session > cluster platform recovery status store > cluster.partition verify > cluster.client > .
+      roller: session > cluster platform recovery status store > cluster.partition verify > cluster.client > .
 
-          kubernetes: . > restart > observe coordination > client > model
+      kubernetes: . > restart > observe coordination > client > model
 
-          app: . > cli > cli.switchover > cli.proxy cli.roller cli.users > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
+      app: . > cli > cli.switchover > cli.proxy cli.roller cli.users > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
 
-          audit: . > report client.jvm client.external > client > config > ledger
+      audit: . > report client.jvm client.external > client > config > ledger
 
-          tools: . > demo audit
-          bench: . micro roll > report scenario > process > model
-          """)
-  void shouldDependOnlyOnLowerPackages(String module, String layers) {
+      tools: . > demo audit
+      bench: . micro roll > report scenario > process > model
+      """;
+
+  @ArchTest
+  void shouldDependOnlyOnLowerPackages(JavaClasses classes) {
+    var dependencies = dependencies(classes);
+    for (var line : LAYERS.strip().split("\n+", -1)) {
+      var fields = line.split(": ", 2);
+      assertLayers(dependencies, fields[0], fields[1]);
+    }
+  }
+
+  private static void assertLayers(
+      Map<String, Set<String>> dependencies, String module, String layers) {
     var ranks = ranks(module, layers);
-    assertThat(DEPENDENCIES.keySet()).anyMatch(name -> name.startsWith(module + "."));
+    assertThat(dependencies.keySet()).anyMatch(name -> name.startsWith(module + "."));
     var violations = new ArrayList<String>();
-    DEPENDENCIES.forEach(
+    dependencies.forEach(
         (origin, targets) -> {
           Integer rank = ranks.get(packageOf(origin));
           if (rank != null) {
@@ -72,8 +78,9 @@ class PackageStructureTest {
     assertThat(violations).isEmpty();
   }
 
-  @Test
-  void shouldDependOnlyOnLowerConnectionLayers() {
+  @ArchTest
+  void shouldDependOnlyOnLowerConnectionLayers(JavaClasses classes) {
+    var dependencies = dependencies(classes);
     var ranks =
         ranks(
             "proxy.connection.forward",
@@ -88,8 +95,8 @@ class PackageStructureTest {
                 "BrokerConnection",
                 "FilterOriginatedRequestHandler",
                 "ReadController"));
-    assertThat(DEPENDENCIES.keySet()).containsAll(ranks.keySet());
-    DEPENDENCIES.forEach(
+    assertThat(dependencies.keySet()).containsAll(ranks.keySet());
+    dependencies.forEach(
         (origin, targets) -> {
           if (packageOf(origin).equals("proxy.connection.forward")) {
             int rank = ranks.getOrDefault(origin, Integer.MAX_VALUE);
@@ -100,23 +107,21 @@ class PackageStructureTest {
         });
   }
 
-  @Test
-  void shouldSetAutoReadOfConnectionsOnlyInReadController() {
+  @ArchTest
+  void shouldSetAutoReadOfConnectionsOnlyInReadController(JavaClasses classes) {
     var callers =
-        ProductionClasses.ALL
-            .getPackage("dev.sluice.proxy.connection")
-            .getClassesInPackageTree()
-            .stream()
+        classes.getPackage("dev.sluice.proxy.connection").getClassesInPackageTree().stream()
             .flatMap(type -> type.getMethodCallsFromSelf().stream())
             .filter(call -> call.getName().equals("setAutoRead"))
             .map(call -> call.getOriginOwner().getSimpleName());
     assertThat(callers).containsOnly("ReadController");
   }
 
-  @Test
-  void shouldHaveNoLargeClassCycles() {
+  @ArchTest
+  void shouldHaveNoLargeClassCycles(JavaClasses classes) {
+    var dependencies = dependencies(classes);
     var reachable = new HashMap<String, Set<String>>();
-    DEPENDENCIES.keySet().forEach(name -> reachable.put(name, reachableFrom(name)));
+    dependencies.keySet().forEach(name -> reachable.put(name, reachableFrom(dependencies, name)));
     var cycles = new HashSet<Set<String>>();
     reachable.forEach(
         (origin, targets) ->
@@ -127,9 +132,9 @@ class PackageStructureTest {
     assertThat(cycles).filteredOn(cycle -> cycle.size() > MAX_CYCLE_SIZE).isEmpty();
   }
 
-  @Test
-  void shouldAnnotateEveryPackageWithNullMarked() {
-    assertThat(ProductionClasses.ALL.stream().map(JavaClass::getPackage).distinct())
+  @ArchTest
+  void shouldAnnotateEveryPackageWithNullMarked(JavaClasses classes) {
+    assertThat(classes.stream().map(JavaClass::getPackage).distinct())
         .as("NullAway skips packages without @NullMarked")
         .allMatch(javaPackage -> javaPackage.isAnnotatedWith(NullMarked.class));
   }
@@ -145,21 +150,22 @@ class PackageStructureTest {
     return ranks;
   }
 
-  private static Set<String> reachableFrom(String origin) {
+  private static Set<String> reachableFrom(Map<String, Set<String>> dependencies, String origin) {
     var visited = new HashSet<String>();
     var pending = new ArrayDeque<>(List.of(origin));
     while (!pending.isEmpty()) {
       var name = pending.remove();
       if (visited.add(name)) {
-        pending.addAll(DEPENDENCIES.getOrDefault(name, Set.of()));
+        pending.addAll(dependencies.getOrDefault(name, Set.of()));
       }
     }
     return visited;
   }
 
-  private static Map<String, Set<String>> importDependencies() {
+  /** Returns the dependencies between top-level classes, named without the common prefix. */
+  private static Map<String, Set<String>> dependencies(JavaClasses classes) {
     var dependencies = new TreeMap<String, Set<String>>();
-    for (var origin : ProductionClasses.ALL) {
+    for (var origin : classes) {
       var targets = dependencies.computeIfAbsent(topLevelName(origin), _ -> new TreeSet<>());
       origin.getDirectDependenciesFromSelf().stream()
           .map(dependency -> dependency.getTargetClass().getBaseComponentType())

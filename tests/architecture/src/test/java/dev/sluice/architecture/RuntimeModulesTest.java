@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.AccessTarget;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -27,7 +28,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import org.junit.jupiter.api.Test;
 
 /**
  * Forbids blocking calls on event loops, mutable static state and lifecycle decisions in the app
@@ -99,10 +99,10 @@ class RuntimeModulesTest {
           .should()
           .haveRawType(describe("that is mutable", RuntimeModulesTest::isMutable));
 
-  @Test
-  void shouldSwitchOnStateInAppOnlyForPresentation() {
+  @ArchTest
+  void shouldSwitchOnStateInAppOnlyForPresentation(JavaClasses classes) {
     var violations =
-        ProductionClasses.ALL.stream()
+        classes.stream()
             .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.app"))
             .filter(javaClass -> !isPresentationClass(javaClass))
             .filter(StateSwitchDetector::hasStateSwitch)
@@ -113,10 +113,10 @@ class RuntimeModulesTest {
         .isEmpty();
   }
 
-  @Test
-  void shouldDetectStateSwitchesInLifecycleModule() {
+  @ArchTest
+  void shouldDetectStateSwitchesInLifecycleModule(JavaClasses classes) {
     var detected =
-        ProductionClasses.ALL.stream()
+        classes.stream()
             .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.lifecycle"))
             .filter(StateSwitchDetector::hasStateSwitch)
             .map(JavaClass::getSimpleName);
