@@ -94,9 +94,11 @@
     <tests.skipUnit>false</tests.skipUnit>
     <!-- The number of JVMs that run a module's test classes concurrently. -->
     <tests.forks>1</tests.forks>
-    <!-- Most tests are too short to benefit from the C2 compiler, which would compete with them for CPU time. Modules
-         with fuzz tests, simulations or benchmarks clear this property. -->
-    <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m -Dsluice.localcluster.fastStartup=true</tests.jit>
+    <!-- Most tests are too short to benefit from the C2 compiler, which would compete with them for CPU time. -->
+    <tests.withoutC2>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</tests.withoutC2>
+    <tests.jit>${tests.withoutC2} -Dsluice.localcluster.fastStartup=true</tests.jit>
+    <!-- What modules with fuzz tests or simulations use instead. The profiles that run their long tests clear it. -->
+    <tests.simulationJit>${tests.withoutC2}</tests.simulationJit>
     <tests.heap>1g</tests.heap>
     <tests.jvm>-Xmx${tests.heap} -XX:+UseSerialGC ${tests.jit} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
   </properties>
@@ -818,6 +820,7 @@
       <id>integration</id>
       <properties>
         <tests.tags>!acceptance</tests.tags>
+        <tests.simulationJit></tests.simulationJit>
       </properties>
     </profile>
     <profile>
@@ -829,6 +832,7 @@
       </modules>
       <properties>
         <tests.tags>acceptance</tests.tags>
+        <tests.simulationJit></tests.simulationJit>
       </properties>
     </profile>
 
@@ -842,6 +846,7 @@
       </activation>
       <properties>
         <tests.tags>any() | none()</tests.tags>
+        <tests.simulationJit></tests.simulationJit>
       </properties>
     </profile>
     <profile>

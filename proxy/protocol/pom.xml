@@ -14,7 +14,7 @@
   <description>Parses, scans and rewrites Kafka protocol frames, without network I/O.</description>
 
   <properties>
-    <tests.jit></tests.jit>
+    <tests.jit>${tests.simulationJit}</tests.jit>
   </properties>
 
   <dependencies>

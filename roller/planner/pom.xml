@@ -14,7 +14,7 @@
   <description>Pure planning logic that selects the next safe batch of nodes from a cluster snapshot.</description>
 
   <properties>
-    <tests.jit></tests.jit>
+    <tests.jit>${tests.simulationJit}</tests.jit>
   </properties>
 
   <dependencies>

@@ -14,7 +14,7 @@
   <description>Deterministic simulation tests with fault injection and invariant checks.</description>
 
   <properties>
-    <tests.jit></tests.jit>
+    <tests.jit>${tests.simulationJit}</tests.jit>
     <tests.forks>2</tests.forks>
   </properties>
 
