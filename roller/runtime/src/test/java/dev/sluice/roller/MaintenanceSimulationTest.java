@@ -11,16 +11,27 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class MaintenanceSimulationTest {
   private static final long SEED_COUNT = Long.getLong("maintenanceSeeds", 150);
+  private static final long SAMPLE_SEED_COUNT = 10;
 
   @Test
+  void shouldHoldInvariantsForSampleOfSeeds() throws Exception {
+    runSeeds(SAMPLE_SEED_COUNT, seed -> new MaintenanceSimulation(seed, Mutant.NONE));
+    runSeeds(
+        SAMPLE_SEED_COUNT, seed -> new MaintenanceSimulation(seed, Mutant.NONE).withRollback());
+  }
+
+  @Test
+  @Tag("integration")
   void shouldRunEachHookAndStopEachNodeOnceUnlessItNeedsRepair() throws Exception {
-    Set<String> covered = runSeeds(seed -> new MaintenanceSimulation(seed, Mutant.NONE));
+    Set<String> covered =
+        runSeeds(SEED_COUNT, seed -> new MaintenanceSimulation(seed, Mutant.NONE));
 
     assertThat(covered)
         .contains("crash before write", "crash after write", "crash during the only command")
@@ -36,9 +47,10 @@ class MaintenanceSimulationTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldRollBackFailedNodesOnceAndRestoreCluster() throws Exception {
     Set<String> covered =
-        runSeeds(seed -> new MaintenanceSimulation(seed, Mutant.NONE).withRollback());
+        runSeeds(SEED_COUNT, seed -> new MaintenanceSimulation(seed, Mutant.NONE).withRollback());
 
     assertThat(covered)
         .contains("finished", "rollback of 1", "rollback of 2", "rollback did not help")
@@ -49,6 +61,7 @@ class MaintenanceSimulationTest {
   }
 
   @ParameterizedTest
+  @Tag("integration")
   @CsvSource({
     "FORGETS_ROLLBACK, another node is changed after a rollback",
     "REPEATS_ROLLBACK_HOOK, second rollback",
@@ -65,6 +78,7 @@ class MaintenanceSimulationTest {
   }
 
   @ParameterizedTest
+  @Tag("integration")
   @CsvSource({
     "STARTS_COMMAND_WITHOUT_JOURNAL_ENTRY, journal entry of the command",
     "FORGETS_COMMAND_OF_EARLIER_ROLLER, concurrent command"
@@ -78,10 +92,10 @@ class MaintenanceSimulationTest {
   }
 
   /** Returns the faults and outcomes that occurred. */
-  private static Set<String> runSeeds(LongFunction<MaintenanceSimulation> factory)
+  private static Set<String> runSeeds(long count, LongFunction<MaintenanceSimulation> factory)
       throws InterruptedException {
     Set<String> covered = new TreeSet<>();
-    for (long seed = 0; seed < SEED_COUNT; seed++) {
+    for (long seed = 0; seed < count; seed++) {
       var simulation = factory.apply(seed);
       try {
         simulation.run();

@@ -41,6 +41,7 @@ class CutoverSimulationTest {
   }
 
   @ParameterizedTest
+  @Tag("integration")
   @MethodSource("dev.sluice.simulation.switchover.CutoverMutants#all")
   void shouldDetectMutant(Mutant<CutoverUnderTest> mutant) {
     mutant.assertDetected(
