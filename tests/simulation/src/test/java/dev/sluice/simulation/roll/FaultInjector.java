@@ -229,6 +229,7 @@ final class FaultInjector {
   /** Stops injecting faults and removes their causes. A running process keeps its defect. */
   void heal() {
     enabled = false;
+    cluster.healed = true;
     Instant now = time.now();
     cluster.clients.ifPresent(SimClients::heal);
     if (cluster.desiredRevision.equals(cluster.badRevision)
@@ -244,6 +245,7 @@ final class FaultInjector {
       node.agentDownUntil = now;
       node.platformDownUntil = now;
       node.stuckRevision = false;
+      node.reverted = false;
       node.rejectsConfigUpdates = false;
       if (node.staysDown && node.state == State.DOWN) {
         node.staysDown = false;

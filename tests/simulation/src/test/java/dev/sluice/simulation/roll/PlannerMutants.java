@@ -9,7 +9,9 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
@@ -348,9 +350,85 @@ final class PlannerMutants {
                             new NodeHistory.Attempts(
                                 node.attempts().restarts(), 0, node.attempts().updatedAt())))),
         new Mutant<>(
+            "forgets the command of an earlier roller",
+            Set.of(RollInvariant.ONE_COMMAND_AT_A_TIME),
+            () -> recoverSteps(step -> step.isRunning() ? step.pending(step.since()) : step)),
+        new Mutant<>(
+            "runs no beforeStop hook",
+            Set.of(RollInvariant.STEPS_RUN_IN_ORDER),
+            () ->
+                recover(
+                    history ->
+                        history.withMaintenanceSteps(
+                            history.maintenance().steps().stream()
+                                .filter(step -> step != MaintenanceStep.BEFORE_STOP)
+                                .toList()))),
+        new Mutant<>(
+            "repeats the rollback hook",
+            Set.of(RollInvariant.ROLLBACK_RUNS_ONCE),
+            () ->
+                recoverSteps(
+                    step ->
+                        step.awaitsRollback() && step.step().stopsNode()
+                            ? step.rewoundTo(MaintenanceStep.ROLLBACK)
+                            : step)),
+        new Mutant<>(
+            "forgets a rollback",
+            Set.of(RollInvariant.ROLLBACK_ONLY_RESTORES),
+            () ->
+                recoverSteps(
+                    step ->
+                        new NodeMaintenance(
+                            step.nodeId(),
+                            step.remaining(),
+                            step.status(),
+                            step.since(),
+                            step.restart(),
+                            step.message(),
+                            Optional.empty()))),
+        new Mutant<>(
+            "forgets the original configs",
+            Set.of(RollInvariant.ROLLBACK_RESTORES_CONFIGS),
+            () ->
+                mutateHistory(
+                    node ->
+                        new NodeHistory(
+                            node.change(),
+                            node.attempts(),
+                            node.startup(),
+                            node.lastRestart(),
+                            node.reverted(),
+                            List.of()))),
+        new Mutant<>(
             "sees no reason to restart",
             Set.of(RollInvariant.ROLL_CONVERGES),
             () -> mutateNodes(node -> withDesiredRevision(node, PlatformStatus::runningRevision))));
+  }
+
+  private static PlannerUnderTest recover(UnaryOperator<RollHistory> mutation) {
+    return new PlannerUnderTest() {
+      @Override
+      public Input mutate(Input input) {
+        return input;
+      }
+
+      @Override
+      public RollHistory recover(RollHistory journaled) {
+        return mutation.apply(journaled);
+      }
+    };
+  }
+
+  private static PlannerUnderTest recoverSteps(UnaryOperator<NodeMaintenance> mutation) {
+    return recover(
+        journaled -> {
+          RollHistory history = journaled;
+          for (NodeMaintenance step : journaled.maintenance().nodes().values()) {
+            NodeMaintenance mutated = mutation.apply(step);
+            history = mutated.equals(step) ? history : history.afterStep(mutated);
+          }
+          return history;
+        });
   }
 
   private static PlannerUnderTest mutateConfigDiff(UnaryOperator<ConfigDiff> mutation) {

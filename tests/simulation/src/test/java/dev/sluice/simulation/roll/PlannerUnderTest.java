@@ -1,10 +1,13 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.MaintenancePlanner;
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.snapshot.ClusterSnapshot;
+import java.util.Optional;
 
 /** The real planner, or a mutant of it that alters the input of every call. */
 @FunctionalInterface
@@ -27,6 +30,16 @@ public interface PlannerUnderTest {
   default RollDecision decide(Input actual) {
     Input input = mutate(actual);
     return Planner.decide(input.snapshot(), input.history(), input.policy());
+  }
+
+  default Optional<NodeMaintenance> nextStep(Input actual) {
+    Input input = mutate(actual);
+    return MaintenancePlanner.next(input.snapshot(), input.history(), input.policy());
+  }
+
+  /** Returns the history that a run continues with. */
+  default RollHistory recover(RollHistory journaled) {
+    return journaled;
   }
 
   /** Returns whether the batch is still safe. */

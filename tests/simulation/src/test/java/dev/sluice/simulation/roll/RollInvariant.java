@@ -81,6 +81,24 @@ public enum RollInvariant {
   PLAN_SHOWS_EVERY_CONFIG_CHANGE,
   /** No node is reconfigured or restarted more often in one roll than the policy allows. */
   RETRIES_ARE_LIMITED,
+  /** No command starts on a node while another one runs there, even after a crash. */
+  ONE_COMMAND_AT_A_TIME,
+
+  /**
+   * A node stops only after its beforeStop hook, which runs once. Each later step finds the node in
+   * the state that the step expects, and a roll finishes only after the last hook.
+   */
+  STEPS_RUN_IN_ORDER,
+
+  /** A rollback hook that has succeeded does not run again for the node in that roll. */
+  ROLLBACK_RUNS_ONCE,
+
+  /** After a rollback has begun, the roll changes no other node, and is never done. */
+  ROLLBACK_ONLY_RESTORES,
+
+  /** A completed rollback leaves the dynamic configs as they were before the roll. */
+  ROLLBACK_RESTORES_CONFIGS,
+
   /** A roll does not complete while the cluster has a node that it cannot manage. */
   UNMANAGED_NODES_ARE_REPORTED,
   /** A roll does not wait while a permanent error hides the cluster. */

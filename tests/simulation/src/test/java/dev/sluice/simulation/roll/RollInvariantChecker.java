@@ -1,6 +1,7 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
@@ -27,6 +28,10 @@ final class RollInvariantChecker {
 
   private final SimKafkaCluster cluster;
   private final RollOutcomeChecker outcomeChecker;
+
+  /** The nodes whose steps began and have yet to stop them. */
+  private final Set<Integer> inMaintenance = new TreeSet<>();
+
   private final Set<Integer> restarting = new TreeSet<>();
   private final Set<Integer> stoppedByRoller = new TreeSet<>();
   private Instant lastStoppedAt = Instant.MIN;
@@ -37,6 +42,19 @@ final class RollInvariantChecker {
   RollInvariantChecker(SimKafkaCluster cluster, RollOutcomeChecker outcomeChecker) {
     this.cluster = cluster;
     this.outcomeChecker = outcomeChecker;
+  }
+
+  /** A rollback restarts nodes that never came back, and restores configs with new attempts. */
+  void onRollbackBegan() {
+    afterHalt();
+  }
+
+  /** A stop is decided again after its hook, or after its command has failed. */
+  void onStopDeferred(int nodeId) {
+    inMaintenance.add(nodeId);
+    lastRestartReasons.remove(nodeId);
+    restarting.remove(nodeId);
+    stoppedByRoller.remove(nodeId);
   }
 
   /** After a halt, the roller may repair or start other nodes than those it was waiting for. */
@@ -60,12 +78,14 @@ final class RollInvariantChecker {
     // The pause after a restart outside the roll ends by itself.
     boolean waits =
         decision instanceof RollDecision.Wait wait
-            && !(wait.reason() instanceof WaitReason.ConcurrentRoll);
+            && !(wait.reason() instanceof WaitReason.ConcurrentRoll)
+            && !(wait.reason() instanceof WaitReason.MaintenanceInProgress)
+            && decision.nodes().stream().noneMatch(NodeAssessment::needsRepair);
     RollInvariant.PERMANENT_ERRORS_END_WAITING.require(
         !(cluster.rejectsCredentials && waits), decision::message);
   }
 
-  void beforeAction(RollDecision.Execute action, boolean forbidOutages) {
+  void beforeAction(RollDecision.Execute action, boolean forbidOutages, boolean rollingBack) {
     List<SimNode> stopped = new ArrayList<>();
     for (Map.Entry<Integer, RequiredAction> target : action.targets().entrySet()) {
       SimNode node = cluster.nodes.get(target.getKey());
@@ -79,6 +99,7 @@ final class RollInvariantChecker {
           stoppedByRoller.add(node.id);
           lastStoppedAt = cluster.time.now();
         }
+        inMaintenance.remove(node.id);
         lastRestartReasons.put(node.id, reasons);
         restartCompleted.remove(node.id);
       } else {
@@ -86,7 +107,9 @@ final class RollInvariantChecker {
       }
     }
     checkNoOtherRestartPending(action);
-    cluster.clients.ifPresent(model -> model.beforeAction(action, outcomeChecker::isUnderRepair));
+    if (!rollingBack) {
+      cluster.clients.ifPresent(model -> model.beforeAction(action, outcomeChecker::isUnderRepair));
+    }
     stopped.forEach(node -> outcomeChecker.beforeStop(node, action.targets().keySet()));
     checkQuorum(stopped);
     checkDesiredVoters(stopped);
@@ -158,10 +181,11 @@ final class RollInvariantChecker {
       case RestartReason.StaticConfigChanged _ -> cluster.configs.isPresent();
       case RestartReason.Requested _ ->
           outcomeChecker.awaitsRequestedRestart(node.id)
+              || inMaintenance.contains(node.id)
               || node.state == State.DOWN
               || !isBeforeRaceWindow(node.processStartedAt);
       case RestartReason.Repair _ -> outcomeChecker.isUnderRepair(node.id);
-      case RestartReason.Rollback _ -> false; // This simulation has no rollback hook.
+      case RestartReason.Rollback _ -> outcomeChecker.isUnderRepair(node.id);
     };
   }
 

@@ -76,6 +76,7 @@ final class RollOutcomeChecker {
   private boolean firstBrokerPassed;
   private boolean restartsRequested;
   private boolean acted;
+  private boolean rollingBack;
   private boolean sawLeader;
   private SimHealth before = SimHealth.UNKNOWN;
   private Optional<SimHealth> previous = Optional.empty();
@@ -94,6 +95,7 @@ final class RollOutcomeChecker {
     firstBrokerPassed = false;
     unverified.values().forEach(restart -> restart.forThisRequest = false);
     acted = false;
+    rollingBack = false;
     journaledHarm = Harm.NONE;
   }
 
@@ -140,10 +142,19 @@ final class RollOutcomeChecker {
         checkVerified(cluster.nodes.get(node.nodeId()), restart, policy);
       }
     }
-    if (decision instanceof RollDecision.Done || decision instanceof RollDecision.Execute) {
+    if (!rollingBack
+        && (decision instanceof RollDecision.Done || decision instanceof RollDecision.Execute)) {
       RollInvariant.UNCONTROLLED_SHUTDOWN_HALTS.require(
           harm.uncontrolledShutdown().isEmpty(), harm.uncontrolledShutdown()::orElseThrow);
     }
+  }
+
+  /** The restart that follows is a repair, and the harm so far is reported after it. */
+  void onRollbackBegan(int nodeId) {
+    rollingBack = true;
+    unverified.computeIfAbsent(nodeId, _ -> new Restart(Instant.MIN, false, true, List.of()))
+            .halted =
+        true;
   }
 
   void onLossAccepted(int nodeId) {
@@ -154,7 +165,8 @@ final class RollOutcomeChecker {
   void afterObservationJournaled(RollDecision decision) {
     journaledHarm = harm;
     for (NodeAssessment node : decision.nodes()) {
-      if (node.change() instanceof NodeChange.Untouched) {
+      if (node.change() instanceof NodeChange.Untouched
+          || node.change() instanceof NodeChange.Suspended) {
         // Only a restart that never began may be forgotten.
         Instant stoppedAt = cluster.nodes.get(node.nodeId()).stoppedAt;
         unverified.computeIfPresent(
@@ -263,7 +275,9 @@ final class RollOutcomeChecker {
     RESTARTED_NODES_ARE_VERIFIED.require(
         node.isServing()
             && node.processStartedAt.isAfter(restart.decidedAt)
-            && (node.defect == Defect.NONE || node.defect == Defect.UNREACHABLE)
+            && (node.defect == Defect.NONE
+                || node.defect == Defect.UNREACHABLE
+                || (rollingBack && node.defect == Defect.OLD_VERSION))
             && !(cluster.faults.identifiesStorage()
                 && restart.wasServing
                 && node.storageLostAt.isAfter(restart.decidedAt))
@@ -272,7 +286,7 @@ final class RollOutcomeChecker {
     for (SimPartition partition : restart.preferred) {
       RESTARTED_NODES_ARE_VERIFIED.require(
           !isUndisturbed(partition, restart)
-              || (node.defect == Defect.NONE
+              || (node.defect != Defect.UNREACHABLE
                   && partition.leader == node.id
                   && !partition.leaderSince.plus(policy.timeouts().minReadyTime()).isAfter(now)),
           () -> "accepted %s with %s".formatted(node, partition));

@@ -38,6 +38,7 @@ public final class RollSimulation implements Simulation {
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
   private final SimKafkaCluster cluster;
+  private final SimCommands commands;
   private final SimRoller roller;
   private final FaultInjector faultInjector;
   private final RollInvariantChecker checker;
@@ -56,7 +57,8 @@ public final class RollSimulation implements Simulation {
     }
     var outcomeChecker = new RollOutcomeChecker(cluster);
     checker = new RollInvariantChecker(cluster, outcomeChecker);
-    roller = new SimRoller(cluster, planner, checker, outcomeChecker, onDecision);
+    commands = new SimCommands(cluster, random.oneIn(2));
+    roller = new SimRoller(cluster, commands, planner, checker, outcomeChecker, onDecision);
     if (seed % CLIENT_SEED_INTERVAL == 2 || (faults.calm() && random.oneIn(2))) {
       cluster.clients = Optional.of(new SimClients(cluster));
       roller.soakFor(Duration.ofSeconds(random.oneIn(3) ? 30 : 0));
@@ -87,6 +89,7 @@ public final class RollSimulation implements Simulation {
     runUntil(end);
     trace.append(time.now() + " faults removed");
     faultInjector.heal();
+    commands.heal();
     roller.startFinalRoll();
     Instant deadline = time.now().plus(CONVERGENCE_TIMEOUT);
     while (!hasConverged()) {

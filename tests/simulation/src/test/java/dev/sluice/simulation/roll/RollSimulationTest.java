@@ -36,12 +36,11 @@ class RollSimulationTest {
   private static final long ACCEPTANCE_SEED_COUNT = 20_000;
 
   /**
-   * States and reasons that need commands or options which this simulation lacks. Failed rechecks
-   * are counted as dropped decisions instead.
+   * States and reasons that need options which this simulation lacks. Failed rechecks are counted
+   * as dropped decisions instead.
    */
   private static final Set<Class<?>> EXCLUDED_FROM_COVERAGE =
       Set.of(
-          NodeChange.Suspended.class,
           BlockReason.OnlyCopy.class,
           BlockReason.Skipped.class,
           BlockReason.StaleDecision.class,

@@ -46,15 +46,13 @@ final class SimClients {
   /** The revisions and updates that break clients, by name. */
   private final Map<String, Symptom> badChanges = new HashMap<>();
 
-  private final Map<Integer, String> appliedUpdates = new HashMap<>();
   private final Map<Integer, Instant> canaryOutageEnds = new HashMap<>();
 
   /** The bad change that the roller gave to each broker whose clients had always worked. */
   private final Map<Integer, String> victims = new TreeMap<>();
 
   private final Set<Integer> everBroken = new TreeSet<>();
-  private String desiredUpdate = "u0";
-  private int updates;
+  private int updates = 1;
 
   SimClients(SimKafkaCluster cluster) {
     this.cluster = cluster;
@@ -69,7 +67,7 @@ final class SimClients {
   void injectFault(SimNode node) {
     if (random.oneIn(2)) {
       deployUpdate();
-      maybeMakeBad(desiredUpdate);
+      maybeMakeBad(cluster.desiredUpdate);
     } else {
       canaryOutageEnds.put(node.id, cluster.time.now().plus(random.durationMs(2_000, 60_000)));
     }
@@ -86,7 +84,7 @@ final class SimClients {
   }
 
   private void deployUpdate() {
-    desiredUpdate = "u" + ++updates;
+    cluster.desiredUpdate = "u" + ++updates;
     cluster.nodes.forEach(node -> node.pendingConfigUpdate |= node.broker);
   }
 
@@ -96,23 +94,19 @@ final class SimClients {
 
   void heal() {
     canaryOutageEnds.clear();
-    if (isBad(desiredUpdate)) {
+    if (isBad(cluster.desiredUpdate)) {
       deployUpdate();
     }
   }
 
   /** Undoes the changes that have broken a node which the roll does not track. */
   void repairByHand(SimNode node) {
-    if (isBad(appliedUpdate(node))) {
-      appliedUpdates.remove(node.id);
+    if (isBad(node.appliedUpdate)) {
+      node.appliedUpdate = "u0";
     }
     if (isBroken(node) && node.isServing()) {
       cluster.restartByHand(node);
     }
-  }
-
-  void onUpdateApplied(SimNode node) {
-    appliedUpdates.put(node.id, desiredUpdate);
   }
 
   boolean isBroken(SimNode node) {
@@ -124,11 +118,7 @@ final class SimClients {
   private boolean has(SimNode node, Symptom symptom) {
     return node.broker
         && (badChanges.get(node.runningRevision) == symptom
-            || badChanges.get(appliedUpdate(node)) == symptom);
-  }
-
-  private String appliedUpdate(SimNode node) {
-    return appliedUpdates.getOrDefault(node.id, "u0");
+            || badChanges.get(node.appliedUpdate) == symptom);
   }
 
   void afterEvent() {
@@ -156,7 +146,7 @@ final class SimClients {
         () -> "changed %s after breaking %s".formatted(healthy, victims));
 
     boolean update = action.stage() == RollStage.RECONFIGURE;
-    String change = update ? desiredUpdate : cluster.desiredRevision;
+    String change = update ? cluster.desiredUpdate : cluster.desiredRevision;
     if (isBad(change) && (update || cluster.desiredSince.isBefore(settled))) {
       List<SimNode> brokers = healthy.stream().filter(node -> node.broker).toList();
       // A first broker that was already broken cannot reveal the change.
@@ -170,7 +160,7 @@ final class SimClients {
   }
 
   private boolean carries(SimNode node, String change) {
-    return node.runningRevision.equals(change) || appliedUpdate(node).equals(change);
+    return node.runningRevision.equals(change) || node.appliedUpdate.equals(change);
   }
 
   /** Observes the clients for one run, as {@code CheckObserver} does. */

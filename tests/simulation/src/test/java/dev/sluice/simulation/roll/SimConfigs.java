@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -48,6 +49,11 @@ final class SimConfigs {
     Map<String, Long> loaded = Map.of();
   }
 
+  /** A dynamic config before the roll changed it. The owner is a node, or -1 for the cluster. */
+  private record Original(
+      int owner, Map<String, Long> level, String key, Optional<Long> value, long operatorChanges) {}
+
+  private final List<Original> originals = new ArrayList<>();
   private final SimKafkaCluster cluster;
   private final SeededRandom random;
   private final List<NodeConfig> nodeConfigs = new ArrayList<>();
@@ -145,6 +151,26 @@ final class SimConfigs {
         ConfigFileChanges.between(loaded, desired));
   }
 
+  void onNewRoll() {
+    originals.clear();
+  }
+
+  /** Applies a rollback's update, which needs no approval. */
+  void restore(int nodeId, List<ConfigOperation> operations) {
+    NodeConfig nodeConfig = nodeConfigs.get(nodeId);
+    operations.forEach(operation -> apply(nodeConfig, operation));
+  }
+
+  /** Checks that every dynamic config is back that only the roll has changed. */
+  void checkRestored() {
+    for (Original original : originals) {
+      RollInvariant.ROLLBACK_RESTORES_CONFIGS.require(
+          original.operatorChanges() != operatorChanges
+              || Optional.ofNullable(original.level().get(original.key())).equals(original.value()),
+          original::toString);
+    }
+  }
+
   /** Applies the dynamic updates of a decision and checks what it changes. */
   void onAction(RollDecision.Execute action, RollPolicy policy) {
     action
@@ -160,6 +186,7 @@ final class SimConfigs {
                   String key = operation.key();
                   long before = effectiveValue(nodeConfig, nodeConfig.loaded, key);
                   checkScope(nodeConfig, operation, policy);
+                  rememberOriginal(id, operation);
                   apply(nodeConfig, operation);
                   checkChange(
                       action,
@@ -184,6 +211,21 @@ final class SimConfigs {
                 }
               }
             });
+  }
+
+  private void rememberOriginal(int nodeId, ConfigOperation operation) {
+    int owner = operation.scope() == ConfigUpdateMode.CLUSTER_WIDE ? -1 : nodeId;
+    var level = owner < 0 ? clusterDefaults : nodeConfigs.get(nodeId).dynamic;
+    String key = operation.key();
+    if (originals.stream().noneMatch(known -> known.owner() == owner && known.key().equals(key))) {
+      originals.add(
+          new Original(
+              owner,
+              level,
+              key,
+              Optional.ofNullable(level.get(key)),
+              changedRecently() ? -1 : operatorChanges));
+    }
   }
 
   private void apply(NodeConfig nodeConfig, ConfigOperation operation) {

@@ -35,6 +35,11 @@ final class SimKafkaCluster {
   Optional<SimClients> clients = Optional.empty();
   boolean hasUnmanagedNode;
   boolean rejectsCredentials;
+
+  /** Whether the faults have ended. */
+  boolean healed;
+
+  String desiredUpdate = "u1";
   String desiredRevision = "r0";
   Instant desiredSince;
   String badRevision = "";
@@ -179,7 +184,10 @@ final class SimKafkaCluster {
     node.losesStorageAtStart = false;
     configs.ifPresent(model -> model.onStart(node));
     node.processStartedAt = time.now();
-    node.runningRevision = node.stuckRevision ? node.runningRevision : desiredRevision;
+    node.stoppedByCommand = false;
+    if (!node.stuckRevision) {
+      node.runningRevision = node.reverted ? node.previousRevision : desiredRevision;
+    }
     node.transitionTo(State.STARTING, time.now());
     trace.append(time.now() + " node started: " + node);
     boolean slow = faults.slowStarts() && random.oneIn(6);
@@ -211,8 +219,38 @@ final class SimKafkaCluster {
     trace.append(time.now() + " storage fault " + node.storageFault + ": " + node);
   }
 
+  /** Undoes the change to a node's files, as a rollback hook does. */
+  void revertFiles(SimNode node) {
+    node.reverted = !healed;
+    node.defectAtNextStart = Defect.NONE;
+  }
+
+  void startIfDown(SimNode node) {
+    if (node.state == State.DOWN) {
+      node.staysDown = false;
+      start(node);
+    }
+  }
+
   /** Restarts a node for the roller, which could take a baseline if the node was active. */
   void restartForRoll(SimNode node, boolean wasActive) {
+    beforeStopForRoll(node, wasActive);
+    restart(node);
+  }
+
+  /** Like {@link #restartForRoll}, but leaves the node down. */
+  void stopForRoll(SimNode node, boolean wasActive) {
+    beforeStopForRoll(node, wasActive);
+    node.stoppedByCommand = true;
+    if (node.state != State.DOWN) {
+      restart(node);
+    }
+  }
+
+  private void beforeStopForRoll(SimNode node, boolean wasActive) {
+    if (wasActive && !node.reverted) {
+      node.previousRevision = node.runningRevision;
+    }
     Instant cutoff = time.now().minus(RollInvariantChecker.RACE_WINDOW);
     if (node.state != State.DOWN) {
       node.stoppedAt = time.now();
@@ -236,7 +274,6 @@ final class SimKafkaCluster {
     if (faults.slowCatchUps() && random.oneIn(2)) {
       node.catchesUpAt = time.now().plus(random.durationMs(60_000, 400_000));
     }
-    restart(node);
   }
 
   private void onStarted(SimNode node, int epoch) {
@@ -346,6 +383,7 @@ final class SimKafkaCluster {
   void restartByHand(SimNode node) {
     trace.append(time.now() + " restarted by hand: " + node);
     boolean killedByRoll = node.killed;
+    node.stoppedByCommand = false;
     node.lastFaultAt = time.now();
     restart(node);
     node.killed &= killedByRoll;
@@ -383,7 +421,7 @@ final class SimKafkaCluster {
     time.schedule(
         random.durationMs(100, 2_000),
         () -> {
-          if (node.epoch == epoch) {
+          if (node.epoch == epoch && !node.stoppedByCommand) {
             start(node);
           }
         });
@@ -408,7 +446,7 @@ final class SimKafkaCluster {
     time.schedule(
         random.durationMs(1_000, 20_000),
         () -> {
-          if (node.epoch == epoch && !node.staysDown) {
+          if (node.epoch == epoch && !node.staysDown && !node.stoppedByCommand) {
             start(node);
           }
         });

@@ -63,6 +63,19 @@ final class SimNode {
   boolean fenced;
   boolean pendingConfigUpdate;
   boolean staysDown;
+
+  /** Whether the roll's stop command keeps the service manager from starting it again. */
+  boolean stoppedByCommand;
+
+  /** The dynamic update that it has, by name. */
+  String appliedUpdate = "u0";
+
+  /** The revision that it ran before the roll last stopped it, which a rollback brings back. */
+  String previousRevision = "r0";
+
+  /** Whether its next start loads the previous revision. */
+  boolean reverted;
+
   boolean caughtUp = true;
   Instant caughtUpAt;
   Instant agentDownUntil;

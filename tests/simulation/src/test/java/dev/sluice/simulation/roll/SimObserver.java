@@ -48,12 +48,7 @@ import java.util.stream.IntStream;
 /** Observes the simulated cluster for one run, as {@code ClusterObserver} does. */
 final class SimObserver {
 
-  private static final ConfigDiff PENDING_UPDATE =
-      ConfigDiff.of(
-          List.of(
-              new ConfigOperation.Set(
-                  "log.cleaner.threads", ConfigUpdateMode.PER_BROKER, "2", false)),
-          List.of());
+  static final String UPDATE_KEY = "log.cleaner.threads";
 
   /** As in {@code QuorumLossDetector}, a shorter time without a leader passes for an election. */
   private static final Duration ELECTION_GRACE_PERIOD = Duration.ofSeconds(5);
@@ -208,6 +203,23 @@ final class SimObserver {
         now);
   }
 
+  private ConfigDiff pendingUpdate(SimNode node) {
+    return new ConfigDiff(
+        node.pendingConfigUpdate ? List.of(update(cluster.desiredUpdate)) : List.of(),
+        List.of(),
+        List.of(),
+        Set.of(),
+        Map.of(),
+        List.of(),
+        Optional.empty(),
+        true,
+        List.of(update(node.appliedUpdate)));
+  }
+
+  private static ConfigOperation.Set update(String name) {
+    return new ConfigOperation.Set(UPDATE_KEY, ConfigUpdateMode.PER_BROKER, name, false);
+  }
+
   private static Observed<LogRecoveryStatus> recovery(SimNode node, Instant now) {
     if (node.isAgentDown(now) || node.state == State.DOWN) {
       return Observed.missing("the agent is unreachable");
@@ -242,7 +254,7 @@ final class SimObserver {
                 cluster
                     .configs
                     .map(model -> model.compare(node, history, policy))
-                    .orElse(node.pendingConfigUpdate ? PENDING_UPDATE : ConfigDiff.NONE),
+                    .orElseGet(() -> pendingUpdate(node)),
                 now)
             : Observed.missing("no response"),
         responsive ? serverInfo(node, now) : ServerInfo.UNKNOWN,

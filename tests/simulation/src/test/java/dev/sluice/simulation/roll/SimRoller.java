@@ -1,17 +1,23 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.MaintenancePlanner;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.history.HealthHistory;
 import dev.sluice.planner.history.NodeHistory;
+import dev.sluice.planner.history.NodeMaintenance;
 import dev.sluice.planner.history.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
@@ -28,10 +34,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -41,6 +49,7 @@ import java.util.function.Consumer;
 final class SimRoller {
 
   private final SimKafkaCluster cluster;
+  private final SimCommands commands;
   private final PlannerUnderTest planner;
   private final RollInvariantChecker checker;
   private final RollOutcomeChecker outcomeChecker;
@@ -64,11 +73,13 @@ final class SimRoller {
 
   SimRoller(
       SimKafkaCluster cluster,
+      SimCommands commands,
       PlannerUnderTest planner,
       RollInvariantChecker checker,
       RollOutcomeChecker outcomeChecker,
       Consumer<RollDecision> onDecision) {
     this.cluster = cluster;
+    this.commands = commands;
     this.planner = planner;
     this.checker = checker;
     this.outcomeChecker = outcomeChecker;
@@ -124,7 +135,14 @@ final class SimRoller {
     }
   }
 
+  /** Like {@code RollRunner}, refuses to abandon a node in the middle of its steps. */
   private void newRequest(boolean withReason) {
+    if (!journal.maintenance().canBeAbandoned()) {
+      return;
+    }
+    commands.onNewRoll();
+    cluster.configs.ifPresent(SimConfigs::onNewRoll);
+    cluster.nodes.forEach(node -> node.reverted = false);
     if (!finalRoll) {
       policy =
           policy.withSkippedNodes(
@@ -166,8 +184,15 @@ final class SimRoller {
   private RollHistory replayJournal() {
     Map<Integer, NodeHistory> nodes = new HashMap<>(journal.nodes());
     nodes.replaceAll((_, node) -> node.withoutProgress());
-    return RollHistory.EMPTY
-        .withManagedConfigs(journal.managedConfigs())
+    return new RollHistory(
+            new TreeMap<>(),
+            Optional.empty(),
+            Optional.empty(),
+            journal.managedConfigs(),
+            journal.maintenance(),
+            Map.of(),
+            HealthHistory.NONE)
+        .withMaintenanceSteps(commands.steps)
         .withNodes(nodes, journal.lastActionAt())
         .withHealth(
             new HealthHistory(
@@ -193,6 +218,7 @@ final class SimRoller {
       return false;
     }
     cluster.trace.append(time.now() + " roller crashed");
+    commands.onRollerCrashed();
     schedule(2_000, 40_000, this::startRun);
     return true;
   }
@@ -202,10 +228,60 @@ final class SimRoller {
     private final SimObserver observer = new SimObserver(cluster, requests);
     private final Map<Integer, Instant> startTimes = new HashMap<>();
     private Instant externalRestartAt = Instant.MIN;
-    private RollHistory history = replayJournal();
+    private RollHistory history = planner.recover(replayJournal());
+    private boolean resumed;
 
     void poll() {
-      observe(2_000, this::decide);
+      Map<NodeMaintenance, StepResult> results = new LinkedHashMap<>();
+      for (NodeMaintenance step : history.maintenance().unfinished()) {
+        if (step.isRunning()) {
+          commands
+              .poll(cluster.nodes.get(step.nodeId()), step.step(), step.since())
+              .ifPresent(result -> results.put(step, result));
+        }
+      }
+      observe(2_000, input -> advance(results, input.snapshot()));
+    }
+
+    /** Takes the steps that the results and the observation allow, and then decides. */
+    private void advance(Map<NodeMaintenance, StepResult> results, ClusterSnapshot snapshot) {
+      if (!resumed) {
+        resumed = true;
+        MaintenancePlanner.resume(history, time.now()).forEach(this::journalStep);
+      }
+      results.forEach(
+          (step, result) -> journalStep(MaintenancePlanner.onResult(step, result, time.now())));
+      Optional<NodeMaintenance> next;
+      while ((next = planner.nextStep(new Input(snapshot, history, policy))).isPresent()) {
+        journalStep(next.get());
+        if (maybeCrash()) {
+          return;
+        }
+        startCommand(next.get());
+      }
+      decide(new Input(snapshot, history, policy));
+    }
+
+    private void journalStep(NodeMaintenance step) {
+      cluster.trace.append(time.now() + " " + step.message());
+      if (step.isRunning() && step.step() == MaintenanceStep.ROLLBACK) {
+        checker.onRollbackBegan();
+        outcomeChecker.onRollbackBegan(step.nodeId());
+      } else if (step.awaitsBatch()) {
+        checker.onStopDeferred(step.nodeId());
+      }
+      history = history.afterStep(step);
+      journal = journal.withMaintenanceSteps(commands.steps).afterStep(step);
+    }
+
+    private void startCommand(NodeMaintenance step) {
+      if (step.isRunning()) {
+        commands.start(
+            cluster.nodes.get(step.nodeId()),
+            step.step(),
+            step.since(),
+            step.restart().filter(Restart::wasActive).isPresent());
+      }
     }
 
     private void observe(int maxDurationMs, Consumer<Input> next) {
@@ -261,7 +337,7 @@ final class SimRoller {
         outcomeChecker.afterObservationJournaled(decision);
         observe(1_000, fresh -> recheck(batch, fresh));
       } else {
-        apply(decision);
+        apply(decision, List.of());
       }
     }
 
@@ -269,7 +345,14 @@ final class SimRoller {
     private void recheck(RollDecision.Execute batch, Input fresh) {
       if (fresh.snapshot().obstacles().concurrentRoll().isEmpty()
           && planner.recheck(batch, fresh)) {
-        apply(batch.withChecksFrom(fresh.snapshot()));
+        List<NodeMaintenance> steps = MaintenancePlanner.begin(batch, history);
+        if (steps.stream().anyMatch(step -> step.step() == MaintenanceStep.BEFORE_STOP)) {
+          steps.forEach(this::journalStep);
+          steps.forEach(this::startCommand);
+          schedule(500, 3_000, this::poll);
+        } else {
+          apply(batch.withChecksFrom(fresh.snapshot()), steps);
+        }
       } else {
         cluster.trace.append(time.now() + " dropped: " + batch.message());
         droppedDecisions++;
@@ -277,9 +360,10 @@ final class SimRoller {
       }
     }
 
-    private void apply(RollDecision decision) {
+    private void apply(RollDecision decision, List<NodeMaintenance> steps) {
       history = history.after(decision);
       journal = history;
+      steps.forEach(this::journalStep);
       onDecision.accept(decision);
       trace(decision);
       outcomeChecker.afterJournaled(decision, policy);
@@ -287,43 +371,64 @@ final class SimRoller {
         checker.afterHalt();
       }
       done = decision instanceof RollDecision.Done;
+      if (done) {
+        commands.checkComplete();
+      }
       if (maybeCrash()) {
         return;
       }
       switch (decision) {
-        case RollDecision.Execute batch -> schedule(20, 1_000, () -> execute(batch));
+        case RollDecision.Execute batch -> schedule(20, 1_000, () -> execute(batch, steps));
         case RollDecision.Wait _ -> schedule(1_500, 9_000, this::poll);
         case RollDecision.Done _ -> schedule(5_000, 30_000, SimRoller.this::startNextRoll);
         case RollDecision.Halt halt -> {
           journal = journal.afterHalt();
           outcomeChecker.onHaltReported();
-          schedule(5_000, 120_000, () -> continueAfterHalt(halt.reason()));
+          if (halt.reason() instanceof HaltReason.RolledBack) {
+            cluster.configs.ifPresent(SimConfigs::checkRestored);
+            journal = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
+            newRequest(!requests.isEmpty());
+          }
+          schedule(5_000, 120_000, () -> continueAfterHalt(halt.reason().condition()));
         }
       }
     }
 
-    private void execute(RollDecision.Execute batch) {
-      checker.beforeAction(batch, policy.forbidOutages());
-      cluster.configs.ifPresent(model -> model.onAction(batch, policy));
+    private void execute(RollDecision.Execute batch, List<NodeMaintenance> steps) {
+      boolean rollingBack = history.maintenance().isRollingBack();
+      checker.beforeAction(batch, policy.forbidOutages(), rollingBack);
+      if (!rollingBack) {
+        cluster.configs.ifPresent(model -> model.onAction(batch, policy));
+      }
       batch
           .targets()
           .forEach(
-              (id, action) ->
-                  executeOnNode(cluster.nodes.get(id), action, batch.nodes().get(id).isActive()));
+              (id, action) -> {
+                SimNode node = cluster.nodes.get(id);
+                if (rollingBack) {
+                  restoreConfigs(node, action);
+                } else if (node.pendingConfigUpdate && !node.rejectsConfigUpdates) {
+                  node.pendingConfigUpdate = false;
+                  node.appliedUpdate = cluster.desiredUpdate;
+                }
+                if (action instanceof RequiredAction.Restart && steps.isEmpty()) {
+                  cluster.restartForRoll(node, batch.nodes().get(id).isActive());
+                }
+              });
+      steps.forEach(this::startCommand);
       schedule(500, 3_000, this::poll);
     }
   }
 
-  private void executeOnNode(SimNode node, RequiredAction requiredAction, boolean wasActive) {
-    if (node.pendingConfigUpdate && !node.rejectsConfigUpdates) {
-      node.pendingConfigUpdate = false;
-      cluster.clients.ifPresent(model -> model.onUpdateApplied(node));
-    }
-    switch (requiredAction) {
-      case RequiredAction.Restart _ -> cluster.restartForRoll(node, wasActive);
-      case RequiredAction.Reconfigure _ -> {}
-      case RequiredAction.None _, RequiredAction.Undetermined _ ->
-          throw new IllegalStateException("Action is not executable: " + requiredAction);
+  private void restoreConfigs(SimNode node, RequiredAction action) {
+    if (action instanceof RequiredAction.Reconfigure(var operations)
+        && !node.rejectsConfigUpdates) {
+      if (cluster.configs.isPresent()) {
+        cluster.configs.get().restore(node.id, operations);
+      } else {
+        node.appliedUpdate = ((ConfigOperation.Set) operations.getFirst()).value();
+        node.pendingConfigUpdate = true;
+      }
     }
   }
 
