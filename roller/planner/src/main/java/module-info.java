@@ -3,12 +3,13 @@ module dev.sluice.planner {
   requires static transitive org.jspecify;
 
   exports dev.sluice.planner;
+  exports dev.sluice.planner.act;
   exports dev.sluice.planner.batching;
   exports dev.sluice.planner.change;
   exports dev.sluice.planner.config;
-  exports dev.sluice.planner.history;
+  exports dev.sluice.planner.journal;
   exports dev.sluice.planner.model;
+  exports dev.sluice.planner.observe;
   exports dev.sluice.planner.policy;
   exports dev.sluice.planner.safety;
-  exports dev.sluice.planner.snapshot;
 }

@@ -3,7 +3,7 @@ package dev.sluice.app.roller;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.kubernetes.KubernetesRollContext;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.Placeholders;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.session.RollEnvironment;

@@ -8,7 +8,7 @@ import dev.sluice.app.cli.roller.RollCommand;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfigLoader;
-import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollOptions;

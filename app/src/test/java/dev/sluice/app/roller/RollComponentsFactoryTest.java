@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.session.RollNodeResolver;
 import dev.sluice.roller.verify.VerifySettings;

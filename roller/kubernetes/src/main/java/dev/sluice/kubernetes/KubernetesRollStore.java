@@ -4,7 +4,7 @@ import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
 import dev.sluice.kubernetes.observe.PodWatcher;
-import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollStore;
 import java.io.Closeable;

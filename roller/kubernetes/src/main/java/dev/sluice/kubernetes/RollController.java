@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
-import dev.sluice.planner.history.HaltSnapshot;
+import dev.sluice.planner.journal.HaltSnapshot;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;

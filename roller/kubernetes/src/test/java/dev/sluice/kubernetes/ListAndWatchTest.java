@@ -9,7 +9,7 @@ import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.observe.PodWatcher;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.client.ConfigBuilder;

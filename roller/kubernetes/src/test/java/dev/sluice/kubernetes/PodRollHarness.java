@@ -7,7 +7,7 @@ import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.RollEventPublisher;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;

@@ -8,7 +8,7 @@ import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollOutcome;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.client.KubernetesClient;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.Platform.ProcessExit;
 import dev.sluice.roller.RollNode;

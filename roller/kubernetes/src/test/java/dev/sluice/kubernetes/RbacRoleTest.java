@@ -12,7 +12,7 @@ import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;

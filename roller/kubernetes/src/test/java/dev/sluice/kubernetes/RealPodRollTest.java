@@ -15,7 +15,7 @@ import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.restart.PodEvictor;
 import dev.sluice.kubernetes.restart.RestartAnnotationCleaner;
-import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollOutcome;
 import io.fabric8.kubernetes.api.model.Secret;

@@ -1,13 +1,13 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.history.EvictionApprovals;
-import dev.sluice.planner.history.EvictionApprovals.Approval;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.EvictionApprovals;
+import dev.sluice.planner.journal.EvictionApprovals.Approval;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -1,13 +1,15 @@
 package dev.sluice.planner;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.plan.NextStepPlanner;
+import dev.sluice.planner.plan.RollPlanBuilder;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

@@ -3,7 +3,7 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;

@@ -2,7 +2,7 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.policy.RollPolicy;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,13 +2,13 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.NodeStatus;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 

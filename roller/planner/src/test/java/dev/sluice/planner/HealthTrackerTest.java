@@ -4,15 +4,15 @@ import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.change.Check;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ShutdownReport;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;

@@ -2,10 +2,10 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.Obstacles;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;

@@ -2,8 +2,9 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.act.MaintenancePlanner;
+import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.StepResult;

@@ -2,12 +2,12 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollPlan.BatchConflict;
 import dev.sluice.planner.model.RollPlan.Step;
+import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.PartitionTable;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

@@ -2,11 +2,11 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.observe.QuorumStatus;
+import dev.sluice.planner.observe.QuorumStatus.Replica;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.QuorumStatus;
-import dev.sluice.planner.snapshot.QuorumStatus.Replica;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;

@@ -4,7 +4,7 @@ import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.change.RestartReason;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;

@@ -2,10 +2,10 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.observe.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

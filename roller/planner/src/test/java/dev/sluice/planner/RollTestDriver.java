@@ -2,15 +2,15 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

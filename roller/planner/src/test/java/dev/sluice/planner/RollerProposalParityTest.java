@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.LocalTime;

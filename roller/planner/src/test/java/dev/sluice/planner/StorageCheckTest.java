@@ -5,14 +5,14 @@ import static dev.sluice.planner.MockCluster.storageReport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.config.ConfigApprovals;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.UnverifiedChecks;
+import dev.sluice.planner.observe.StorageReport;
+import dev.sluice.planner.observe.StorageReport.Directory;
+import dev.sluice.planner.observe.StorageReport.Log;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
-import dev.sluice.planner.snapshot.StorageReport;
-import dev.sluice.planner.snapshot.StorageReport.Directory;
-import dev.sluice.planner.snapshot.StorageReport.Log;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

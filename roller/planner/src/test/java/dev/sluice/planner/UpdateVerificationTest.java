@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState.CatchingUp;
 import dev.sluice.planner.model.RollDecision;

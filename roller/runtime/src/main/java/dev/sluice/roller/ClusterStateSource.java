@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 

@@ -1,9 +1,9 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.history.RollHistory;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.Observed.Known;
-import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

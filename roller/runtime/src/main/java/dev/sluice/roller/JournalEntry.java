@@ -2,11 +2,11 @@ package dev.sluice.roller;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import dev.sluice.planner.history.ClusterHealth;
-import dev.sluice.planner.history.HaltSnapshot;
-import dev.sluice.planner.history.NodeHistory;
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.ClusterHealth;
+import dev.sluice.planner.journal.HaltSnapshot;
+import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.RollDecision;

@@ -1,7 +1,7 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.history.HealthHistory;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.HealthHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import java.util.Optional;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.observe.LogRecoveryStatus;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ExecutionException;

@@ -1,12 +1,12 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.MaintenancePlanner;
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.act.MaintenancePlanner;
+import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.StepResult;
+import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

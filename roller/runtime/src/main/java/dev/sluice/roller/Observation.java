@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.observe.ClusterSnapshot;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.observe.PlatformStatus;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.history.ManagedConfigs;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.ManagedConfigs;
+import dev.sluice.planner.journal.RollHistory;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.Optional;

@@ -1,20 +1,20 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.MaintenancePlanner;
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.act.MaintenancePlanner;
 import dev.sluice.planner.change.Check;
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.PartitionTable;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
 import java.time.Duration;
 import java.time.Instant;

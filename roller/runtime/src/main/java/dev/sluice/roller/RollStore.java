@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.journal.ManagedConfigs;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Optional;

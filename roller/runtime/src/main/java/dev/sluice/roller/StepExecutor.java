@@ -1,6 +1,6 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.StepResult;
 import java.io.IOException;

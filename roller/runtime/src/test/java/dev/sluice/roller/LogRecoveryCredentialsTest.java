@@ -2,8 +2,8 @@ package dev.sluice.roller;
 
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import dev.sluice.planner.snapshot.LogRecoveryStatus;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.LogRecoveryStatus;
+import dev.sluice.planner.observe.NodeRole;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;

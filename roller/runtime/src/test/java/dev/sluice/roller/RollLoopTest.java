@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.sluice.planner.history.ManagedConfigs;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.ManagedConfigs;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;

@@ -35,7 +35,7 @@ class PackageStructureTest {
 
       protocol: rewrite > scan > .
 
-      planner: . > safety history > policy > model > change > batching snapshot > config
+      planner: . > act > plan > classify > verify > safety journal > policy > model > change > batching observe > config
 
       roller: session > cluster platform recovery status store > cluster.partition verify > cluster.client > .
 

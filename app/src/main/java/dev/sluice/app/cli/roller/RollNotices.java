@@ -1,6 +1,6 @@
 package dev.sluice.app.cli.roller;
 
-import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.RollOptions;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.ResourceNames;
-import dev.sluice.planner.history.EvictionApprovals;
+import dev.sluice.planner.journal.EvictionApprovals;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.sluice.kubernetes.model;
 
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Map;

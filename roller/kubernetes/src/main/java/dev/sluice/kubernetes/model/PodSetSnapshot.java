@@ -1,6 +1,6 @@
 package dev.sluice.kubernetes.model;
 
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.model.TextExcerpts;
 import dev.sluice.planner.config.DesiredConfig;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.Placeholders;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.DesiredConfigSource;

@@ -13,7 +13,7 @@ import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.DesiredConfigSource;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;

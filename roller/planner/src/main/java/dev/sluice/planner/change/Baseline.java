@@ -1,10 +1,10 @@
 package dev.sluice.planner.change;
 
-import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.ListenerProperty;
-import dev.sluice.planner.snapshot.ListenerReport;
-import dev.sluice.planner.snapshot.NodeChecks;
-import dev.sluice.planner.snapshot.StorageReport;
+import dev.sluice.planner.observe.CanaryStatus;
+import dev.sluice.planner.observe.ListenerProperty;
+import dev.sluice.planner.observe.ListenerReport;
+import dev.sluice.planner.observe.NodeChecks;
+import dev.sluice.planner.observe.StorageReport;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.sluice.planner.change;
 
-import dev.sluice.planner.snapshot.ShutdownReport;
-import dev.sluice.planner.snapshot.StorageReport;
+import dev.sluice.planner.observe.ShutdownReport;
+import dev.sluice.planner.observe.StorageReport;
 import java.time.Instant;
 import java.util.Optional;
 

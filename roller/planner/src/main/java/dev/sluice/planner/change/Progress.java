@@ -1,6 +1,6 @@
 package dev.sluice.planner.change;
 
-import dev.sluice.planner.snapshot.CanaryStatus;
+import dev.sluice.planner.observe.CanaryStatus;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.sluice.planner.change;
 
-import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.sluice.planner.change;
 
-import dev.sluice.planner.snapshot.PlatformStatus.RestartTrigger;
+import dev.sluice.planner.observe.PlatformStatus.RestartTrigger;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.sluice.planner.model;
 
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Progress;
-import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.sluice.planner.model;
 
-import dev.sluice.planner.snapshot.PartitionCursor;
-import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.observe.PartitionCursor;
+import dev.sluice.planner.observe.PartitionTable;
 import java.util.Collections;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,7 +1,7 @@
 package dev.sluice.planner.model;
 
 import dev.sluice.planner.config.ConfigChange;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
+import dev.sluice.planner.observe.ClusterSnapshot;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.sluice.planner.model;
 
 import dev.sluice.planner.change.NodeChange;
-import dev.sluice.planner.snapshot.ListenerReport;
-import dev.sluice.planner.snapshot.NodeChecks;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.StorageReport;
+import dev.sluice.planner.observe.ListenerReport;
+import dev.sluice.planner.observe.NodeChecks;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.StorageReport;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

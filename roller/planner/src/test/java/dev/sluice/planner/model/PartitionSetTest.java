@@ -2,7 +2,7 @@ package dev.sluice.planner.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.observe.PartitionTable;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

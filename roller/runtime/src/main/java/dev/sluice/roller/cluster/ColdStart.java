@@ -1,15 +1,15 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.change.Restart;
-import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.StepResult;
-import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.Observed.Known;
-import dev.sluice.planner.snapshot.Observed.Missing;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.observe.NodeRole;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.Observed.Missing;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;

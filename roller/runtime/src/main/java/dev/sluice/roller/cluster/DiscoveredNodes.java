@@ -1,6 +1,6 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import java.util.ArrayList;
 import java.util.EnumSet;

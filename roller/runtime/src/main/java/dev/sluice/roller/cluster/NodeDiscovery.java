@@ -1,11 +1,11 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.config.DesiredConfig;
-import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.Observed.Known;
-import dev.sluice.planner.snapshot.Observed.Missing;
-import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.observe.NodeRole;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.Observed.Missing;
+import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.MissingAclCollector;

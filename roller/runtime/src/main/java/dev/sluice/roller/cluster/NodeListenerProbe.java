@@ -1,11 +1,11 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.config.CurrentConfigEntry;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.Observed.Known;
-import dev.sluice.planner.snapshot.Observed.Missing;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.Observed.Missing;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.ApiVersionsProbe;

@@ -1,8 +1,8 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.snapshot.LogRecoveryStatus;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.observe.LogRecoveryStatus;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.roller.RollNode;
 
 /** The results of {@link PendingNodeProbes}. */

@@ -1,7 +1,7 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.snapshot.LogRecoveryStatus;
-import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.observe.LogRecoveryStatus;
+import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.ParallelProbeRunner.PendingProbe;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.Observed.Known;
-import dev.sluice.planner.snapshot.Observed.Missing;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.QuorumStatus;
-import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.observe.NodeRole;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.Observed.Missing;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.QuorumStatus;
+import dev.sluice.planner.observe.QuorumStatus.Replica;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.config.CurrentConfigEntry;
-import dev.sluice.planner.snapshot.QuorumStatus;
-import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.observe.QuorumStatus;
+import dev.sluice.planner.observe.QuorumStatus.Replica;
 import dev.sluice.roller.cluster.client.AdminClients;
 import java.time.Duration;
 import java.util.List;

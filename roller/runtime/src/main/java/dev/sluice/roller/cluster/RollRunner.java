@@ -1,19 +1,19 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.MaintenancePlanner;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.history.ManagedConfigs;
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.act.MaintenancePlanner;
+import dev.sluice.planner.journal.ManagedConfigs;
+import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.StopCheckResult;
+import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.JournalEntry;

@@ -1,9 +1,9 @@
 package dev.sluice.roller.cluster;
 
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.Observed.Known;
-import dev.sluice.planner.snapshot.PartitionTable;
-import dev.sluice.planner.snapshot.QuorumStatus;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
 import java.util.Arrays;

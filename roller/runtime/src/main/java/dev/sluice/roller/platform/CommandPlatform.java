@@ -1,8 +1,8 @@
 package dev.sluice.roller.platform;
 
 import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.StepResult;

@@ -1,7 +1,7 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform.ProcessExit;
 import java.io.IOException;
 import java.time.DateTimeException;

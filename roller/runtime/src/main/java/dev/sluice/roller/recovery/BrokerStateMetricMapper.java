@@ -1,6 +1,6 @@
 package dev.sluice.roller.recovery;
 
-import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.observe.LogRecoveryStatus;
 import java.io.IOException;
 
 /**

@@ -3,7 +3,7 @@ package dev.sluice.roller.recovery;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.observe.LogRecoveryStatus;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;

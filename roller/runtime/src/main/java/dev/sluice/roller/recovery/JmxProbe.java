@@ -1,7 +1,7 @@
 package dev.sluice.roller.recovery;
 
 import dev.sluice.planner.model.PlannerMessageFormat;
-import dev.sluice.planner.snapshot.LogRecoveryStatus;
+import dev.sluice.planner.observe.LogRecoveryStatus;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package dev.sluice.roller.session;
 
 import dev.sluice.planner.change.Restart;
-import dev.sluice.planner.history.NodeMaintenance;
+import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.store;
 
-import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.JournalReplay;
 import dev.sluice.roller.RollJournal;

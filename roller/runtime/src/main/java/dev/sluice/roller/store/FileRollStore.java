@@ -1,6 +1,6 @@
 package dev.sluice.roller.store;
 
-import dev.sluice.planner.history.ManagedConfigs;
+import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollStore;

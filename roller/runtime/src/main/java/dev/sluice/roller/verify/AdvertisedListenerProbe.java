@@ -1,8 +1,8 @@
 package dev.sluice.roller.verify;
 
-import dev.sluice.planner.snapshot.ListenerProperty;
-import dev.sluice.planner.snapshot.ListenerProperty.Kind;
-import dev.sluice.planner.snapshot.ListenerReport.Check;
+import dev.sluice.planner.observe.ListenerProperty;
+import dev.sluice.planner.observe.ListenerProperty.Kind;
+import dev.sluice.planner.observe.ListenerReport.Check;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.NodeConnection;
 import dev.sluice.roller.cluster.client.ParallelProbeRunner;

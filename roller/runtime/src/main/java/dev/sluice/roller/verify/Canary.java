@@ -2,7 +2,7 @@ package dev.sluice.roller.verify;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.sluice.planner.snapshot.CanaryStatus;
+import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.AdminClients;

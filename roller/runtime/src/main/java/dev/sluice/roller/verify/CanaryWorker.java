@@ -1,8 +1,8 @@
 package dev.sluice.roller.verify;
 
 import dev.sluice.planner.model.PlannerMessageFormat;
-import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.CanaryStatus.Counts;
+import dev.sluice.planner.observe.CanaryStatus;
+import dev.sluice.planner.observe.CanaryStatus.Counts;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.ClientSettings;

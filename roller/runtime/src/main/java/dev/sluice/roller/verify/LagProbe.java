@@ -1,7 +1,7 @@
 package dev.sluice.roller.verify;
 
-import dev.sluice.planner.snapshot.PartitionTable;
-import dev.sluice.planner.snapshot.ReplicaLag;
+import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.roller.cluster.client.EndOffsets;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,17 +1,17 @@
 package dev.sluice.roller.verify;
 
 import dev.sluice.planner.change.Change;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.ListenerProperty;
+import dev.sluice.planner.observe.ListenerProperty.Kind;
+import dev.sluice.planner.observe.ListenerReport;
+import dev.sluice.planner.observe.ListenerReport.Check;
+import dev.sluice.planner.observe.NodeStatus;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.ListenerProperty;
-import dev.sluice.planner.snapshot.ListenerProperty.Kind;
-import dev.sluice.planner.snapshot.ListenerReport;
-import dev.sluice.planner.snapshot.ListenerReport.Check;
-import dev.sluice.planner.snapshot.NodeStatus;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.Observed.Known;
-import dev.sluice.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.AdminClients;

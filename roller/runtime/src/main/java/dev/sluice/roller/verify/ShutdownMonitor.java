@@ -1,12 +1,12 @@
 package dev.sluice.roller.verify;
 
 import dev.sluice.planner.change.Restart;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.NodeStatus;
-import dev.sluice.planner.snapshot.Observed.Known;
-import dev.sluice.planner.snapshot.PartitionTable;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.ShutdownReport;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.NodeStatus;
+import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.NodeConnection;

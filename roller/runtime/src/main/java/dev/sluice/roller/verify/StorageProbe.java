@@ -1,7 +1,7 @@
 package dev.sluice.roller.verify;
 
-import dev.sluice.planner.snapshot.PartitionTable;
-import dev.sluice.planner.snapshot.StorageReport.Log;
+import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.StorageReport.Log;
 import dev.sluice.roller.cluster.client.EndOffsets;
 import dev.sluice.roller.cluster.client.NodeConnection;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package dev.sluice.roller.verify;
 
 import dev.sluice.planner.change.Check;
-import dev.sluice.planner.history.NodeHistory;
-import dev.sluice.planner.snapshot.NodeChecks.HookResult;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.Observed.Known;
+import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.observe.NodeChecks.HookResult;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.ParallelProbeRunner;
 import java.io.IOException;

@@ -7,12 +7,12 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.DesiredConfig;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.observe.NodeRole;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.ProcessState;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;

@@ -2,12 +2,12 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.snapshot.NodeRole;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.ProcessState;
-import dev.sluice.planner.snapshot.QuorumStatus;
-import dev.sluice.planner.snapshot.QuorumStatus.Replica;
+import dev.sluice.planner.observe.NodeRole;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ProcessState;
+import dev.sluice.planner.observe.QuorumStatus;
+import dev.sluice.planner.observe.QuorumStatus.Replica;
 import dev.sluice.roller.RollNode;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,10 +3,10 @@ package dev.sluice.roller.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.NodeRole;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;

@@ -1,13 +1,13 @@
 package dev.sluice.roller.cluster;
 
-import static dev.sluice.planner.snapshot.NodeRole.BROKER;
-import static dev.sluice.planner.snapshot.NodeRole.CONTROLLER;
+import static dev.sluice.planner.observe.NodeRole.BROKER;
+import static dev.sluice.planner.observe.NodeRole.CONTROLLER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.snapshot.PlatformStatus;
-import dev.sluice.planner.snapshot.ProcessState;
+import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;

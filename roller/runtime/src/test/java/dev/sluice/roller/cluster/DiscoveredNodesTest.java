@@ -1,11 +1,11 @@
 package dev.sluice.roller.cluster;
 
-import static dev.sluice.planner.snapshot.NodeRole.BROKER;
-import static dev.sluice.planner.snapshot.NodeRole.CONTROLLER;
+import static dev.sluice.planner.observe.NodeRole.BROKER;
+import static dev.sluice.planner.observe.NodeRole.CONTROLLER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.NodeInventory;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 package dev.sluice.roller.cluster;
 
-import static dev.sluice.planner.snapshot.NodeRole.BROKER;
+import static dev.sluice.planner.observe.NodeRole.BROKER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.Obstacles;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollRequest;
 import java.time.Instant;

@@ -3,7 +3,7 @@ package dev.sluice.roller.platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.snapshot.PlatformStatus;
+import dev.sluice.planner.observe.PlatformStatus;
 import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.sluice.planner.snapshot.LogRecoveryStatus;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.LogRecoveryStatus;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -2,11 +2,11 @@ package dev.sluice.roller.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.snapshot.ListenerProperty;
-import dev.sluice.planner.snapshot.ListenerProperty.Kind;
-import dev.sluice.planner.snapshot.ListenerReport;
-import dev.sluice.planner.snapshot.ListenerReport.Check;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.ListenerProperty;
+import dev.sluice.planner.observe.ListenerProperty.Kind;
+import dev.sluice.planner.observe.ListenerReport;
+import dev.sluice.planner.observe.ListenerReport.Check;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.PreloadedSslEngineFactory;
 import java.net.InetSocketAddress;

@@ -2,7 +2,7 @@ package dev.sluice.roller.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.AdminClients;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.sluice.roller.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.snapshot.ReplicaLag;
+import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.roller.verify.LagProbe.Replica;
 import java.time.Duration;
 import java.time.Instant;

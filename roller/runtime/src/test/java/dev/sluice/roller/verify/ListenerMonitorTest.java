@@ -2,9 +2,9 @@ package dev.sluice.roller.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.snapshot.ListenerProperty;
-import dev.sluice.planner.snapshot.ListenerProperty.Kind;
-import dev.sluice.planner.snapshot.ListenerReport;
+import dev.sluice.planner.observe.ListenerProperty;
+import dev.sluice.planner.observe.ListenerProperty.Kind;
+import dev.sluice.planner.observe.ListenerReport;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,12 +1,12 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.MaintenancePlanner;
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.history.NodeMaintenance;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.act.MaintenancePlanner;
+import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
 import java.util.Optional;
 
 /** The real planner, or a mutant of it that alters the input of every call. */

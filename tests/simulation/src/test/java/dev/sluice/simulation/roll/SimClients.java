@@ -2,11 +2,11 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
-import dev.sluice.planner.snapshot.CanaryStatus;
-import dev.sluice.planner.snapshot.ListenerProperty;
-import dev.sluice.planner.snapshot.ListenerReport;
-import dev.sluice.planner.snapshot.NodeChecks;
-import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.observe.CanaryStatus;
+import dev.sluice.planner.observe.ListenerProperty;
+import dev.sluice.planner.observe.ListenerReport;
+import dev.sluice.planner.observe.NodeChecks;
+import dev.sluice.planner.observe.Observed;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Duration;
 import java.time.Instant;

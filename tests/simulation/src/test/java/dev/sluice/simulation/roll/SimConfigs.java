@@ -10,7 +10,7 @@ import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.planner.config.DesiredConfig;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;

@@ -1,12 +1,12 @@
 package dev.sluice.bench.micro;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.snapshot.ClusterSnapshot;
-import dev.sluice.planner.snapshot.Observed;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

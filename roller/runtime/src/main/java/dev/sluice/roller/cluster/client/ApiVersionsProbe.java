@@ -1,7 +1,7 @@
 package dev.sluice.roller.cluster.client;
 
-import dev.sluice.planner.snapshot.Observed;
-import dev.sluice.planner.snapshot.ServerInfo;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.ServerInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -3,7 +3,7 @@ package dev.sluice.roller.cluster.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.planner.snapshot.NodeRole;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.nio.file.Files;

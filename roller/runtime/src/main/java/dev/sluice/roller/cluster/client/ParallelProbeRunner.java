@@ -1,7 +1,7 @@
 package dev.sluice.roller.cluster.client;
 
 import dev.sluice.planner.model.PlannerMessageFormat;
-import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.observe.Observed;
 import java.io.UncheckedIOException;
 import java.time.Clock;
 import java.time.Duration;

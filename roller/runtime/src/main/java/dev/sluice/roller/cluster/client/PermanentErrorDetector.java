@@ -1,6 +1,6 @@
 package dev.sluice.roller.cluster.client;
 
-import dev.sluice.planner.history.RollHistory;
+import dev.sluice.planner.journal.RollHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package dev.sluice.roller.cluster.partition;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.sluice.planner.snapshot.PartitionTable;
-import dev.sluice.planner.snapshot.PartitionVisibility;
+import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.PartitionVisibility;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.MissingAclCollector;
 import java.time.Duration;

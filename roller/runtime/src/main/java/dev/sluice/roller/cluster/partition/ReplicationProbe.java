@@ -1,7 +1,7 @@
 package dev.sluice.roller.cluster.partition;
 
-import dev.sluice.planner.snapshot.PartitionTable;
-import dev.sluice.planner.snapshot.ReplicationStatus;
+import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.ReplicationStatus;
 import dev.sluice.roller.cluster.client.EndOffsets;
 import dev.sluice.roller.cluster.client.NodeConnection;
 import java.io.IOException;

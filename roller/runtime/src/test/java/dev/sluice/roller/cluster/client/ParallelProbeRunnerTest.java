@@ -3,7 +3,7 @@ package dev.sluice.roller.cluster.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.planner.snapshot.Observed;
+import dev.sluice.planner.observe.Observed;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;

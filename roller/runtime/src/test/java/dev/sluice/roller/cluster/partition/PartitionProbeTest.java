@@ -3,7 +3,7 @@ package dev.sluice.roller.cluster.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.snapshot.PartitionTable;
+import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.roller.cluster.client.AdminClients;
 import java.net.InetAddress;
 import java.net.ServerSocket;

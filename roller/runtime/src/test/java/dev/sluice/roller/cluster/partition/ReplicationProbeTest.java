@@ -1,12 +1,12 @@
 package dev.sluice.roller.cluster.partition;
 
-import static dev.sluice.planner.snapshot.ReplicationStatus.ADVANCING;
-import static dev.sluice.planner.snapshot.ReplicationStatus.IDLE;
-import static dev.sluice.planner.snapshot.ReplicationStatus.STALLED;
+import static dev.sluice.planner.observe.ReplicationStatus.ADVANCING;
+import static dev.sluice.planner.observe.ReplicationStatus.IDLE;
+import static dev.sluice.planner.observe.ReplicationStatus.STALLED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.snapshot.PartitionTable;
-import dev.sluice.planner.snapshot.ReplicationStatus;
+import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.ReplicationStatus;
 import dev.sluice.roller.cluster.partition.ReplicationProbe.Offsets;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;

@@ -1,0 +1,233 @@
+package dev.sluice.planner.journal;
+
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.config.OriginalConfig;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.observe.PlatformStatus;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * The history of one node in a roll.
+ *
+ * @param startup how far a node without a change has come since it was last ready; not journaled
+ * @param lastRestart the last restart that was accepted
+ * @param reverted whether the previous roll rolled it back, so that it may lack this roll's change
+ * @param originalConfigs the dynamic configs that this roll changed, for a rollback
+ */
+public record NodeHistory(
+    NodeChange change,
+    Attempts attempts,
+    Progress startup,
+    Optional<Restart> lastRestart,
+    boolean reverted,
+    List<OriginalConfig> originalConfigs) {
+
+  public static final NodeHistory EMPTY =
+      new NodeHistory(
+          new NodeChange.Untouched(),
+          Attempts.NONE,
+          Progress.NONE,
+          Optional.empty(),
+          false,
+          List.of());
+
+  public NodeHistory {
+    originalConfigs = List.copyOf(originalConfigs);
+  }
+
+  /**
+   * The actions on the node since the last halt.
+   *
+   * @param restarts the number of restarts by kind of reason
+   * @param updates the number of dynamic config updates
+   * @param updatedAt the time of the last update; empty once it has taken effect
+   */
+  public record Attempts(
+      SortedMap<String, Integer> restarts, int updates, Optional<Instant> updatedAt) {
+
+    public static final Attempts NONE = new Attempts(new TreeMap<>(), 0, Optional.empty());
+
+    public Attempts {
+      restarts = Collections.unmodifiableSortedMap(new TreeMap<>(restarts));
+    }
+  }
+
+  /** Returns how far the node has come, with or without a change. */
+  public Progress progress() {
+    return change.pending().isPresent() ? change.progress() : startup;
+  }
+
+  /** Returns the restart that the node has yet to pass. */
+  public Optional<Restart> pendingRestart() {
+    return change.pending().flatMap(Change::restart);
+  }
+
+  /** Returns whether the node has yet to pass a dynamic config update. */
+  public boolean hasPendingUpdate() {
+    return change.pending().filter(Change::isUpdate).isPresent();
+  }
+
+  /** Returns whether the pending change has halted a run. */
+  public boolean hasFailed() {
+    return change.pending().flatMap(Change::reported).isPresent();
+  }
+
+  /** Returns the latest restart that has replaced the node's process. */
+  public Optional<Restart> latestRestart(PlatformStatus platform) {
+    return pendingRestart()
+        .filter(restart -> restart.hasReplacedProcess(platform))
+        .or(() -> lastRestart);
+  }
+
+  /** Returns whether a pending restart has yet to replace the process with this start time. */
+  public boolean isReplacing(Optional<Instant> processStartedAt) {
+    return pendingRestart()
+        .filter(restart -> restart.processStartedAt().equals(processStartedAt))
+        .isPresent();
+  }
+
+  /** Returns the part that stays valid while no roller observes the node. */
+  public NodeHistory withoutProgress() {
+    return new NodeHistory(
+        change.durable(), attempts, Progress.NONE, lastRestart, reverted, originalConfigs);
+  }
+
+  public NodeHistory with(NodeChange newChange) {
+    return new NodeHistory(newChange, attempts, startup, lastRestart, reverted, originalConfigs);
+  }
+
+  public NodeHistory with(Attempts newAttempts) {
+    return new NodeHistory(change, newAttempts, startup, lastRestart, reverted, originalConfigs);
+  }
+
+  NodeHistory withReverted(boolean value) {
+    return new NodeHistory(change, attempts, startup, lastRestart, value, originalConfigs);
+  }
+
+  NodeHistory withUpdates(int updates, Optional<Instant> updatedAt) {
+    return with(new Attempts(attempts.restarts(), updates, updatedAt));
+  }
+
+  NodeHistory after(NodeAssessment node, Instant time) {
+    Progress.Milestone milestone = node.state().milestone();
+    Progress nextStartup =
+        milestone.equals(Progress.Milestone.NONE) ? startup : startup.after(milestone, 0, time);
+    boolean accepted = node.change() instanceof NodeChange.Accepted;
+    var next =
+        new NodeHistory(
+            node.change(),
+            attempts,
+            node.isReady() || node.change().pending().isPresent() ? Progress.NONE : nextStartup,
+            accepted ? pendingRestart().or(() -> lastRestart) : lastRestart,
+            reverted,
+            originalConfigs);
+    boolean updateInEffect = node.operations().map(List::isEmpty).orElse(false);
+    return updateInEffect ? next.withUpdates(attempts.updates(), Optional.empty()) : next;
+  }
+
+  NodeHistory afterRestart(Restart restart, Baseline current, boolean causesOutage) {
+    SortedMap<String, Integer> counts = new TreeMap<>(attempts.restarts());
+    restart.reasons().stream()
+        .map(RestartReason::kind)
+        .distinct()
+        .forEach(kind -> counts.merge(kind, 1, Integer::sum));
+    return with(new Attempts(counts, attempts.updates(), attempts.updatedAt()))
+        .applying(
+            Change.of(Optional.of(restart), restart.startedAt(), baselineOr(current), causesOutage),
+            restart.startedAt());
+  }
+
+  /**
+   * An update replaces an earlier one that failed, but leaves a failed restart to be repaired.
+   *
+   * @param originals the values that it replaces and that no node has recorded yet
+   */
+  NodeHistory afterUpdate(Instant time, Baseline current, List<OriginalConfig> originals) {
+    Change update = Change.of(Optional.empty(), time, baselineOr(current), false);
+    return new NodeHistory(
+            pendingRestart().isPresent()
+                ? new NodeChange.Verifying(
+                    change.pending().orElseThrow().withSince(time), change.progress())
+                : new NodeChange.Applying(update, Progress.NONE),
+            attempts,
+            startup,
+            lastRestart,
+            reverted,
+            Stream.concat(originalConfigs.stream(), originals.stream()).toList())
+        .withUpdates(attempts.updates() + 1, Optional.of(time));
+  }
+
+  /** Restart timeouts count from the latest step. */
+  NodeHistory afterStep(NodeMaintenance step) {
+    boolean startsOver = step.isRunning() && !step.step().isHook();
+    boolean lost = change.durable() instanceof NodeChange.Failed;
+    if ((lost || hasFailed() || step.awaitsRollback()) && !startsOver) {
+      return this;
+    }
+    // A node whose repair did not begin is still broken.
+    Optional<Restart> restart =
+        step.restart().isPresent() && !step.awaitsBatch()
+            ? step.restart()
+            : pendingRestart().filter(Restart::isRepair);
+    if (restart.isEmpty()) {
+      return pendingRestart().isEmpty()
+          ? this
+          : with(new NodeChange.Suspended(change.pending().orElseThrow()));
+    }
+    // A retry of afterReady verifies a node that has already passed, and so has no baseline.
+    Change begun =
+        unaccepted().orElseGet(() -> Change.of(restart, step.since(), Baseline.NONE, false));
+    return applying(
+        Change.of(restart, begun.since(), begun.baseline(), begun.causesOutage())
+            .withShutdown(begun.shutdown()),
+        step.since());
+  }
+
+  /** Records the failure that a halt reports, which allows a later run to repair the node. */
+  NodeHistory afterReport(Failure failure) {
+    return change
+        .pending()
+        .map(
+            failed ->
+                failure.type() == Failure.Type.CHECK_MISSING
+                    ? failed
+                    : failed.withReported(failure))
+        .map(failed -> with(new NodeChange.Verifying(failed, Progress.NONE)))
+        .orElse(this);
+  }
+
+  /** Returns what a different roll inherits: a change that was never accepted. */
+  NodeHistory forNextRoll() {
+    return EMPTY
+        .with(unaccepted().isPresent() ? change.durable() : new NodeChange.Untouched())
+        .withReverted(reverted);
+  }
+
+  private NodeHistory applying(Change begun, Instant time) {
+    return with(new NodeChange.Applying(begun, Progress.since(time)));
+  }
+
+  private Baseline baselineOr(Baseline current) {
+    return unaccepted()
+        .map(earlier -> earlier.baseline().withOnlyCopiesOf(current))
+        .orElse(current);
+  }
+
+  private Optional<Change> unaccepted() {
+    return change instanceof NodeChange.Suspended(Change suspended)
+        ? Optional.of(suspended)
+        : change.pending();
+  }
+}

@@ -1,0 +1,343 @@
+package dev.sluice.planner.journal;
+
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RequiredAction;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.observe.PlatformStatus;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * The immutable state that the planner carries between decisions. Its size depends only on the
+ * number of nodes. After a crash, it is rebuilt from the journal.
+ *
+ * @param nodes the history by node ID, omitting nodes that have none
+ * @param lastActionAt the time of the last action; earlier observations are stale
+ * @param blockedSince when all actions became blocked; empty if the roll can proceed
+ * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
+ * @param actionFailures the last error of each node that is not up to date yet, by node ID
+ */
+public record RollHistory(
+    SortedMap<Integer, NodeHistory> nodes,
+    Optional<Instant> lastActionAt,
+    Optional<Instant> blockedSince,
+    ManagedConfigs managedConfigs,
+    MaintenanceState maintenance,
+    Map<Integer, String> actionFailures,
+    HealthHistory health) {
+  public static final RollHistory EMPTY =
+      new RollHistory(
+          new TreeMap<>(),
+          Optional.empty(),
+          Optional.empty(),
+          ManagedConfigs.NONE,
+          MaintenanceState.NONE,
+          Map.of(),
+          HealthHistory.NONE);
+
+  public RollHistory {
+    actionFailures = Map.copyOf(actionFailures);
+    nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
+  }
+
+  public RollHistory withHealth(HealthHistory newHealth) {
+    return new RollHistory(
+        nodes, lastActionAt, blockedSince, managedConfigs, maintenance, actionFailures, newHealth);
+  }
+
+  /** Returns a copy in which the given nodes have the given histories. */
+  public RollHistory withNodes(
+      Map<Integer, NodeHistory> changed, Optional<Instant> newLastActionAt) {
+    var next = new TreeMap<>(nodes);
+    next.putAll(changed);
+    next.values().removeIf(NodeHistory.EMPTY::equals);
+    return new RollHistory(
+        next, newLastActionAt, blockedSince, managedConfigs, maintenance, actionFailures, health);
+  }
+
+  public RollHistory withManagedConfigs(ManagedConfigs configs) {
+    return new RollHistory(
+        nodes, lastActionAt, blockedSince, configs, maintenance, actionFailures, health);
+  }
+
+  public RollHistory withMaintenanceSteps(List<MaintenanceStep> steps) {
+    return new RollHistory(
+        nodes,
+        lastActionAt,
+        blockedSince,
+        managedConfigs,
+        new MaintenanceState(steps, maintenance.nodes()),
+        actionFailures,
+        health);
+  }
+
+  public RollHistory withActionFailure(int nodeId, String message) {
+    var failures = new HashMap<>(actionFailures);
+    failures.put(nodeId, message);
+    return new RollHistory(
+        nodes, lastActionAt, blockedSince, managedConfigs, maintenance, failures, health);
+  }
+
+  /**
+   * Resets the attempt counts and timeouts, and drops the incidents, because the halt has reported
+   * them and the operator is expected to intervene.
+   */
+  public RollHistory afterHalt() {
+    var next = new TreeMap<>(nodes);
+    next.replaceAll((_, node) -> node.withoutProgress().with(NodeHistory.Attempts.NONE));
+    return new RollHistory(
+        next,
+        lastActionAt,
+        Optional.empty(),
+        managedConfigs,
+        maintenance,
+        actionFailures,
+        new HealthHistory(health.baseline(), Optional.empty(), List.of()));
+  }
+
+  /**
+   * Returns the history that a different roll starts with. It inherits the changes that were never
+   * verified, so that it stops no other node while one of them is still broken, and the harm that
+   * no halt has reported.
+   */
+  public RollHistory forNextRoll() {
+    var inherited = new TreeMap<>(nodes);
+    inherited.replaceAll((_, node) -> node.forNextRoll());
+    return EMPTY
+        .withManagedConfigs(managedConfigs)
+        .withNodes(inherited, Optional.empty())
+        .withHealth(new HealthHistory(Optional.empty(), Optional.empty(), health.incidents()));
+  }
+
+  /** Returns a copy in which the nodes prove nothing for others, because they were rolled back. */
+  public RollHistory withReverted(Set<Integer> nodeIds) {
+    return withNodes(
+        nodeIds.stream().collect(Collectors.toMap(id -> id, id -> forNode(id).withReverted(true))),
+        lastActionAt);
+  }
+
+  /** Returns the nodes whose loss of storage a halt has reported. */
+  public Set<Integer> nodesWithLostStorage() {
+    Set<Integer> nodeIds = new TreeSet<>(nodes.keySet());
+    nodeIds.removeIf(id -> forNode(id).change().pending().filter(Change::hasLostStorage).isEmpty());
+    return nodeIds;
+  }
+
+  /** Returns a copy in which those nodes must still pass every other check. */
+  public RollHistory withLossesAccepted() {
+    Map<Integer, NodeHistory> changed = new TreeMap<>();
+    for (int id : nodesWithLostStorage()) {
+      Change change = forNode(id).change().pending().orElseThrow();
+      changed.put(
+          id, forNode(id).with(new NodeChange.Verifying(change.withLossAccepted(), Progress.NONE)));
+    }
+    return withNodes(changed, lastActionAt);
+  }
+
+  /** Returns a copy that no longer verifies the restarts of the given nodes. */
+  public RollHistory withoutNodes(Set<Integer> nodeIds) {
+    return withNodes(
+        nodeIds.stream().collect(Collectors.toMap(id -> id, _ -> NodeHistory.EMPTY)), lastActionAt);
+  }
+
+  /** Returns a copy that includes a restart which the planner did not decide on but must verify. */
+  public RollHistory withPendingRestart(int nodeId, Restart restart) {
+    return withNodes(
+        Map.of(
+            nodeId,
+            NodeHistory.EMPTY.with(
+                new NodeChange.Applying(
+                    Change.of(Optional.of(restart), restart.startedAt(), Baseline.NONE, false),
+                    Progress.NONE))),
+        lastActionAt);
+  }
+
+  /** Returns the history that includes a transition. Restart timeouts count from the latest one. */
+  public RollHistory afterStep(NodeMaintenance node) {
+    var next = new TreeMap<>(nodes);
+    if (node.remaining().contains(MaintenanceStep.AWAIT_READY)) {
+      next.put(node.nodeId(), forNode(node.nodeId()).afterStep(node));
+    }
+    if (node.rollbackCause().isPresent() && !maintenance.isRollingBack()) {
+      // Restoring a config gets as many attempts as changing it.
+      next.replaceAll((_, history) -> history.withUpdates(0, Optional.empty()));
+    }
+    return new RollHistory(
+        next,
+        lastActionAt,
+        blockedSince,
+        managedConfigs,
+        maintenance.with(node),
+        actionFailures,
+        health);
+  }
+
+  public NodeHistory forNode(int nodeId) {
+    return nodes.getOrDefault(nodeId, NodeHistory.EMPTY);
+  }
+
+  /** Returns the history that includes what a decision has seen, but not what it does. */
+  public RollHistory afterObservation(RollDecision decision) {
+    Map<Integer, NodeHistory> next = new TreeMap<>();
+    decision
+        .nodes()
+        .forEach(
+            node -> next.put(node.nodeId(), forNode(node.nodeId()).after(node, decision.time())));
+    return withNodes(next, lastActionAt);
+  }
+
+  /** Returns the history that includes the decision. Call this before executing the decision. */
+  public RollHistory after(RollDecision decision) {
+    SortedMap<Integer, NodeHistory> next = new TreeMap<>();
+    Map<Integer, String> failures = new HashMap<>(actionFailures);
+    boolean progressed = false;
+    for (NodeAssessment node : decision.nodes()) {
+      NodeHistory before = forNode(node.nodeId());
+      NodeHistory after = before.after(node, decision.time());
+      progressed |= hasProgressed(before, after);
+      if (decision instanceof RollDecision.Execute batch
+          && batch.targets().containsKey(node.nodeId())) {
+        after = afterAction(after, node, batch);
+      }
+      if (decision instanceof RollDecision.Halt halt) {
+        after = findReported(node, halt.reason()).map(after::afterReport).orElse(after);
+      }
+      if (node.isReady() && node.requiredAction() instanceof RequiredAction.None) {
+        failures.remove(node.nodeId());
+      }
+      if (!after.equals(NodeHistory.EMPTY)) {
+        next.put(node.nodeId(), after);
+      }
+    }
+    Optional<Instant> newLastActionAt =
+        decision instanceof RollDecision.Execute ? Optional.of(decision.time()) : lastActionAt;
+    boolean blocked =
+        decision instanceof RollDecision.Wait wait && wait.reason().isBlocked() && !progressed;
+    boolean halted = decision instanceof RollDecision.Halt;
+    // A baseline that is first observed after a serving node was changed could include the damage.
+    boolean changesBlindly =
+        health.baseline().isEmpty()
+            && decision instanceof RollDecision.Execute batch
+            && batch.nodes().stream()
+                .anyMatch(node -> node.isActive() && batch.targets().containsKey(node.nodeId()));
+    return new RollHistory(
+        next,
+        newLastActionAt,
+        blocked || halted ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
+        managedConfigs.after(decision, !maintenance.isRollingBack()),
+        maintenance,
+        failures,
+        changesBlindly
+            ? new HealthHistory(
+                Optional.of(ClusterHealth.PERFECT), health.latest(), health.incidents())
+            : health);
+  }
+
+  /** Progress resets the blocked timeout. */
+  private static boolean hasProgressed(NodeHistory before, NodeHistory after) {
+    return (after.change() instanceof NodeChange.Accepted && before.change().pending().isPresent())
+        || (!after.progress().equals(Progress.NONE)
+            && !after.progress().progressAt().equals(before.progress().progressAt()));
+  }
+
+  private NodeHistory afterAction(
+      NodeHistory before, NodeAssessment node, RollDecision.Execute batch) {
+    Baseline baseline = Baseline.of(node.checks());
+    return switch (batch.actionFor(node.nodeId())) {
+      case RequiredAction.Restart(List<RestartReason> reasons) ->
+          before.afterRestart(
+              new Restart(batch.time(), node.processStartedAt(), reasons, node.isActive()),
+              baseline,
+              !batch.outages().isEmpty());
+      case RequiredAction.Reconfigure(List<ConfigOperation> operations) ->
+          before.afterUpdate(
+              batch.time(),
+              baseline,
+              operations.stream()
+                  .filter(operation -> !hasOriginal(node.nodeId(), operation))
+                  .map(node.configDiff().orElseThrow()::originalOf)
+                  .toList());
+      case RequiredAction.None _, RequiredAction.Undetermined _ -> before;
+    };
+  }
+
+  /** Any node may hold the original of a cluster-wide config. */
+  private boolean hasOriginal(int nodeId, ConfigOperation operation) {
+    return (operation.scope() == ConfigUpdateMode.CLUSTER_WIDE
+            ? nodes.values()
+            : List.of(forNode(nodeId)))
+        .stream()
+            .flatMap(node -> node.originalConfigs().stream())
+            .anyMatch(original -> original.isChangedBy(operation));
+  }
+
+  /** A node that was merely catching up when something else failed needs no repair. */
+  private static Optional<Failure> findReported(NodeAssessment node, HaltReason reason) {
+    if (node.change() instanceof NodeChange.Failed(_, Failure failure)) {
+      return Optional.of(failure);
+    }
+    if (!node.needsRepair()
+        && !(reason.condition() instanceof HaltReason.PermanentErrors)
+        && !(reason.condition() instanceof HaltReason.MissingAcls)) {
+      return Optional.empty();
+    }
+    Optional<Failure> earlier = node.change().pending().flatMap(Change::reported);
+    boolean defect =
+        node.needsRepair()
+            || earlier.filter(failure -> failure.type() == Failure.Type.DEFECT).isPresent();
+    return Optional.of(
+        new Failure(
+            defect ? Failure.Type.DEFECT : Failure.Type.UNCONFIRMED,
+            earlier.map(Failure::check).orElse(Check.REGISTRATION),
+            earlier.map(Failure::cause).orElse("is " + node.state().message()),
+            node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE)));
+  }
+
+  /**
+   * Returns whether a node has passed verification after a restart by this roll. A halt voids that
+   * proof, because the operator may then alter the change.
+   */
+  public boolean hasProvenRestart(int nodeId) {
+    NodeHistory node = forNode(nodeId);
+    return !node.reverted()
+        && !node.attempts().restarts().isEmpty()
+        && node.pendingRestart().isEmpty()
+        && node.lastRestart().filter(Restart::replacesHealthyProcess).isPresent();
+  }
+
+  /** Like {@link #hasProvenRestart}, for a dynamic config update. */
+  public boolean hasProvenUpdate(int nodeId) {
+    return forNode(nodeId).attempts().updates() > 0
+        && forNode(nodeId).change() instanceof NodeChange.Accepted;
+  }
+
+  /** Returns when this roll restarted a node that now runs the given process. */
+  public Optional<Instant> restartedAt(int nodeId, Instant processStartedAt) {
+    NodeHistory node = forNode(nodeId);
+    if (node.isReplacing(Optional.of(processStartedAt))) {
+      return Optional.empty();
+    }
+    return node.pendingRestart().or(node::lastRestart).map(Restart::startedAt);
+  }
+}

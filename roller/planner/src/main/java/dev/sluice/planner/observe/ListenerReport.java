@@ -1,0 +1,76 @@
+package dev.sluice.planner.observe;
+
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The result of connecting to each listener that a node advertises.
+ *
+ * @param checks ordered by listener and then by kind. A property is absent if an earlier failure
+ *     kept it from being tested.
+ * @param obstacle why the listeners cannot be listed, if trying again will not help
+ * @param replicationEndpoint describes the inter-broker listener if Sluice reached the right node
+ *     through it, and followers need no certificate, login or ACL that Sluice could not test
+ */
+public record ListenerReport(
+    List<Check> checks, Optional<String> obstacle, Optional<String> replicationEndpoint) {
+
+  public static final ListenerReport EMPTY =
+      new ListenerReport(List.of(), Optional.empty(), Optional.empty());
+
+  public ListenerReport {
+    checks = List.copyOf(checks);
+  }
+
+  public static ListenerReport unlisted(String obstacle) {
+    return new ListenerReport(List.of(), Optional.of(obstacle), Optional.empty());
+  }
+
+  /**
+   * The test of one property.
+   *
+   * @param address the advertised {@code host:port}
+   * @param failure why the property does not hold or cannot be confirmed
+   */
+  public record Check(ListenerProperty property, String address, Optional<String> failure) {}
+
+  /** Returns the properties that hold. */
+  public List<ListenerProperty> confirmed() {
+    return checks.stream().filter(check -> check.failure().isEmpty()).map(Check::property).toList();
+  }
+
+  /**
+   * Describes the first of the properties that does not hold, in a clause that starts with "its".
+   */
+  public Optional<String> findLost(List<ListenerProperty> expected) {
+    List<ListenerProperty> confirmed = confirmed();
+    return expected.stream()
+        .filter(property -> !confirmed.contains(property))
+        .findFirst()
+        .map(this::describeLoss);
+  }
+
+  private String describeLoss(ListenerProperty lost) {
+    if (obstacle.isPresent()) {
+      return "its listeners cannot be listed: " + obstacle.get();
+    }
+    List<Check> ofListener =
+        checks.stream()
+            .filter(check -> check.property().listener().equals(lost.listener()))
+            .toList();
+    if (ofListener.isEmpty()) {
+      return "its listener %s is no longer advertised".formatted(lost.listener());
+    }
+    return "its listener %s at %s no longer %s%s"
+        .formatted(
+            lost.listener(),
+            ofListener.getFirst().address(),
+            lost.predicate(),
+            ofListener.stream()
+                .filter(check -> check.property().equals(lost))
+                .flatMap(check -> check.failure().stream())
+                .findFirst()
+                .map(" (%s)"::formatted)
+                .orElse(""));
+  }
+}

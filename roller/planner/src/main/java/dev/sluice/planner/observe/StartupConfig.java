@@ -1,0 +1,18 @@
+package dev.sluice.planner.observe;
+
+import dev.sluice.planner.config.ConfigChange;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The parts of the configuration that a node will load at its next start and that can make a
+ * restart unsafe.
+ *
+ * @param voterIds the IDs in {@code controller.quorum.voters}; empty if the setting is not managed
+ * @param estimatedChanges if the node's current configuration cannot be read, the destructive
+ *     changes relative to its running peers
+ */
+public record StartupConfig(Optional<Set<Integer>> voterIds, List<ConfigChange> estimatedChanges) {
+  public static final StartupConfig UNCHANGED = new StartupConfig(Optional.empty(), List.of());
+}
