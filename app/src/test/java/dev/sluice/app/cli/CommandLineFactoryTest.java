@@ -6,7 +6,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.localcluster.tls.IssuedCertificate;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
-import dev.sluice.roller.JournalEntry;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.roller.store.JournalCodec;
 import java.io.IOException;
 import java.io.PrintWriter;

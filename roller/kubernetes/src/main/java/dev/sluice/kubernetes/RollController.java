@@ -6,13 +6,13 @@ import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
 import dev.sluice.planner.journal.HaltSnapshot;
+import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
-import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollCancellation;
-import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
@@ -218,7 +218,7 @@ public final class RollController {
   /**
    * Only a roll runs the client checks, so a node that failed them is not proven by being ready.
    */
-  private static boolean hasUnverifiedChange(RollJournal.UnfinishedRoll roll) {
+  private static boolean hasUnverifiedChange(UnfinishedRoll roll) {
     return roll.history().nodes().values().stream()
         .anyMatch(node -> node.change().pending().isPresent());
   }

@@ -7,14 +7,14 @@ import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.RollEventPublisher;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
-import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor;
-import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollLoopConfig;
@@ -121,8 +121,7 @@ final class PodRollHarness {
         journal.append(
             new JournalEntry.Request(Instant.now(), Optional.empty(), Set.of(), Map.of()));
       }
-      return loop.run(
-          unfinished.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY), POLICY);
+      return loop.run(unfinished.map(UnfinishedRoll::history).orElse(RollHistory.EMPTY), POLICY);
     }
   }
 

@@ -3,11 +3,11 @@ package dev.sluice.planner;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.act.MaintenancePlanner;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.List;

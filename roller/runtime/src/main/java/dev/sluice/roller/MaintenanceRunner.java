@@ -1,10 +1,11 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.act.MaintenancePlanner;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.StepResult;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
 import java.io.IOException;

@@ -1,7 +1,9 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.Optional;
@@ -37,12 +39,4 @@ public interface RollJournal extends Closeable {
             unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY), history, time)
         .ifPresent(this::append);
   }
-
-  /**
-   * A roll that can be resumed.
-   *
-   * @param history the history so far; see {@link RollHistory#afterHalt}
-   * @param updatedAt the time of its last entry
-   */
-  record UnfinishedRoll(RollRequest request, RollHistory history, Instant updatedAt) {}
 }

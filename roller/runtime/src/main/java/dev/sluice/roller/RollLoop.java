@@ -3,11 +3,12 @@ package dev.sluice.roller;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.act.MaintenancePlanner;
 import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
-import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
@@ -363,7 +364,7 @@ public final class RollLoop {
   }
 
   private RollOutcome complete(RollOutcome outcome, Instant at) {
-    journal.append(JournalEntry.Outcome.of(outcome, at));
+    journal.append(outcome.toJournalEntry(at));
     listener.onRollEnded(outcome);
     return outcome;
   }

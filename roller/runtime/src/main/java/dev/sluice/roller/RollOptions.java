@@ -1,5 +1,6 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.journal.RollRequest;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;

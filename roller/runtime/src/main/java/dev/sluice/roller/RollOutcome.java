@@ -1,8 +1,10 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.RollDecision;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -18,9 +20,12 @@ public sealed interface RollOutcome {
   /** Returns the stable identifier used in the journal and in metrics. */
   String label();
 
+  default JournalEntry.Outcome toJournalEntry(Instant time) {
+    return new JournalEntry.Outcome(time, label(), message());
+  }
+
   /** No actions remain. */
   record Finished(RollDecision.Done done) implements RollOutcome {
-    public static final String LABEL = "finished";
 
     @Override
     public String message() {
@@ -29,7 +34,7 @@ public sealed interface RollOutcome {
 
     @Override
     public String label() {
-      return LABEL;
+      return JournalEntry.Outcome.FINISHED;
     }
   }
 
@@ -42,10 +47,6 @@ public sealed interface RollOutcome {
   record Halted(
       RollDecision.Halt halt, SortedMap<Integer, List<String>> logTails, List<Incident> incidents)
       implements RollOutcome {
-    public static final String LABEL = "halted";
-
-    /** The label of a halt that ends the roll, because its change was rolled back. */
-    public static final String ROLLED_BACK_LABEL = "rolled_back";
 
     public Halted {
       logTails = Collections.unmodifiableSortedMap(new TreeMap<>(logTails));
@@ -63,7 +64,9 @@ public sealed interface RollOutcome {
 
     @Override
     public String label() {
-      return halt.reason() instanceof HaltReason.RolledBack ? ROLLED_BACK_LABEL : LABEL;
+      return halt.reason() instanceof HaltReason.RolledBack
+          ? JournalEntry.Outcome.ROLLED_BACK
+          : JournalEntry.Outcome.HALTED;
     }
   }
 

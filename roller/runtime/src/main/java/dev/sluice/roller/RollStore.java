@@ -1,6 +1,9 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Optional;
@@ -31,7 +34,7 @@ public interface RollStore {
   void readJournal(Consumer<JournalEntry> consumer) throws IOException;
 
   /** Returns the latest roll unless it finished. Does not require the lock. */
-  default Optional<RollJournal.UnfinishedRoll> readUnfinishedRoll() throws IOException {
+  default Optional<UnfinishedRoll> readUnfinishedRoll() throws IOException {
     var replay = new JournalReplay();
     readJournal(replay);
     return replay.unfinishedRoll();

@@ -1,8 +1,8 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.journal.NodeMaintenance;
-import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.model.StepResult;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

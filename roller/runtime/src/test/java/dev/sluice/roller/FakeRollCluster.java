@@ -2,6 +2,7 @@ package dev.sluice.roller;
 
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.LogRecoveryStatus;

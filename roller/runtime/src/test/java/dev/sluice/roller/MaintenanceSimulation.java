@@ -2,14 +2,17 @@ package dev.sluice.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.ListenerProperty;
 import dev.sluice.planner.observe.ListenerReport;
@@ -30,7 +33,6 @@ import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.planner.observe.StartupConfig;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.RollActionExecutor.ActionResult;
-import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.store.JournalCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -206,7 +208,7 @@ final class MaintenanceSimulation
       checkRolledBack();
       return;
     }
-    assertThat(lastOutcome).isEqualTo(RollOutcome.Finished.LABEL);
+    assertThat(lastOutcome).isEqualTo(JournalEntry.Outcome.FINISHED);
     covered.add(lastOutcome);
     assertThat(nodes).as("healthy at the end").noneMatch(this::isBroken);
     for (SimulatedNode node : nodes) {
@@ -239,7 +241,7 @@ final class MaintenanceSimulation
   private void checkRolledBack() {
     assertThat(lastOutcome)
         .as("outcome after a rollback")
-        .isEqualTo(RollOutcome.Halted.ROLLED_BACK_LABEL);
+        .isEqualTo(JournalEntry.Outcome.ROLLED_BACK);
     configs.ifPresent(model -> model.assertRestored(managedConfigs));
     for (SimulatedNode node : nodes) {
       assertThat(isInSync(node) && !isBroken(node)).as("node %d is healthy", node.id).isTrue();

@@ -3,7 +3,7 @@ package dev.sluice.roller;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.roller.MaintenanceSimulation.Mutant;
 import java.util.EnumSet;
 import java.util.List;

@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.store.FileJournal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,7 +64,7 @@ class RollLoopTest {
       }
       return loop(journal)
           .run(
-              unfinished.map(RollJournal.UnfinishedRoll::history).orElse(RollHistory.EMPTY),
+              unfinished.map(UnfinishedRoll::history).orElse(RollHistory.EMPTY),
               RollPolicy.DEFAULT);
     }
   }

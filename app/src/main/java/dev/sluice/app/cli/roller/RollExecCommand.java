@@ -6,12 +6,12 @@ import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.LockHeldException;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
@@ -111,7 +111,7 @@ final class RollExecCommand implements Callable<Integer> {
    * Resumes only the same command, and only if its roller was interrupted. After a halt, the
    * command must run again, or a script that failed after the restart would pass.
    */
-  private RollOptions toOptions(Optional<RollJournal.UnfinishedRoll> unfinished) {
+  private RollOptions toOptions(Optional<UnfinishedRoll> unfinished) {
     // The arguments are left out because they may be secret.
     var name = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
     var reason =
@@ -124,7 +124,7 @@ final class RollExecCommand implements Callable<Integer> {
         Optional.of(reason), Set.of(nodeId), Optional.empty(), Optional.empty());
   }
 
-  private boolean wasInterrupted(RollJournal.UnfinishedRoll roll) {
+  private boolean wasInterrupted(UnfinishedRoll roll) {
     return !roll.history().forNode(nodeId).hasFailed()
         && roll.history()
             .maintenance()

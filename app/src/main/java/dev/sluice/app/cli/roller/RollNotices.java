@@ -1,8 +1,8 @@
 package dev.sluice.app.cli.roller;
 
 import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import dev.sluice.roller.RollOptions;
 import java.time.Instant;
 import java.time.ZonedDateTime;

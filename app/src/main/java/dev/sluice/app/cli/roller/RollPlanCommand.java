@@ -8,8 +8,8 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.RollPlanJson;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
-import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.session.ClusterStarter;
@@ -108,7 +108,7 @@ final class RollPlanCommand implements Callable<Integer> {
       RollTable.format(plan.nextDecision().nodes()).forEach(terminal.err()::println);
       throw new CommandFailedException(refusal.get());
     }
-    var unfinished = earlier.map(RollJournal.UnfinishedRoll::request);
+    var unfinished = earlier.map(UnfinishedRoll::request);
     if (output.format() == OutputOption.Format.table) {
       terminal.out().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
       unfinished

@@ -11,8 +11,8 @@ import dev.sluice.app.roller.api.MetricsFileWriter;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.app.roller.api.RollStatusServer;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.CompositeRollListener;
-import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollOptions;
@@ -249,7 +249,7 @@ final class RollRunCommand implements Callable<Integer> {
     return Optional.of(server);
   }
 
-  private void onRollStarted(Optional<RollJournal.UnfinishedRoll> resumed, RollLoop loop) {
+  private void onRollStarted(Optional<UnfinishedRoll> resumed, RollLoop loop) {
     Signals.onTermination(name -> loop.stopAfterBatch("received " + name));
     resumed.map(RollNotices::resuming).ifPresent(terminal.err()::println);
   }

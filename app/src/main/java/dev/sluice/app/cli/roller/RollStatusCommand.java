@@ -15,9 +15,8 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.model.PlannerMessageFormat;
-import dev.sluice.roller.JournalEntry;
-import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.session.RollSession;
 import dev.sluice.roller.store.FileRollStore;
 import dev.sluice.roller.store.JournalCodec;
@@ -193,7 +192,7 @@ final class RollStatusCommand implements Callable<Integer> {
       var roll = Json.fromTree(status, RollJson.class);
       var result = roll.result();
       boolean rolledBack =
-          result != null && result.outcome().equals(RollOutcome.Halted.ROLLED_BACK_LABEL);
+          result != null && result.outcome().equals(JournalEntry.Outcome.ROLLED_BACK);
       lines.add(rolledBack ? roll.message() : withState(roll.state(), roll.message()));
       var secondsLeft = roll.estimatedSecondsLeft();
       if (secondsLeft != null) {
@@ -246,7 +245,7 @@ final class RollStatusCommand implements Callable<Integer> {
   }
 
   private static String withState(String state, String message) {
-    var prefix = state.replace(RollOutcome.Halted.ROLLED_BACK_LABEL, "rolled back") + ": ";
+    var prefix = state.replace(JournalEntry.Outcome.ROLLED_BACK, "rolled back") + ": ";
     return message.startsWith(prefix) ? message : prefix + message;
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.planner.config.ConfigChange;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
@@ -18,7 +19,6 @@ import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.status.RollReport;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.sluice.app.roller.api;
 
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RequiredAction;
@@ -114,7 +115,7 @@ public final class RollMetrics implements RollListener {
     }
     rollState.set(RollState.of(decision).label());
     if (decision instanceof RollDecision.Done) {
-      rollOutcome.compareAndSet(RollOutcome.Halted.LABEL, ""); // A halt can end without a roll.
+      rollOutcome.compareAndSet(JournalEntry.Outcome.HALTED, ""); // A halt can end without a roll.
     }
     blockedPartitions.set(
         RollJson.blockedNodes(decision).stream()
@@ -151,7 +152,7 @@ public final class RollMetrics implements RollListener {
   public void onRollEnded(RollOutcome outcome) {
     // A rollback needs the same attention as any other halt.
     rollOutcome.set(
-        outcome instanceof RollOutcome.Halted ? RollOutcome.Halted.LABEL : outcome.label());
+        outcome instanceof RollOutcome.Halted ? JournalEntry.Outcome.HALTED : outcome.label());
     if (outcome instanceof RollOutcome.Stopped) {
       rollState.set("");
       blockedPartitions.set(0);

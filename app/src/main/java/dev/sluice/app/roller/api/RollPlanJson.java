@@ -2,6 +2,7 @@ package dev.sluice.app.roller.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.sluice.app.http.Json;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollStage;
@@ -9,7 +10,6 @@ import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
-import dev.sluice.roller.RollRequest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -7,7 +7,7 @@ import dev.sluice.kubernetes.model.PodNodeMapping.NodeIdSource;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import dev.sluice.roller.platform.CommandTemplate;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.policy.VerifyPolicy;
 import dev.sluice.roller.platform.StepCommand;
 import java.io.IOException;

@@ -6,14 +6,13 @@ import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.planner.journal.HaltSnapshot;
+import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.roller.JournalEntry;
-import dev.sluice.roller.JournalReplay;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.RollJournal;
-import dev.sluice.roller.RollJournal.UnfinishedRoll;
-import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.store.JournalCodec;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
@@ -121,7 +120,7 @@ public final class ConfigMapJournal implements RollJournal {
         .map(
             entry ->
                 entry instanceof JournalEntry.Outcome outcome
-                        && outcome.result().equals(RollOutcome.Halted.LABEL)
+                        && outcome.result().equals(JournalEntry.Outcome.HALTED)
                     ? outcome.message()
                     : null);
   }

@@ -13,13 +13,12 @@ import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.HaltSnapshot;
 import dev.sluice.planner.journal.HealthHistory;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.RollStage;
-import dev.sluice.roller.JournalEntry;
-import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollRequest;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -100,7 +99,7 @@ class ConfigMapJournalTest {
   void shouldNotResumeFinishedRoll() throws Exception {
     var journal = open();
     journal.append(REQUEST);
-    journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Finished.LABEL, "done"));
+    journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.FINISHED, "done"));
 
     assertThat(open().unfinishedRoll()).isEmpty();
     assertThat(open().entries()).hasSize(2);
@@ -122,7 +121,7 @@ class ConfigMapJournalTest {
   void shouldKeepHaltAndSnapshotUntilNextRequest() throws Exception {
     var journal = open();
     journal.append(REQUEST);
-    journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Halted.LABEL, "halted: disk"));
+    journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.HALTED, "halted: disk"));
     assertThat(open().haltSnapshot()).isEmpty();
     var snapshot =
         new HaltSnapshot(

@@ -1,18 +1,18 @@
 package dev.sluice.planner.act;
 
 import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.journal.MaintenanceState;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
-import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;

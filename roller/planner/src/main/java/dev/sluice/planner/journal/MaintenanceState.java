@@ -1,7 +1,7 @@
 package dev.sluice.planner.journal;
 
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.model.HaltReason;
-import dev.sluice.planner.model.MaintenanceStep;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;

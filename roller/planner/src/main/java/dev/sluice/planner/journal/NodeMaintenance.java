@@ -1,7 +1,7 @@
 package dev.sluice.planner.journal;
 
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.Restart;
-import dev.sluice.planner.model.MaintenanceStep;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

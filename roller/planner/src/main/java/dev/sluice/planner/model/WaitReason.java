@@ -1,5 +1,6 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.change.MaintenanceStep;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.journal.NodeMaintenance;
-import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;

@@ -2,10 +2,13 @@ package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.act.MaintenancePlanner;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.journal.RollRequest;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
@@ -16,7 +19,6 @@ import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
-import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollJournal;
@@ -26,7 +28,6 @@ import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
-import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStore;
 import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.verify.CheckObserver;
@@ -129,7 +130,7 @@ public final class RollRunner {
     var request =
         unfinished
             .filter(roll -> options.resumes(roll.request()))
-            .map(RollJournal.UnfinishedRoll::request)
+            .map(UnfinishedRoll::request)
             .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
     try (var cluster = new ClusterObserver(context.withRequest(request), clock);
         var observer = withChecks(cluster, false)) {
@@ -148,7 +149,7 @@ public final class RollRunner {
   }
 
   /** Returns the latest roll unless it finished. Does not require the lock. */
-  public Optional<RollJournal.UnfinishedRoll> unfinishedRoll() throws IOException {
+  public Optional<UnfinishedRoll> unfinishedRoll() throws IOException {
     return store.readUnfinishedRoll();
   }
 
@@ -268,7 +269,7 @@ public final class RollRunner {
     var newRequest = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
     var unfinished = journal.unfinishedRoll();
     var resumable = unfinished.filter(roll -> options.resumes(roll.request()));
-    var request = resumable.map(RollJournal.UnfinishedRoll::request).orElse(newRequest);
+    var request = resumable.map(UnfinishedRoll::request).orElse(newRequest);
     var history =
         initialHistory(unfinished, options, basePolicy).withReverted(journal.revertedNodes());
     var refusal = unfinished.flatMap(roll -> findRefusal(roll, options));
@@ -320,7 +321,7 @@ public final class RollRunner {
    * verifies the nodes that an earlier one has changed, but may accept a loss that was reported.
    */
   public static RollHistory initialHistory(
-      Optional<RollJournal.UnfinishedRoll> unfinished, RollOptions options, RollPolicy policy) {
+      Optional<UnfinishedRoll> unfinished, RollOptions options, RollPolicy policy) {
     if (unfinished.isEmpty()) {
       return RollHistory.EMPTY;
     }
@@ -398,7 +399,7 @@ public final class RollRunner {
   /**
    * Explains why {@link #run} refuses to resume an old roll, or to abandon a node's maintenance.
    */
-  public Optional<String> findRefusal(RollJournal.UnfinishedRoll roll, RollOptions options) {
+  public Optional<String> findRefusal(UnfinishedRoll roll, RollOptions options) {
     if (options.resume() == RollOptions.Resume.IF_RECENT
         && options.resumes(roll.request())
         && options.reason().isPresent()

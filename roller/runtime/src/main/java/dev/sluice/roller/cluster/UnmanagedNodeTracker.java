@@ -1,11 +1,11 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.roller.RollNode;
-import dev.sluice.roller.RollRequest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.planner.model.MaintenanceStep;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;

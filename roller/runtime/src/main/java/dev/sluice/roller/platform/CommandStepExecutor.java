@@ -1,9 +1,9 @@
 package dev.sluice.roller.platform;
 
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.journal.NodeMaintenance;
-import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PlannerMessageFormat;
-import dev.sluice.planner.model.StepResult;
 import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.platform;
 
-import dev.sluice.planner.model.StepResult;
+import dev.sluice.planner.change.StepResult;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

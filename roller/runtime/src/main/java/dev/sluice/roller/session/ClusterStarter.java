@@ -1,16 +1,16 @@
 package dev.sluice.roller.session;
 
 import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.MaintenanceWindow;
-import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollOptions;
-import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.RollStore;
 import dev.sluice.roller.cluster.ColdStart;
 import dev.sluice.roller.cluster.RollRunner;

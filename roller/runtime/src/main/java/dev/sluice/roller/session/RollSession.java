@@ -1,6 +1,6 @@
 package dev.sluice.roller.session;
 
-import dev.sluice.roller.JournalEntry;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.roller.cluster.KafkaRollLockInspector;
 import dev.sluice.roller.cluster.MetadataVersionProbe;
 import dev.sluice.roller.cluster.RollRunner;

@@ -1,10 +1,10 @@
 package dev.sluice.roller.store;
 
+import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
-import dev.sluice.roller.JournalEntry;
-import dev.sluice.roller.JournalReplay;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.RollJournal;
-import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;

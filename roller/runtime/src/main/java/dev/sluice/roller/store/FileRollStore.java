@@ -1,7 +1,7 @@
 package dev.sluice.roller.store;
 
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
-import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollStore;
 import java.io.Closeable;

@@ -19,9 +19,9 @@ import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.roller.JournalEntry;
 import java.io.IOException;
 import java.time.Instant;
 
@@ -41,6 +41,7 @@ public final class JournalCodec {
           .addMixIn(NodeHistory.class, OmitsProgress.class)
           .addMixIn(NodeChange.Applying.class, OmitsProgress.class)
           .addMixIn(NodeChange.Verifying.class, OmitsProgress.class)
+          .addMixIn(JournalEntry.class, JournalEntryTypes.class)
           .addMixIn(RestartReason.class, RestartReasonTypes.class)
           .addMixIn(NodeChange.class, NodeChangeTypes.class)
           .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
@@ -92,6 +93,18 @@ public final class JournalCodec {
   }
 
   /** Keeps Jackson out of the planner. */
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+  @JsonSubTypes({
+    @JsonSubTypes.Type(value = JournalEntry.Request.class, name = "request"),
+    @JsonSubTypes.Type(value = JournalEntry.Batch.class, name = "batch"),
+    @JsonSubTypes.Type(value = JournalEntry.Step.class, name = "step"),
+    @JsonSubTypes.Type(value = JournalEntry.Failure.class, name = "failure"),
+    @JsonSubTypes.Type(value = JournalEntry.Outcome.class, name = "outcome"),
+    @JsonSubTypes.Type(value = JournalEntry.Checkpoint.class, name = "checkpoint"),
+    @JsonSubTypes.Type(value = JournalEntry.Halt.class, name = "halt")
+  })
+  private interface JournalEntryTypes {}
+
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
   @JsonSubTypes({
     @JsonSubTypes.Type(value = RestartReason.RevisionChanged.class, name = "revision_changed"),

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollNode;
-import dev.sluice.roller.RollRequest;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
 import java.io.IOException;

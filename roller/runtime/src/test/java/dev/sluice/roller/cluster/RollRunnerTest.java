@@ -2,10 +2,10 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoopConfig;

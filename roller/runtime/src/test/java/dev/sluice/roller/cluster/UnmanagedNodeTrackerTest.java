@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.RollNode;
-import dev.sluice.roller.RollRequest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.journal.NodeMaintenance;
-import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;

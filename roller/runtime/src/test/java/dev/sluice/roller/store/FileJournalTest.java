@@ -7,6 +7,7 @@ import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
@@ -18,12 +19,12 @@ import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.HaltSnapshot;
 import dev.sluice.planner.journal.HealthHistory;
+import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.Incident;
-import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.observe.CanaryStatus;
@@ -33,11 +34,9 @@ import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.observe.StorageReport;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.FakeRollCluster;
-import dev.sluice.roller.JournalEntry;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollLoopConfig;
-import dev.sluice.roller.RollOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -228,7 +227,7 @@ class FileJournalTest {
       journal.append(REQUEST);
       var watched = NODE.with(new NodeChange.Verifying(CHANGE, Progress.since(NOW)));
       journal.checkpoint(RollHistory.EMPTY.withNodes(Map.of(1, watched), Optional.of(NOW)), NOW);
-      journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Halted.LABEL, "a test"));
+      journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.HALTED, "a test"));
     }
 
     try (var journal = FileJournal.open(file())) {
@@ -246,7 +245,7 @@ class FileJournalTest {
                   Optional.empty(),
                   "",
                   Optional.of("it failed"))));
-      journal.append(new JournalEntry.Outcome(NOW, RollOutcome.Halted.ROLLED_BACK_LABEL, "a test"));
+      journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.ROLLED_BACK, "a test"));
       assertThat(journal.unfinishedRoll()).isEmpty();
       assertThat(journal.revertedNodes()).containsExactly(1);
     }

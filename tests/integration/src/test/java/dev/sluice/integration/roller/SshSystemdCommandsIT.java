@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.LoopbackSshServer;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.journal.NodeMaintenance;
-import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.model.StepResult;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;

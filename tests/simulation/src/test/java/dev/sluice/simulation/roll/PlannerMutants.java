@@ -1,5 +1,6 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
@@ -11,7 +12,6 @@ import dev.sluice.planner.journal.HealthHistory;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.MaintenanceStep;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.observe.CanaryStatus;

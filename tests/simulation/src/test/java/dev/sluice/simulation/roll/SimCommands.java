@@ -1,15 +1,15 @@
 package dev.sluice.simulation.roll;
 
-import static dev.sluice.planner.model.MaintenanceStep.AFTER_READY;
-import static dev.sluice.planner.model.MaintenanceStep.BEFORE_STOP;
-import static dev.sluice.planner.model.MaintenanceStep.RESTART;
-import static dev.sluice.planner.model.MaintenanceStep.ROLLBACK;
-import static dev.sluice.planner.model.MaintenanceStep.START;
-import static dev.sluice.planner.model.MaintenanceStep.STOP;
-import static dev.sluice.planner.model.MaintenanceStep.WHILE_STOPPED;
+import static dev.sluice.planner.change.MaintenanceStep.AFTER_READY;
+import static dev.sluice.planner.change.MaintenanceStep.BEFORE_STOP;
+import static dev.sluice.planner.change.MaintenanceStep.RESTART;
+import static dev.sluice.planner.change.MaintenanceStep.ROLLBACK;
+import static dev.sluice.planner.change.MaintenanceStep.START;
+import static dev.sluice.planner.change.MaintenanceStep.STOP;
+import static dev.sluice.planner.change.MaintenanceStep.WHILE_STOPPED;
 
-import dev.sluice.planner.model.MaintenanceStep;
-import dev.sluice.planner.model.StepResult;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Instant;

@@ -1,8 +1,5 @@
-package dev.sluice.roller;
+package dev.sluice.planner.journal;
 
-import dev.sluice.planner.journal.HealthHistory;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.roller.RollJournal.UnfinishedRoll;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -26,7 +23,7 @@ public final class JournalReplay implements Consumer<JournalEntry> {
   public void accept(JournalEntry entry) {
     revertedNodes =
         entry instanceof JournalEntry.Outcome outcome
-                && outcome.result().equals(RollOutcome.Halted.ROLLED_BACK_LABEL)
+                && outcome.result().equals(JournalEntry.Outcome.ROLLED_BACK)
             ? roll.map(ended -> ended.history().maintenance().rollbackCauses().keySet())
                 .orElse(Set.of())
             : Set.of();
@@ -39,8 +36,8 @@ public final class JournalReplay implements Consumer<JournalEntry> {
                       RollHistory.EMPTY.withNodes(inherited, Optional.empty()),
                       time));
           case JournalEntry.Outcome outcome
-              when outcome.result().equals(RollOutcome.Finished.LABEL)
-                  || outcome.result().equals(RollOutcome.Halted.ROLLED_BACK_LABEL) ->
+              when outcome.result().equals(JournalEntry.Outcome.FINISHED)
+                  || outcome.result().equals(JournalEntry.Outcome.ROLLED_BACK) ->
               Optional.empty();
           default ->
               roll.map(
@@ -61,7 +58,7 @@ public final class JournalReplay implements Consumer<JournalEntry> {
       case JournalEntry.Step(_, var step) -> history.afterStep(step);
       case JournalEntry.Failure(_, int nodeId, String message) ->
           history.withActionFailure(nodeId, message);
-      case JournalEntry.Outcome outcome when outcome.result().equals(RollOutcome.Halted.LABEL) ->
+      case JournalEntry.Outcome outcome when outcome.result().equals(JournalEntry.Outcome.HALTED) ->
           history.afterHalt();
       case JournalEntry.Request _,
           JournalEntry.Batch _,

@@ -1,4 +1,4 @@
-package dev.sluice.planner.model;
+package dev.sluice.planner.change;
 
 /** How the command of a maintenance step ended. */
 public sealed interface StepResult {

@@ -1,4 +1,4 @@
-package dev.sluice.roller;
+package dev.sluice.planner.journal;
 
 import java.time.Instant;
 import java.util.Collections;

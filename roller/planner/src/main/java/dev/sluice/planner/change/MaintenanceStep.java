@@ -1,4 +1,4 @@
-package dev.sluice.planner.model;
+package dev.sluice.planner.change;
 
 /** The steps of a restart that takes several commands, in order. The names are journaled. */
 public enum MaintenanceStep {

@@ -1,12 +1,5 @@
-package dev.sluice.roller;
+package dev.sluice.planner.journal;
 
-import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import dev.sluice.planner.journal.ClusterHealth;
-import dev.sluice.planner.journal.HaltSnapshot;
-import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.NodeMaintenance;
-import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.RollDecision;
@@ -20,16 +13,6 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** One line of a roll's journal. {@code JournalCodec} stores the components under their names. */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
-@JsonSubTypes({
-  @JsonSubTypes.Type(value = JournalEntry.Request.class, name = "request"),
-  @JsonSubTypes.Type(value = JournalEntry.Batch.class, name = "batch"),
-  @JsonSubTypes.Type(value = JournalEntry.Step.class, name = "step"),
-  @JsonSubTypes.Type(value = JournalEntry.Failure.class, name = "failure"),
-  @JsonSubTypes.Type(value = JournalEntry.Outcome.class, name = "outcome"),
-  @JsonSubTypes.Type(value = JournalEntry.Checkpoint.class, name = "checkpoint"),
-  @JsonSubTypes.Type(value = JournalEntry.Halt.class, name = "halt")
-})
 public sealed interface JournalEntry {
   Instant time();
 
@@ -78,12 +61,14 @@ public sealed interface JournalEntry {
   /**
    * The end of a run.
    *
-   * @param result see {@link RollOutcome#label}
+   * @param result one of the constants, or {@code stopped}
    */
   record Outcome(Instant time, String result, String message) implements JournalEntry {
-    public static Outcome of(RollOutcome outcome, Instant time) {
-      return new Outcome(time, outcome.label(), outcome.message());
-    }
+    public static final String FINISHED = "finished";
+    public static final String HALTED = "halted";
+
+    /** A halt that ends the roll, because its change was rolled back. */
+    public static final String ROLLED_BACK = "rolled_back";
   }
 
   /**
