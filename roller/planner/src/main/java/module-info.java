@@ -3,7 +3,6 @@ module dev.sluice.planner {
   requires static transitive org.jspecify;
 
   exports dev.sluice.planner;
-  exports dev.sluice.planner.act;
   exports dev.sluice.planner.batching;
   exports dev.sluice.planner.change;
   exports dev.sluice.planner.config;

@@ -29,14 +29,12 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollStatusTracker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
@@ -283,10 +281,9 @@ class DashboardRollTest {
   /** Advances to the next batch, simulates its restart and returns its node IDs. */
   private List<Integer> runNextBatch() {
     var act = (RollDecision.Execute) awaitDecision(RollDecision.Execute.class::isInstance);
-    var results = new ArrayList<ActionResult>();
-    act.targets().keySet().forEach(id -> results.add(new ActionResult(id, Optional.empty())));
+
     tracker.onBatchStarted(act);
-    tracker.onBatchExecuted(act, results);
+
     history = history.after(act);
     act.targets().keySet().forEach(id -> restartTimes.put(id, now.plusSeconds(1)));
     return List.copyOf(act.targets().keySet());

@@ -9,8 +9,11 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.JournalEntry;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.client.NodeInventory;
 import dev.sluice.roller.session.ClusterStarter;
@@ -173,16 +176,10 @@ class ClusterStarterTest {
     try (var journal = store.openJournal()) {
       journal.append(
           new JournalEntry.Request(Instant.EPOCH, Optional.of("patch"), Set.of(), Map.of()));
-      journal.append(
-          JournalEntry.Step.of(
-              new NodeMaintenance(
-                  2,
-                  List.of(step),
-                  NodeMaintenance.Status.FAILED,
-                  Instant.EPOCH,
-                  Optional.empty(),
-                  "",
-                  Optional.empty())));
+      var steps = new Steps(List.of(step), Steps.Status.FAILED, Instant.EPOCH, "a test");
+      var node = NodeHistory.EMPTY.with(new NodeChange.Preparing(steps, Optional.empty()));
+      journal.checkpoint(
+          RollHistory.EMPTY.withNodes(Map.of(2, node), Optional.empty()), Instant.EPOCH);
     }
   }
 

@@ -19,6 +19,7 @@ import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.platform.ProcessExits;
 import java.io.IOException;
 import java.time.Clock;
@@ -172,7 +173,17 @@ final class KubernetesPlatform implements Platform {
   }
 
   @Override
-  public void restart(RollNode node, Optional<Instant> expectedSince)
+  public StepExecutor stepExecutor(List<RollNode> nodes) {
+    return new PodStepExecutor(this, nodes);
+  }
+
+  /**
+   * Evicts or deletes a node's pod, and waits a short time for its replacement.
+   *
+   * @param expectedSince the start time of the process or state on which the decision was based. If
+   *     the node has restarted since, the call does nothing, which makes retries safe.
+   */
+  void restart(RollNode node, Optional<Instant> expectedSince)
       throws IOException, InterruptedException {
     PodSetSnapshot snapshot = reader.read();
     Optional<PodInfo> currentPod = snapshot.podOf(node.id());

@@ -1,8 +1,8 @@
 package dev.sluice.kubernetes;
 
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.LogRecoveryStatus;
 import dev.sluice.planner.observe.NodeRole;
@@ -23,11 +23,11 @@ import dev.sluice.roller.Observation;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -123,25 +123,13 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
   }
 
   @Override
-  public List<ActionResult> execute(RollDecision.Execute batch) throws InterruptedException {
-    List<ActionResult> results = new ArrayList<>();
-    for (RollNode node : nodes) {
-      PlatformStatus status = statuses.get(node.id());
-      if (status != null && batch.targets().containsKey(node.id())) {
-        results.add(new ActionResult(node.id(), tryRestart(node, status)));
-      }
-    }
-    return results;
+  public StepExecutor stepExecutor() {
+    return platform.stepExecutor(nodes);
   }
 
-  private Optional<String> tryRestart(RollNode node, PlatformStatus status)
-      throws InterruptedException {
-    try {
-      platform.restart(node, Optional.of(status.since()));
-      return Optional.empty();
-    } catch (IOException e) {
-      return Optional.of(String.valueOf(e.getMessage()));
-    }
+  @Override
+  public Optional<String> update(int nodeId, List<ConfigOperation> operations) {
+    throw new AssertionError("No node has a dynamic config to update");
   }
 
   @Override

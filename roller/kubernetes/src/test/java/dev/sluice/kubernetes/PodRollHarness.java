@@ -14,7 +14,6 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollLoopConfig;
@@ -22,7 +21,6 @@ import dev.sluice.roller.RollOutcome;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -65,7 +63,7 @@ final class PodRollHarness {
     BATCH_EXECUTED
   }
 
-  /** Receives every step synchronously on the roll thread. */
+  /** Receives every step synchronously, on the thread that takes it. */
   interface StepListener {
     void onStep(Step step);
 
@@ -145,9 +143,10 @@ final class PodRollHarness {
     }
 
     @Override
-    public void onBatchExecuted(
-        RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {
-      stepListener.onStep(Step.BATCH_EXECUTED);
+    public void onNodeEvent(Instant time, String message) {
+      if (message.endsWith("succeeded")) {
+        stepListener.onStep(Step.BATCH_EXECUTED);
+      }
     }
 
     @Override

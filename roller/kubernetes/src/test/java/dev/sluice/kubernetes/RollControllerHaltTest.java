@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.StepResult;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.ListenerProperty;
@@ -32,12 +35,12 @@ import dev.sluice.planner.observe.StartupConfig;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor;
-import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
+import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.status.RollStatusTracker;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -311,7 +314,7 @@ class RollControllerHaltTest {
         StartupConfig.UNCHANGED);
   }
 
-  private final class SimRoller implements RollController.Roller, RollActionExecutor {
+  private final class SimRoller implements RollController.Roller, RollActionExecutor, StepExecutor {
     private final ConfigMapJournal journal;
 
     SimRoller(ConfigMapJournal journal) {
@@ -340,18 +343,30 @@ class RollControllerHaltTest {
     }
 
     @Override
-    public List<ActionResult> execute(RollDecision.Execute batch) {
-      var results = new ArrayList<ActionResult>();
-      for (int id : batch.targets().keySet()) {
-        if (batch.stage() == RollStage.RECONFIGURE) {
-          limits.put(id, desiredLimit);
-        } else {
-          restartedIds.add(id);
-          replacePod(id);
-        }
-        results.add(new ActionResult(id, Optional.empty()));
-      }
-      return results;
+    public StepExecutor stepExecutor() {
+      return this;
+    }
+
+    @Override
+    public List<MaintenanceStep> steps() {
+      return List.of(MaintenanceStep.REPLACE_POD);
+    }
+
+    @Override
+    public void start(int nodeId, NodeChange state) {
+      restartedIds.add(nodeId);
+      replacePod(nodeId);
+    }
+
+    @Override
+    public Optional<StepResult> poll(int nodeId, Steps steps) {
+      return Optional.of(new StepResult.Succeeded());
+    }
+
+    @Override
+    public Optional<String> update(int nodeId, List<ConfigOperation> operations) {
+      limits.put(nodeId, desiredLimit);
+      return Optional.empty();
     }
 
     @Override

@@ -1,16 +1,19 @@
 package dev.sluice.planner;
 
+import dev.sluice.planner.act.StepScheduler;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
+import dev.sluice.planner.model.StepDecision;
 import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.plan.NextStepPlanner;
 import dev.sluice.planner.plan.RollPlanBuilder;
 import dev.sluice.planner.policy.RollPolicy;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -39,8 +42,8 @@ import java.util.TreeSet;
  *       later run restarts.
  *   <li>A change reaches one node of each combination of roles first. No other node is changed
  *       until that node has been accepted.
- *   <li>Once {@link MaintenancePlanner} has begun a rollback, the roll only restores the cluster.
- *       It is never done, and rolls no node back twice.
+ *   <li>Once {@link StepScheduler} has begun a rollback, the roll only restores the cluster. It is
+ *       never done, and rolls no node back twice.
  *   <li>A roll is done only if it has itself restarted every requested node, and {@link
  *       HealthTracker} has seen no unannounced harm and finds the cluster as healthy as before.
  *   <li>A serving node is changed only while the roller holds the cluster's lock.
@@ -57,6 +60,18 @@ public final class Planner {
   public static RollHistory track(
       ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
     return history.withHealth(new NextStepPlanner(snapshot, history, policy).health().track());
+  }
+
+  /**
+   * Returns the next step that may start or is to be skipped, or a rollback that is due. The caller
+   * must add it to the history and journal that, and start the command if the step is then running.
+   * Call this until it returns empty, and then {@link #decide}.
+   *
+   * @param snapshot an observation that began after the last command ended
+   */
+  public static Optional<StepDecision> nextStep(
+      ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    return StepScheduler.next(snapshot, history, policy);
   }
 
   /**

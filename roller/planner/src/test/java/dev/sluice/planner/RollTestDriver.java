@@ -124,6 +124,18 @@ final class RollTestDriver {
     return decision;
   }
 
+  /** Returns the history after every step that a snapshot allows. */
+  static RollHistory takeSteps(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    return Planner.nextStep(snapshot, history, policy)
+        .map(
+            step ->
+                history
+                    .afterObservation(List.of(step.node()), snapshot.now())
+                    .after(step.node().nodeId(), step.event()))
+        .map(next -> takeSteps(snapshot, next, policy))
+        .orElse(history);
+  }
+
   /** Returns the state of a node at the last decision. */
   NodeState stateOf(int nodeId) {
     return lastDecision().nodes().stream()

@@ -3,9 +3,10 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.act.MaintenancePlanner;
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.StepResult;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigFileChanges;
@@ -17,7 +18,6 @@ import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.journal.ManagedConfigs;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RequiredAction;
@@ -76,8 +76,10 @@ class RollbackTest {
   private RollPolicy policy =
       RollPolicy.DEFAULT.withConfigApprovals(new ConfigApprovals(Set.of(SIZE, MIN_ISR), Set.of()));
   private RollHistory history =
-      RollHistory.EMPTY.withMaintenanceSteps(
-          List.copyOf(EnumSet.complementOf(EnumSet.of(MaintenanceStep.RESTART))));
+      RollHistory.EMPTY.withSteps(
+          List.copyOf(
+              EnumSet.complementOf(
+                  EnumSet.of(MaintenanceStep.RESTART, MaintenanceStep.REPLACE_POD))));
 
   static Stream<Arguments> defects() {
     return Stream.of(
@@ -131,9 +133,7 @@ class RollbackTest {
 
   @Test
   void shouldKeepBaselineIfRestartCommandFailsAfterItTookEffect() {
-    history =
-        RollHistory.EMPTY.withMaintenanceSteps(
-            List.of(MaintenanceStep.RESTART, MaintenanceStep.AWAIT_READY));
+    history = RollHistory.EMPTY.withSteps(List.of(MaintenanceStep.RESTART));
     failingCommands.add("RESTART 1");
     assertThat(halt()).isInstanceOf(HaltReason.StepsFailed.class);
     cluster.restart(1).storage(1, MockCluster.storageReport("new"));
@@ -225,7 +225,7 @@ class RollbackTest {
   void shouldRollBackInsteadOfRepairingOtherNodeOfBatch() {
     cluster.brokers(4).allOutdated();
     policy = policy.withMaxParallel(2).withSkippedNodes(Set.of(2, 3));
-    history = cluster.passFirstBroker().withMaintenanceSteps(history.maintenance().steps());
+    history = cluster.passFirstBroker().withSteps(history.steps());
     breakUntilRollback(cluster -> cluster.brokenListeners(1, "CLIENT"));
     effects.put("START 4", () -> cluster.platformUnavailable(4));
     assertThat(incomplete().nodeIds()).containsExactly(4);
@@ -401,16 +401,12 @@ class RollbackTest {
 
   /** Starts or resumes the roll, and returns its last decision. */
   private RollDecision run() {
-    MaintenancePlanner.resume(history, cluster.now).forEach(this::apply);
+
     for (int i = 0; i < MAX_DECISIONS; i++) {
-      history.maintenance().unfinished().stream()
-          .filter(NodeMaintenance::isRunning)
-          .forEach(this::runCommand);
+      history.inMaintenance().forEach((id, state) -> runCommand(id, state.steps()));
       ClusterSnapshot snapshot = observe();
       history = Planner.track(snapshot, history, policy);
-      Stream.generate(() -> MaintenancePlanner.next(snapshot, history, policy))
-          .takeWhile(Optional::isPresent)
-          .forEach(transition -> apply(transition.orElseThrow()));
+      history = RollTestDriver.takeSteps(snapshot, history, policy);
       RollDecision decision = Planner.decide(snapshot, history, policy);
       if (decision instanceof RollDecision.Execute batch) {
         execute(batch, snapshot);
@@ -426,11 +422,10 @@ class RollbackTest {
 
   private void execute(RollDecision.Execute batch, ClusterSnapshot snapshot) {
     assertThat(Planner.recheck(batch, snapshot, history, policy)).isEmpty();
-    List<NodeMaintenance> steps = MaintenancePlanner.begin(batch, history);
-    if (steps.stream().noneMatch(node -> node.step() == MaintenanceStep.BEFORE_STOP)) {
-      history = history.after(batch);
-    }
-    steps.forEach(this::apply);
+    history = history.afterObservation(batch.nodes(), batch.time());
+    var hooks = history.hooksBefore(batch);
+    hooks.forEach((id, hook) -> history = history.after(id, hook));
+    history = hooks.isEmpty() ? history.after(batch) : history;
     int id = batch.targets().firstKey();
     if (batch.actionFor(id) instanceof RequiredAction.Reconfigure(var operations)) {
       for (ConfigOperation operation : operations) {
@@ -446,30 +441,30 @@ class RollbackTest {
     }
   }
 
-  private void runCommand(NodeMaintenance node) {
-    int id = node.nodeId();
-    String command = node.step() + " " + id;
-    commands.add(command);
-    if (failingCommands.contains(command)) {
-      apply(
-          MaintenancePlanner.onResult(
-              node, new StepResult.Failed("exited with status 1"), cluster.now));
+  private void runCommand(int id, Steps steps) {
+    if (!steps.isRunning()) {
       return;
     }
-    if (node.step() == MaintenanceStep.STOP) {
+    String command = steps.current() + " " + id;
+    commands.add(command);
+    if (failingCommands.contains(command)) {
+      endCommand(id, new StepResult.Failed("exited with status 1"));
+      return;
+    }
+    if (steps.current() == MaintenanceStep.STOP) {
       cluster.exited(id).shrinkIsr("a", id);
-    } else if (node.step() == MaintenanceStep.START) {
+    } else if (steps.current() == MaintenanceStep.START) {
       cluster.restart(id);
       if (id <= 3) {
         cluster.expandIsr("a", id);
       }
     }
     effects.getOrDefault(command, () -> {}).run();
-    apply(MaintenancePlanner.onResult(node, new StepResult.Succeeded(), cluster.now));
+    endCommand(id, new StepResult.Succeeded());
   }
 
-  private void apply(NodeMaintenance transition) {
-    history = history.afterStep(transition);
+  private void endCommand(int id, StepResult result) {
+    history = history.after(id, new NodeEvent.StepEnded(cluster.now, result));
   }
 
   private Map<String, String> overridesOf(int id) {

@@ -41,9 +41,8 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   }
 
   @Override
-  public void onBatchExecuted(
-      RollDecision.Execute act, List<RollActionExecutor.ActionResult> results) {
-    listeners.forEach(listener -> listener.onBatchExecuted(act, results));
+  public void onActionFailed(int nodeId, String reason) {
+    listeners.forEach(listener -> listener.onActionFailed(nodeId, reason));
   }
 
   @Override

@@ -36,19 +36,6 @@ public interface Platform {
   PlatformStatus status(RollNode node) throws IOException, InterruptedException;
 
   /**
-   * Gracefully restarts a node through an API, or starts it if it is not running. A platform that
-   * runs commands has a {@link #stepExecutor} instead.
-   *
-   * @param expectedSince the start time of the process or state on which the decision was based. If
-   *     the node has restarted since, the call does nothing, which makes retries safe.
-   * @throws IOException if the restart fails or cannot be requested
-   */
-  default void restart(RollNode node, Optional<Instant> expectedSince)
-      throws IOException, InterruptedException {
-    throw new IOException("this platform cannot restart nodes directly");
-  }
-
-  /**
    * Identifies the storage behind a running node's log directories, for example by the {@code
    * directory.id} in {@code meta.properties} (KIP-858). An ID is only compared with an earlier one.
    * It must survive a restart and a resize, and change if the storage is replaced.
@@ -84,8 +71,6 @@ public interface Platform {
   /** Returns the last lines of a node's log, or an empty list if the platform has none. */
   List<String> logTail(RollNode node, int maxLines);
 
-  /** Returns the executor that replaces {@link #restart} if a restart consists of commands. */
-  default Optional<StepExecutor> stepExecutor(List<RollNode> nodes) {
-    return Optional.empty();
-  }
+  /** Returns the executor of the steps that restart the nodes. */
+  StepExecutor stepExecutor(List<RollNode> nodes);
 }

@@ -1,28 +1,22 @@
 package dev.sluice.roller;
 
-import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.config.ConfigOperation;
 import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
-/** Applies the planner's decisions to a cluster. */
+/** Applies the planner's decisions to a cluster. Use only on the roll thread. */
 public interface RollActionExecutor {
 
+  /** Returns the executor of the steps that restart a node. */
+  StepExecutor stepExecutor();
+
   /**
-   * Executes the actions of a batch concurrently. Returns when all have completed or after a
-   * timeout; unfinished actions continue in the background.
+   * Updates a node's dynamic configs, and waits a bounded time until they are in effect.
+   *
+   * @return why the update failed, if it did
    */
-  List<ActionResult> execute(RollDecision.Execute batch) throws InterruptedException;
-
-  /** Returns, once each, the results of actions that ended after {@link #execute} returned. */
-  default List<ActionResult> pollLateResults() throws InterruptedException {
-    return List.of();
-  }
-
-  /** Returns the executor for restarts if they take several steps. */
-  default Optional<StepExecutor> stepExecutor() {
-    return Optional.empty();
-  }
+  Optional<String> update(int nodeId, List<ConfigOperation> operations) throws InterruptedException;
 
   /** Returns the ACLs whose absence has made an action fail since the last call. */
   default List<String> pollMissingAcls() {
@@ -34,11 +28,4 @@ public interface RollActionExecutor {
 
   /** Returns the last lines of a node's log, for diagnosing a failed restart. */
   List<String> logTail(int nodeId);
-
-  /**
-   * The result of an action on one node.
-   *
-   * @param failure the error message; empty if the action succeeded or is still running
-   */
-  record ActionResult(int nodeId, Optional<String> failure) {}
 }

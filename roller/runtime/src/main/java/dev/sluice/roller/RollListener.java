@@ -33,14 +33,13 @@ public interface RollListener {
   /** Called after a batch is journaled and before it is executed. */
   default void onBatchStarted(RollDecision.Execute batch) {}
 
-  /** Called after a batch is executed. Its nodes may not be ready yet. */
-  default void onBatchExecuted(
-      RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {}
+  /** Called when Kubernetes or Kafka has rejected an action of the latest batch. */
+  default void onActionFailed(int nodeId, String reason) {}
 
   /** Called when the rollback of a failed node begins. */
   default void onRollbackStarted(int nodeId, String cause) {}
 
-  /** Called when a maintenance step starts or ends, or an action fails in the background. */
+  /** Called when a maintenance step starts or ends. */
   default void onNodeEvent(Instant time, String message) {}
 
   /** Called when the roll has finished, halted or stopped. */

@@ -1,22 +1,20 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.act.MaintenancePlanner;
 import dev.sluice.planner.change.Check;
-import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.journal.JournalEntry;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.roller.RollActionExecutor.ActionResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,8 +38,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RollLoop {
 
-  private static final int MAX_FAILURE_CHARS = 1_000;
-
   /** The remaining partitions follow after the next observation. */
   private static final int MAX_ELECTIONS = 10_000;
 
@@ -52,7 +48,8 @@ public final class RollLoop {
   private final RollJournal journal;
   private final RollListener listener;
   private final RollLoopConfig config;
-  private final MaintenanceRunner maintenance;
+  private final StepExecutor stepExecutor;
+  private final StepRunner steps;
   private final ExternalRestartDetector externalRestartDetector = new ExternalRestartDetector();
   private final CountDownLatch stopLatch = new CountDownLatch(1);
 
@@ -72,7 +69,8 @@ public final class RollLoop {
     this.journal = journal;
     this.listener = listener;
     this.config = config;
-    this.maintenance = new MaintenanceRunner(executor.stepExecutor(), journal, listener);
+    this.stepExecutor = executor.stepExecutor();
+    this.steps = new StepRunner(stepExecutor, journal, listener);
   }
 
   /** Stops the roll once the current batch has completed. */
@@ -91,19 +89,17 @@ public final class RollLoop {
   public RollOutcome run(RollHistory initialHistory, RollPolicy policy)
       throws InterruptedException {
     RollHistory history =
-        initialHistory
-            .withManagedConfigs(journal.managedConfigs())
-            .withMaintenanceSteps(maintenance.steps());
+        initialHistory.withManagedConfigs(journal.managedConfigs()).withSteps(stepExecutor.steps());
     while (true) {
       long startNanos = System.nanoTime();
       // Polling first ensures that no step relies on an observation from before the last one ended.
-      var stepResults = maintenance.poll(history);
+      var stepResults = steps.poll(history);
       Observation observation = observe(history, policy);
       history = Planner.track(observation.snapshot(), history, policy);
       RollHistory beforeSteps = history;
-      history = maintenance.advance(stepResults, observation.snapshot(), history, policy);
+      history = steps.advance(stepResults, observation.snapshot(), history, policy);
       reportRollbacks(beforeSteps, history);
-      history = recordLateFailures(history, observation.snapshot().now());
+
       RollDecision decision =
           haltIfActionWasDenied(Planner.decide(observation.snapshot(), history, policy), history);
       LOG.debug("{}", decision.message());
@@ -114,7 +110,7 @@ public final class RollLoop {
         history = history.after(decision);
         save(history, decision.time());
       }
-      boolean rollingBack = history.maintenance().isRollingBack();
+      boolean forward = history.direction().isForward();
       switch (decision) {
         case RollDecision.Done done -> {
           return complete(new RollOutcome.Finished(done), decision.time());
@@ -125,18 +121,17 @@ public final class RollLoop {
                   halt, collectLogTails(halt.reason().condition()), history.health().incidents()),
               decision.time());
         }
-        case RollDecision.Wait hold
-            when canStop(hold) && shouldStop(decision.time(), rollingBack) -> {
+        case RollDecision.Wait hold when canStop(hold) && shouldStop(decision.time(), forward) -> {
           return complete(stopped(history), decision.time());
         }
         case RollDecision.Wait _ -> awaitNextPoll(startNanos);
-        case RollDecision.Execute _ when shouldStop(decision.time(), rollingBack) -> {
+        case RollDecision.Execute _ when shouldStop(decision.time(), forward) -> {
           save(history, decision.time());
           return complete(stopped(history), decision.time());
         }
         case RollDecision.Execute batch -> {
           // A node that has been accepted stays so, even if this batch is dropped.
-          history = history.afterObservation(decision);
+          history = history.afterObservation(decision.nodes(), decision.time());
           save(history, decision.time());
           observer.prepare(batch, history);
           ClusterSnapshot fresh = observe(history, policy).snapshot();
@@ -153,11 +148,11 @@ public final class RollLoop {
 
   private void reportRollbacks(RollHistory before, RollHistory after) {
     after
-        .maintenance()
+        .direction()
         .rollbackCauses()
         .forEach(
             (nodeId, cause) -> {
-              if (!before.maintenance().rollbackCauses().containsKey(nodeId)) {
+              if (!before.direction().rollbackCauses().containsKey(nodeId)) {
                 listener.onRollbackStarted(nodeId, cause);
                 rolledBackLogs.put(nodeId, executor.logTail(nodeId));
               }
@@ -175,7 +170,7 @@ public final class RollLoop {
             "cannot update dynamic configs because the Kafka principal lacks these ACLs: "
                 + String.join("; ", acls));
     return new RollDecision.Halt(
-        decision.time(), decision.nodes(), history.maintenance().explain(denial));
+        decision.time(), decision.nodes(), history.direction().explain(denial));
   }
 
   private void publishPlan(Observation observation, RollHistory history, RollPolicy policy) {
@@ -200,66 +195,45 @@ public final class RollLoop {
       RollDecision.Execute batch, ClusterSnapshot fresh, RollHistory history, RollPolicy policy) {
     // The observation can take long enough for a stop request or a deadline to intervene.
     Instant now = fresh.now();
-    boolean rollingBack = history.maintenance().isRollingBack();
+
     if (fresh.obstacles().concurrentRoll().isPresent()
-        || !(rollingBack || MaintenanceWindow.permits(policy.maintenanceWindows(), now))) {
+        || !MaintenanceWindow.permits(
+            history.direction().adjust(policy).maintenanceWindows(), now)) {
       return false;
     }
     List<BlockedNode> blockedNodes = Planner.recheck(batch, fresh, history, policy);
     if (!blockedNodes.isEmpty()) {
       listener.onBatchDropped(batch, blockedNodes);
     }
-    return blockedNodes.isEmpty() && !shouldStop(now, rollingBack);
+    return blockedNodes.isEmpty() && !shouldStop(now, history.direction().isForward());
   }
 
   private RollHistory executeBatch(RollDecision.Execute batch, RollHistory before)
       throws InterruptedException {
-    List<NodeMaintenance> steps = MaintenancePlanner.begin(batch, before);
-    if (steps.stream().anyMatch(node -> node.step() == MaintenanceStep.BEFORE_STOP)) {
-      return maintenance.apply(steps, before); // The batch is decided again after the hooks.
-    }
-    RollHistory after = before.after(batch);
-    save(after, batch.time());
-    journal.append(JournalEntry.Batch.of(batch));
-    listener.onBatchStarted(batch);
-    after = maintenance.apply(steps, after);
-    List<ActionResult> results =
-        steps.isEmpty()
-            ? executor.execute(batch)
-            : steps.stream()
-                .map(node -> new ActionResult(node.nodeId(), Optional.empty()))
-                .toList();
-    for (ActionResult result : results) {
-      after = recordFailure(result, after, batch.time());
-    }
-    listener.onBatchExecuted(batch, results);
-    return after;
-  }
-
-  private RollHistory recordLateFailures(RollHistory before, Instant now)
-      throws InterruptedException {
+    Instant now = batch.time();
     RollHistory history = before;
-    for (ActionResult result : executor.pollLateResults()) {
-      history = recordFailure(result, history, now);
-      describeFailure(result).ifPresent(message -> listener.onNodeEvent(now, message));
-    }
-    return history;
-  }
-
-  private RollHistory recordFailure(ActionResult result, RollHistory history, Instant now) {
-    Optional<String> message = describeFailure(result);
-    if (message.isEmpty()) {
+    SortedMap<Integer, NodeEvent> hooks = history.hooksBefore(batch);
+    if (!hooks.isEmpty()) {
+      for (var hook : hooks.entrySet()) {
+        history = steps.apply(history, hook.getKey(), hook.getValue(), now);
+      }
       return history;
     }
-    journal.append(new JournalEntry.Failure(now, result.nodeId(), message.get()));
-    return history.withActionFailure(result.nodeId(), message.get());
-  }
-
-  private static Optional<String> describeFailure(ActionResult result) {
-    return result
-        .failure()
-        .map(cause -> cause.substring(0, Math.min(cause.length(), MAX_FAILURE_CHARS)))
-        .map(cause -> "action on node " + result.nodeId() + " failed: " + cause);
+    history = history.after(batch);
+    save(history, now);
+    journal.append(JournalEntry.Batch.of(batch));
+    listener.onBatchStarted(batch);
+    for (int nodeId : batch.targets().keySet()) {
+      if (batch.actionFor(nodeId) instanceof RequiredAction.Reconfigure(var operations)) {
+        Optional<String> failure = executor.update(nodeId, operations);
+        if (failure.isPresent()) {
+          history = steps.recordFailure(history, nodeId, failure.get(), now);
+        }
+      } else {
+        history = steps.start(history, nodeId, now);
+      }
+    }
+    return history;
   }
 
   private RollOutcome stopped(RollHistory history) {
@@ -267,10 +241,9 @@ public final class RollLoop {
     clauses.addAll(new TreeMap<>(history.actionFailures()).values());
     history.health().incidents().forEach(incident -> clauses.add(incident.message()));
     history
-        .maintenance()
-        .unfinished()
-        .forEach(
-            node -> clauses.add("the maintenance of node " + node.nodeId() + " is unfinished"));
+        .inMaintenance()
+        .keySet()
+        .forEach(nodeId -> clauses.add("the maintenance of node " + nodeId + " is unfinished"));
     return new RollOutcome.Stopped(String.join("; ", clauses));
   }
 
@@ -333,11 +306,11 @@ public final class RollLoop {
   }
 
   /** A rollback is part of the batch that failed, so the deadline does not apply to it. */
-  private boolean shouldStop(Instant now, boolean rollingBack) {
+  private boolean shouldStop(Instant now, boolean forward) {
     if (stopLatch.getCount() == 0) {
       return true;
     }
-    if (config.deadline().isPresent() && !rollingBack && !now.isBefore(config.deadline().get())) {
+    if (config.deadline().isPresent() && forward && !now.isBefore(config.deadline().get())) {
       stopReason = "reached the deadline " + config.deadline().get();
       return true;
     }

@@ -1,23 +1,25 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** Runs the commands of maintenance steps in the background. Use only on the roll thread. */
+/** Runs the steps of restarts in the background. Use only on the roll thread. */
 public interface StepExecutor {
+
   /** Returns the configured steps in order. */
   List<MaintenanceStep> steps();
 
-  /** Starts the command of the node's current step. */
-  void start(NodeMaintenance node) throws IOException;
+  /** Starts the step that is running in the node's state. */
+  void start(int nodeId, NodeChange state) throws IOException;
 
   /**
-   * Returns the result of the command, which an earlier roller may have started, or empty while it
-   * is running. Kills a command that has exceeded its timeout.
+   * Returns the result of the running step, which an earlier roller may have started, or empty
+   * until it has ended. Kills a command that has exceeded its timeout.
    */
-  Optional<StepResult> poll(NodeMaintenance node) throws IOException, InterruptedException;
+  Optional<StepResult> poll(int nodeId, Steps steps) throws IOException, InterruptedException;
 }

@@ -1,9 +1,10 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
-import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.LogRecoveryStatus;
 import dev.sluice.planner.observe.NodeRole;
@@ -53,10 +54,9 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
 
   boolean reportsHostTime;
 
-  /** If present, restarts have no effect and return this. */
-  Optional<List<ActionResult>> ineffectiveResults = Optional.empty();
+  /** If present, restarts have no effect and fail for this reason. */
+  Optional<String> restartFailure = Optional.empty();
 
-  final List<ActionResult> lateResults = new ArrayList<>();
   List<String> missingAcls = List.of();
   Runnable beforeExecute = () -> {};
   Runnable afterObserve = () -> {};
@@ -156,24 +156,25 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   }
 
   @Override
-  public List<ActionResult> execute(RollDecision.Execute batch) {
+  public StepExecutor stepExecutor() {
+    return new ImmediateStepExecutor(this::restart);
+  }
+
+  private StepResult restart(int id) {
     beforeExecute.run();
-    if (ineffectiveResults.isPresent()) {
-      return ineffectiveResults.get();
+    if (restartFailure.isPresent()) {
+      return new StepResult.Failed(restartFailure.get());
     }
-    List<ActionResult> results = new ArrayList<>();
-    batch
-        .targets()
-        .keySet()
-        .forEach(
-            id -> {
-              actions.add("restart " + id);
-              startTimes.put(id, now);
-              unreplicatedOffline |= id == 2;
-              partitionLeader = partitionLeader == id ? id % NODE_COUNT + 1 : partitionLeader;
-              results.add(new ActionResult(id, Optional.empty()));
-            });
-    return results;
+    actions.add("restart " + id);
+    startTimes.put(id, now);
+    unreplicatedOffline |= id == 2;
+    partitionLeader = partitionLeader == id ? id % NODE_COUNT + 1 : partitionLeader;
+    return new StepResult.Succeeded();
+  }
+
+  @Override
+  public Optional<String> update(int nodeId, List<ConfigOperation> operations) {
+    throw new AssertionError("No node has a dynamic config to update");
   }
 
   @Override
@@ -190,13 +191,6 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   @Override
   public List<String> logTail(int nodeId) {
     return List.of("log tail of node " + nodeId);
-  }
-
-  @Override
-  public List<ActionResult> pollLateResults() {
-    var results = List.copyOf(lateResults);
-    lateResults.clear();
-    return results;
   }
 
   @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
@@ -24,6 +25,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,8 +35,7 @@ class RollLoopTest {
   private static final RollLoopConfig FAST_POLLING =
       new RollLoopConfig(Duration.ZERO, Optional.empty());
 
-  private static final RollActionExecutor.ActionResult SUDO_FAILURE =
-      new RollActionExecutor.ActionResult(2, Optional.of("sudo: a password is required"));
+  private static final String REJECTION = "the eviction is forbidden";
 
   private final FakeRollCluster cluster = new FakeRollCluster();
   private final List<RollDecision> decisions = new ArrayList<>();
@@ -99,20 +100,25 @@ class RollLoopTest {
   }
 
   @Test
-  void shouldJournalBatchBeforeExecutingIt() throws Exception {
-    List<String> journaled = new ArrayList<>();
+  void shouldJournalStepBeforeStartingIt() throws Exception {
+    List<Integer> journaled = new ArrayList<>();
     cluster.beforeExecute =
         () -> {
+          var replay = new JournalReplay();
           try {
-            journaled.add(Files.readAllLines(file()).getLast());
+            FileJournal.readEntries(file(), replay);
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
+          var states = replay.unfinishedRoll().orElseThrow().history().inMaintenance();
+          assertThat(states.values()).allMatch(state -> state.steps().isRunning());
+          journaled.addAll(states.keySet());
         };
+
     roll();
-    assertThat(journaled).hasSize(3);
-    assertThat(journaled.get(0)).contains("\"type\":\"batch\"", "\"2\":\"restart: on request");
-    assertThat(journaled.get(2)).contains("\"1\":\"restart: on request");
+
+    assertThat(journaled).containsExactly(2, 3, 1);
+    assertThat(Files.readString(file())).contains("\"2\":\"restart: on request");
   }
 
   @Test
@@ -161,38 +167,40 @@ class RollLoopTest {
 
   @Test
   void shouldHaltWithCauseWhenRestartKeepsFailing() throws Exception {
-    cluster.ineffectiveResults = Optional.of(List.of(SUDO_FAILURE));
+    cluster.restartFailure = Optional.of(REJECTION);
 
     assertThat(roll().message())
         .isEqualTo(
-            "halted: gave up on node 2 after 3 restart attempts; last error: action on node 2 failed: sudo: a password is required");
+            "halted: gave up on node 2 after 3 restart attempts; last error: action on node 2 failed: the eviction is forbidden");
   }
 
   @Test
-  void shouldRememberLateFailureAcrossCrashAndHalt() throws Exception {
-    cluster.ineffectiveResults = Optional.of(List.of());
+  void shouldRememberFailureAcrossCrash() throws Exception {
+    cluster.restartFailure = Optional.of(REJECTION);
     cluster.beforeExecute =
-        () -> {
-          cluster.lateResults.add(SUDO_FAILURE);
-          cluster.beforeExecute =
-              () -> {
-                throw new IllegalStateException("Simulated roller crash");
-              };
-        };
+        () ->
+            cluster.beforeExecute =
+                () -> {
+                  throw new IllegalStateException("Simulated roller crash");
+                };
     assertThatThrownBy(this::roll).hasMessage("Simulated roller crash");
-    cluster.beforeExecute = () -> {};
 
-    assertThat(roll().message()).endsWith("sudo: a password is required");
-    assertThat(roll().message()).endsWith("sudo: a password is required");
+    try (var journal = FileJournal.open(file())) {
+      assertThat(journal.unfinishedRoll().orElseThrow().history().actionFailures())
+          .isEqualTo(Map.of(2, "action on node 2 failed: " + REJECTION));
+    }
   }
 
   @Test
   void shouldForgetFailureOnceNodeIsUpToDate() throws Exception {
-    cluster.lateResults.add(SUDO_FAILURE);
+    int[] calls = {0};
     cluster.beforeExecute =
-        () -> cluster.failingNode = Optional.of(3).filter(_ -> !restarts().isEmpty());
+        () -> {
+          cluster.restartFailure = ++calls[0] == 1 ? Optional.of(REJECTION) : Optional.empty();
+          cluster.failingNode = Optional.of(3).filter(_ -> !restarts().isEmpty());
+        };
 
-    assertThat(roll().message()).contains("node 3 did not become ready").doesNotContain("sudo");
+    assertThat(roll().message()).contains("node 3 did not become ready").doesNotContain(REJECTION);
   }
 
   @Test

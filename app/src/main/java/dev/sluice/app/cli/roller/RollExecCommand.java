@@ -6,6 +6,7 @@ import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
@@ -125,12 +126,10 @@ final class RollExecCommand implements Callable<Integer> {
   }
 
   private boolean wasInterrupted(UnfinishedRoll roll) {
-    return !roll.history().forNode(nodeId).hasFailed()
-        && roll.history()
-            .maintenance()
-            .forNode(nodeId)
-            .filter(step -> !step.isComplete() && !step.isFailed())
-            .isPresent();
+    NodeHistory node = roll.history().forNode(nodeId);
+    return !node.hasFailed()
+        && !node.attempts().restarts().isEmpty()
+        && node.change().unaccepted().isPresent();
   }
 
   private int runWhenLocked(RollRunner runner, boolean hasPlatform, Instant deadline)

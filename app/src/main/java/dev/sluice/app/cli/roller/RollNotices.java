@@ -1,6 +1,5 @@
 package dev.sluice.app.cli.roller;
 
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.roller.RollOptions;
@@ -36,19 +35,12 @@ final class RollNotices {
   static String resuming(UnfinishedRoll roll) {
     return RollTable.truncateTimestamps(
             "Resuming the roll requested at " + roll.request().requestedAt() + ".")
-        + (roll.history().maintenance().canBeAbandoned()
-            ? " Use --no-resume to start a new one."
-            : "");
+        + (roll.canBeAbandoned() ? " Use --no-resume to start a new one." : "");
   }
 
   static Optional<String> abandoning(UnfinishedRoll roll) {
-    var maintenance = roll.history().maintenance();
-    var nodeIds =
-        maintenance.unfinished().stream()
-            .filter(NodeMaintenance::canBeAbandoned)
-            .map(NodeMaintenance::nodeId)
-            .toList();
-    if (nodeIds.isEmpty() || !maintenance.canBeAbandoned()) {
+    var nodeIds = roll.preparedNodes();
+    if (nodeIds.isEmpty() || !roll.canBeAbandoned()) {
       return Optional.empty();
     }
     return Optional.of(
@@ -68,9 +60,9 @@ final class RollNotices {
   static String reportScope(UnfinishedRoll roll) {
     var nodeIds = new TreeSet<>(roll.history().nodes().keySet());
     nodeIds.removeIf(id -> roll.history().forNode(id).pendingRestart().isEmpty());
-    roll.history().maintenance().unfinished().stream()
-        .filter(node -> !node.awaitsRollback())
-        .forEach(node -> nodeIds.add(node.nodeId()));
+    roll.history().inMaintenance().keySet().stream()
+        .filter(id -> !roll.history().awaitsRollback(id))
+        .forEach(nodeIds::add);
     var earlier = new TreeSet<>(roll.history().nodes().keySet());
     earlier.removeIf(id -> roll.history().forNode(id).lastRestart().isEmpty());
     return RollTable.truncateTimestamps(

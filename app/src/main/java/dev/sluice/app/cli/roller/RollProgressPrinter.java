@@ -18,7 +18,6 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import java.time.Duration;
@@ -122,7 +121,7 @@ public final class RollProgressPrinter implements RollListener {
   }
 
   private void update(NodeAssessment node, Timing timing, RollDecision decision) {
-    boolean accepted = node.change() instanceof NodeChange.Accepted;
+    boolean accepted = node.hasPassed();
     if (!timing.change().isUpdate()) {
       recordPhases(node, timing, accepted);
     }
@@ -144,11 +143,15 @@ public final class RollProgressPrinter implements RollListener {
     } else if (node.change() instanceof NodeChange.Untouched) {
       println(prefix(node.nodeId()) + "did not restart");
     }
-    if (blamed
-        || !(node.change() instanceof NodeChange.Applying
-            || node.change() instanceof NodeChange.Verifying)) {
+    if (blamed || !isUnderway(node)) {
       timings.remove(node.nodeId());
     }
+  }
+
+  private static boolean isUnderway(NodeAssessment node) {
+    return node.change() instanceof NodeChange.Applying
+        || node.change() instanceof NodeChange.Verifying
+        || node.change() instanceof NodeChange.Finishing;
   }
 
   private void recordPhases(NodeAssessment node, Timing timing, boolean accepted) {
@@ -168,7 +171,8 @@ public final class RollProgressPrinter implements RollListener {
     if (accepted || node.isSoaking()) {
       ends.putIfAbsent(node.isBroker() ? "leadership" : "watch", now);
     }
-    if (node.isSoaking() || (accepted && ends.containsKey("soak"))) {
+    if (node.isSoaking()
+        || (node.change() instanceof NodeChange.Accepted && ends.containsKey("soak"))) {
       ends.put("soak", now);
     }
   }
@@ -282,7 +286,7 @@ public final class RollProgressPrinter implements RollListener {
           action instanceof RequiredAction.Restart(var reasons)
               ? Optional.of(new Restart(now, node.processStartedAt(), reasons, node.isActive()))
               : Optional.<Restart>empty();
-      begin(node.nodeId(), Change.of(restart, now, Baseline.NONE, false));
+      begin(node.nodeId(), Change.of(restart, now, Baseline.NONE));
       // On a terminal, the status line already shows a restart that was simply requested.
       if (!terminal.interactive()
           || restart.isEmpty()
@@ -303,14 +307,8 @@ public final class RollProgressPrinter implements RollListener {
   }
 
   @Override
-  public void onBatchExecuted(
-      RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {
-    results.forEach(
-        result ->
-            result
-                .failure()
-                .ifPresent(
-                    reason -> println("action on node " + result.nodeId() + " failed: " + reason)));
+  public void onActionFailed(int nodeId, String reason) {
+    println("action on node " + nodeId + " failed: " + reason);
   }
 
   @Override

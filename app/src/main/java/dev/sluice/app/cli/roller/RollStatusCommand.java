@@ -237,8 +237,7 @@ final class RollStatusCommand implements Callable<Integer> {
                 field -> targets.add("node " + field.getKey() + ": " + field.getValue().asText()));
         yield String.join("; ", targets);
       }
-      case "step" -> entry.path("step").path("message").asText();
-      case "failure" -> entry.path("message").asText();
+      case "event" -> entry.path("message").asText();
       case "outcome" -> withState(entry.path("result").asText(), entry.path("message").asText());
       default -> entry.path("type").asText();
     };

@@ -2,14 +2,12 @@ package dev.sluice.app.roller.api;
 
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.List;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,8 +41,7 @@ public final class MetricsFileWriter implements RollListener {
   }
 
   @Override
-  public void onBatchExecuted(
-      RollDecision.Execute act, List<RollActionExecutor.ActionResult> results) {
+  public void onBatchStarted(RollDecision.Execute batch) {
     write();
   }
 

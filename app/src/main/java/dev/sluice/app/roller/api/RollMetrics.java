@@ -3,17 +3,15 @@ package dev.sluice.app.roller.api;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
-import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -62,10 +60,10 @@ public final class RollMetrics implements RollListener {
       MetricDefinition.counter(
           "sluice.roll.actions",
           "Number of node restarts and reconfigurations.",
-          "Track the progress of a roll. `failed` counts actions that could not be started.",
+          "Track the progress of a roll. `failed` counts the started actions that Kubernetes or Kafka rejected.",
           Label.of("action", "action type", Stream.of("restart", "reconfigure")),
           Label.of(
-              "outcome", "whether the action could be started", Stream.of("started", "failed")));
+              "outcome", "whether the action started or failed", Stream.of("started", "failed")));
   private static final MetricDefinition BLOCKED_PARTITIONS =
       MetricDefinition.gauge(
           "sluice.roll.blocked.partitions",
@@ -90,6 +88,7 @@ public final class RollMetrics implements RollListener {
   private final AtomicInteger batchSize = new AtomicInteger();
   private final AtomicReference<String> rollState = new AtomicReference<>("");
   private final AtomicReference<String> rollOutcome = new AtomicReference<>("");
+  private String batchAction = "restart";
 
   public RollMetrics(MeterRegistry registry) {
     this.registry = registry;
@@ -127,21 +126,13 @@ public final class RollMetrics implements RollListener {
   public void onBatchStarted(RollDecision.Execute act) {
     batchSize.set(act.targets().size());
     rollOutcome.set("");
+    batchAction = act.stage() == RollStage.RECONFIGURE ? "reconfigure" : "restart";
+    ACTIONS.newCounter(batchAction, "started").register(registry).increment(act.targets().size());
   }
 
   @Override
-  public void onBatchExecuted(
-      RollDecision.Execute act, List<RollActionExecutor.ActionResult> results) {
-    for (var result : results) {
-      var action =
-          act.targets().get(result.nodeId()) instanceof RequiredAction.Reconfigure
-              ? "reconfigure"
-              : "restart";
-      ACTIONS
-          .newCounter(action, result.failure().isEmpty() ? "started" : "failed")
-          .register(registry)
-          .increment();
-    }
+  public void onActionFailed(int nodeId, String reason) {
+    ACTIONS.newCounter(batchAction, "failed").register(registry).increment();
   }
 
   /**

@@ -9,8 +9,8 @@ import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.journal.UnfinishedRoll;
@@ -29,8 +29,7 @@ class RollNoticesTest {
 
   @Test
   void shouldAllowAbandoningAfterFailedBeforeStopHook() {
-    var roll =
-        roll(NodeMaintenance.Status.FAILED, MaintenanceStep.BEFORE_STOP, MaintenanceStep.STOP);
+    var roll = roll(Steps.Status.FAILED, MaintenanceStep.BEFORE_STOP, MaintenanceStep.STOP);
 
     assertThat(RollNotices.resuming(roll)).contains("00:00:00Z.", "--no-resume");
     assertThat(RollNotices.abandoning(roll).orElseThrow())
@@ -41,11 +40,8 @@ class RollNoticesTest {
   void shouldNotOfferAbandoningRunningHookOrStoppedNode() {
     assertThat(
             List.of(
-                roll(
-                    NodeMaintenance.Status.RUNNING,
-                    MaintenanceStep.BEFORE_STOP,
-                    MaintenanceStep.STOP),
-                roll(NodeMaintenance.Status.FAILED, MaintenanceStep.WHILE_STOPPED)))
+                roll(Steps.Status.RUNNING, MaintenanceStep.BEFORE_STOP, MaintenanceStep.STOP),
+                roll(Steps.Status.FAILED, MaintenanceStep.WHILE_STOPPED)))
         .allSatisfy(
             roll -> {
               assertThat(RollNotices.resuming(roll)).doesNotContain("--no-resume");
@@ -55,23 +51,22 @@ class RollNoticesTest {
 
   @Test
   void shouldNameResumedNodes() {
-    assertThat(RollNotices.reportScope(roll(NodeMaintenance.Status.FAILED, MaintenanceStep.START)))
+    assertThat(RollNotices.reportScope(roll(Steps.Status.FAILED, MaintenanceStep.START)))
         .contains("began the restart of node 3");
   }
 
   @Test
   void shouldWarnThatNewRollAcceptsLostStorage() {
     var change =
-        Change.of(Optional.empty(), NOW, Baseline.NONE, false)
-            .withReported(
+        Change.of(Optional.empty(), NOW, Baseline.NONE)
+            .withFailure(
                 new Failure(Failure.Type.STORAGE_LOST, Check.STORAGE, "lost its storage", NOW));
     var lost = NodeHistory.EMPTY.with(new NodeChange.Verifying(change, Progress.NONE));
     var history = RollHistory.EMPTY.withNodes(Map.of(2, lost), Optional.empty());
 
     assertThat(RollNotices.acceptingLoss(new UnfinishedRoll(REQUEST, history, NOW)).orElseThrow())
         .contains("node 2 lost storage");
-    assertThat(
-            RollNotices.acceptingLoss(roll(NodeMaintenance.Status.PENDING, MaintenanceStep.START)))
+    assertThat(RollNotices.acceptingLoss(roll(Steps.Status.PENDING, MaintenanceStep.START)))
         .isEmpty();
   }
 
@@ -90,12 +85,12 @@ class RollNoticesTest {
     assertThat(REQUEST.toCommandLine()).isEqualTo("--reason 'Bo'\\''s patch' --node 1,3");
   }
 
-  private static UnfinishedRoll roll(NodeMaintenance.Status status, MaintenanceStep... steps) {
+  private static UnfinishedRoll roll(Steps.Status status, MaintenanceStep... steps) {
+    var state =
+        new NodeChange.Preparing(new Steps(List.of(steps), status, NOW, ""), Optional.empty());
     return new UnfinishedRoll(
         REQUEST,
-        RollHistory.EMPTY.afterStep(
-            new NodeMaintenance(
-                3, List.of(steps), status, NOW, Optional.empty(), "", Optional.empty())),
+        RollHistory.EMPTY.withNodes(Map.of(3, NodeHistory.EMPTY.with(state)), Optional.empty()),
         NOW);
   }
 }

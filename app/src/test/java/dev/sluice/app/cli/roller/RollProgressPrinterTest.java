@@ -10,6 +10,7 @@ import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.model.HaltReason;
@@ -249,7 +250,7 @@ class RollProgressPrinterTest {
 
   /** A node without a pending restart needs one, and any other runs a new process. */
   private NodeAssessment node(int id, NodeState state, Status status) {
-    var change = Change.of(Optional.empty(), Instant.EPOCH, Baseline.NONE, false);
+    var change = Change.of(Optional.empty(), Instant.EPOCH, Baseline.NONE);
     boolean outdated = status == Status.NONE;
     return new NodeAssessment(
         id,
@@ -268,8 +269,9 @@ class RollProgressPrinterTest {
                   change, Progress.NONE.after(state.milestone(), 0, Instant.EPOCH));
           case FAILED ->
               new NodeChange.Failed(
-                  change, new Failure(Failure.Type.DEFECT, Check.STORAGE, "failed", Instant.EPOCH));
-          case NEEDS_REPAIR -> new NodeChange.AwaitingRepair(change, Progress.NONE);
+                  change.withFailure(
+                      new Failure(Failure.Type.DEFECT, Check.STORAGE, "failed", Instant.EPOCH)));
+          case NEEDS_REPAIR -> new NodeChange.AwaitingRepair(change, Steps.NONE, Progress.NONE);
           case COMPLETED -> new NodeChange.Accepted(new TreeMap<>());
         },
         ServerInfo.UNKNOWN,

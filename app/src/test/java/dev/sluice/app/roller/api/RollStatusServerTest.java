@@ -30,7 +30,6 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollActionExecutor.ActionResult;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollReport;
 import dev.sluice.roller.status.RollStatusTracker;
@@ -108,7 +107,7 @@ class RollStatusServerTest {
       listener.onPlan(() -> Planner.plan(snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT));
       listener.onDecision(observation, act);
       listener.onBatchStarted(act);
-      listener.onBatchExecuted(act, List.of(new ActionResult(3, Optional.of("refused"))));
+      listener.onActionFailed(3, "refused");
     }
   }
 

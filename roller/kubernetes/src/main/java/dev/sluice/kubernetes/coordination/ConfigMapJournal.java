@@ -156,7 +156,9 @@ public final class ConfigMapJournal implements RollJournal {
                       nodes,
                       change.lastActionAt(),
                       change.baseline().or(journaled.health()::baseline),
-                      change.incidents()));
+                      change.incidents(),
+                      change.direction(),
+                      change.actionFailures()));
             });
   }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.kubernetes.SimApiServer;
 import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ManagedConfig;
@@ -166,7 +168,7 @@ class ConfigMapJournalTest {
             .withNodes(Map.of(), Optional.of(NOW))
             .withHealth(new HealthHistory(Optional.of(BASELINE), Optional.empty(), List.of()));
     for (int nodeId : nodeIds) {
-      history = history.withPendingRestart(nodeId, restart);
+      history = history.after(nodeId, new NodeEvent.RestartBegan(restart, Baseline.NONE));
     }
     return history;
   }

@@ -3,6 +3,7 @@ package dev.sluice.planner.change;
 import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.observe.StorageReport;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -10,21 +11,25 @@ import java.util.Optional;
  *
  * @param restart empty for an update
  * @param since results from before this time describe the node without the change
- * @param causesOutage whether the roll announced an outage for it
  * @param shutdown how the old process ended, once that is known
- * @param reported the failure with which it halted an earlier run
+ * @param failure how the node failed the last time that it was checked with this change
+ * @param retried whether the operator has asked to try again since, which allows a repair
  */
 public record Change(
     Optional<Restart> restart,
     Instant since,
     Baseline baseline,
-    boolean causesOutage,
     Optional<ShutdownReport> shutdown,
-    Optional<Failure> reported) {
+    Optional<Failure> failure,
+    boolean retried) {
 
-  public static Change of(
-      Optional<Restart> restart, Instant since, Baseline baseline, boolean causesOutage) {
-    return new Change(restart, since, baseline, causesOutage, Optional.empty(), Optional.empty());
+  public static Change of(Optional<Restart> restart, Instant since, Baseline baseline) {
+    return new Change(restart, since, baseline, Optional.empty(), Optional.empty(), false);
+  }
+
+  /** Returns all steps from the stop on; empty for an update. */
+  public List<MaintenanceStep> steps() {
+    return restart.map(Restart::steps).orElse(List.of());
   }
 
   public boolean isUpdate() {
@@ -32,22 +37,32 @@ public record Change(
   }
 
   public Change withSince(Instant time) {
-    return new Change(restart, time, baseline, causesOutage, shutdown, reported);
+    return new Change(restart, time, baseline, shutdown, failure, retried);
   }
 
   /** Keeps the first report, which the journal has. */
   public Change withShutdown(Optional<ShutdownReport> report) {
-    return new Change(restart, since, baseline, causesOutage, shutdown.or(() -> report), reported);
+    return new Change(restart, since, baseline, shutdown.or(() -> report), failure, retried);
   }
 
-  /** Keeps a reported loss of storage for as long as the same process runs. */
-  public Change withReported(Failure failure) {
-    return hasLostStorage() && reported.orElseThrow().process().equals(failure.process())
+  /** Keeps a loss of storage for as long as the same process runs. */
+  public Change withFailure(Failure latest) {
+    return hasLostStorage() && failure.orElseThrow().process().equals(latest.process())
         ? this
-        : new Change(restart, since, baseline, causesOutage, shutdown, Optional.of(failure));
+        : new Change(restart, since, baseline, shutdown, Optional.of(latest), retried);
   }
 
-  public Change withLossAccepted() {
+  /** Forgets which commands the restart had, because another roll may have different ones. */
+  Change withoutCommands() {
+    return new Change(
+        restart.map(Restart::withoutCommands), since, baseline, shutdown, failure, retried);
+  }
+
+  Change withRetry() {
+    return new Change(restart, since, baseline, shutdown, failure, true);
+  }
+
+  Change withLossAccepted() {
     var rest =
         new Baseline(
             baseline.listeners(),
@@ -55,12 +70,11 @@ public record Change(
             StorageReport.EMPTY,
             baseline.canaries(),
             baseline.hasHook());
-    return new Change(restart, since, rest, causesOutage, shutdown, Optional.empty());
+    return new Change(restart, since, rest, shutdown, Optional.empty(), false);
   }
 
-  /** Returns whether a halt has reported that the node lost its storage. */
   public boolean hasLostStorage() {
-    return reported.isPresent() && reported.get().type() == Failure.Type.STORAGE_LOST;
+    return failure.isPresent() && failure.get().type() == Failure.Type.STORAGE_LOST;
   }
 
   /** Returns when the restart began, or when the update took effect. */

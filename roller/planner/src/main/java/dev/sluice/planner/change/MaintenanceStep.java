@@ -1,17 +1,21 @@
 package dev.sluice.planner.change;
 
-/** The steps of a restart that takes several commands, in order. The names are journaled. */
+/** The steps of a restart, in order. The names are journaled. */
 public enum MaintenanceStep {
   /** Undoes a failed change. Only a rollback has this step. */
   ROLLBACK("rollback hook"),
   BEFORE_STOP("beforeStop hook"),
+
+  /** Evicts or deletes the node's pod, which Kubernetes then creates again. */
+  REPLACE_POD("pod replacement"),
+
   /** Replaces {@link #STOP} and {@link #START} if one command does both. */
   RESTART("restart command"),
   STOP("stop command"),
   WHILE_STOPPED("whileStopped hook"),
   START("start command"),
-  /** Waits until the node is back in sync. Runs no command. */
-  AWAIT_READY("readiness check"),
+
+  /** Runs after the node has passed its checks. */
   AFTER_READY("afterReady hook");
 
   private final String description;
@@ -29,6 +33,11 @@ public enum MaintenanceStep {
   }
 
   public boolean stopsNode() {
-    return this == STOP || this == RESTART;
+    return this == STOP || this == RESTART || this == REPLACE_POD;
+  }
+
+  /** Returns whether this is an operator's command that starts Kafka. */
+  public boolean isStartCommand() {
+    return this == START || this == RESTART;
   }
 }

@@ -1,78 +1,59 @@
 package dev.sluice.planner.change;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
- * What a roll is doing to one node. Restarts, dynamic config updates and rollbacks all take these
- * transitions, and the journal holds the state.
+ * What a roll is doing to one node. Restarts, dynamic config updates and rollbacks use the same
+ * states on every platform. {@link NodeStateMachine} makes every transition, and the journal holds
+ * the state.
  *
- * <pre>
- * From                 To              When
- * any                  Applying        the roll restarts or updates the node
- * Applying             Verifying       a new process runs, or the update is in effect
- * Applying             Untouched       the restart never began
- * Applying             Suspended       the stop command failed
- * Suspended            Verifying       the node turns out to have restarted
- * Verifying            Applying        the node needs a further update
- * Verifying            Accepted        every check has passed
- * Applying, Verifying  Failed          a check fails, or the node makes no progress
- * Failed               Verifying       a halt has reported it; the next run checks again
- * Applying, Verifying  AwaitingRepair  it fails again after a halt, or its repair never began
- * Failed               AwaitingRepair  its rollback has begun
- * AwaitingRepair       Verifying       it makes progress again, unless it is being rolled back
- * </pre>
- *
- * <p>The {@link Baseline} is taken when a node leaves {@code Untouched} or {@code Accepted}, and
- * kept until it is accepted, so that a damaged node never becomes its own standard.
+ * <p>The {@link Baseline} is taken when a change begins, and kept until the node is accepted, so
+ * that a damaged node never becomes its own standard.
  */
 public sealed interface NodeChange {
-
-  /** Returns the change that the node has yet to pass. */
-  default Optional<Change> pending() {
-    return switch (this) {
-      case Applying(Change change, _) -> Optional.of(change);
-      case Verifying(Change change, _) -> Optional.of(change);
-      case AwaitingRepair(Change change, _) -> Optional.of(change);
-      case Failed(Change change, _) -> Optional.of(change);
-      case Untouched _, Suspended _, Accepted _ -> Optional.empty();
-    };
-  }
-
-  /** Returns how far the node has come in this run. */
-  default Progress progress() {
-    return Progress.NONE;
-  }
-
-  /** Returns the part that stays true while no roller observes the node. */
-  default NodeChange durable() {
-    return switch (this) {
-      case Applying(Change change, _) -> new Applying(change, Progress.NONE);
-      // The evidence of a loss can disappear as the node catches up.
-      case Failed(_, Failure failure) when failure.type() == Failure.Type.STORAGE_LOST -> this;
-      case Verifying _, AwaitingRepair _, Failed _ ->
-          new Verifying(pending().orElseThrow(), Progress.NONE);
-      case Untouched _, Suspended _, Accepted _ -> this;
-    };
-  }
 
   /** No change is pending. */
   record Untouched() implements NodeChange {}
 
-  /** The change is journaled, and has not been seen to take effect. */
-  record Applying(Change change, Progress progress) implements NodeChange {}
+  /**
+   * The steps of a restart have begun, but the node is not being stopped: its beforeStop hook runs,
+   * or the stop waits for the safety checks.
+   *
+   * @param attempt an update that did not complete, or a restart whose stop command failed, with or
+   *     without an effect
+   */
+  record Preparing(Steps steps, Optional<Change> attempt) implements NodeChange {}
 
-  /** A stop command failed, with or without an effect. The next attempt keeps the baseline. */
-  record Suspended(Change change) implements NodeChange {}
+  /**
+   * The change has not been seen to take effect.
+   *
+   * @param steps the steps up to the start
+   */
+  record Applying(Change change, Steps steps, Progress progress) implements NodeChange {}
 
   /** The change is in effect, and the node has yet to pass a check. */
   record Verifying(Change change, Progress progress) implements NodeChange {}
 
   /** The roll must roll the node back, or halt. */
-  record Failed(Change change, Failure failure) implements NodeChange {}
+  record Failed(Change change) implements NodeChange {
 
-  /** The node is restarted before any healthy one is changed. */
-  record AwaitingRepair(Change change, Progress progress) implements NodeChange {}
+    public Failure failure() {
+      return change.failure().orElseThrow();
+    }
+  }
+
+  /**
+   * The node is broken, and is restarted before any healthy one is changed.
+   *
+   * @param steps as for {@link Preparing}; empty until a hook or a stop has begun
+   */
+  record AwaitingRepair(Change change, Steps steps, Progress progress) implements NodeChange {}
+
+  /** The node has passed its checks, and its afterReady hook has yet to succeed. */
+  record Finishing(Change change, Steps steps, Accepted verdict) implements NodeChange {}
 
   /**
    * The node is at least as good as its baseline.
@@ -80,4 +61,61 @@ public sealed interface NodeChange {
    * @param unverified for each check that could not be made, why not
    */
   record Accepted(SortedMap<Check, String> unverified) implements NodeChange {}
+
+  /** Returns the change that the node has yet to pass. */
+  default Optional<Change> pending() {
+    return switch (this) {
+      case Applying(Change change, _, _) -> Optional.of(change);
+      case Verifying(Change change, _) -> Optional.of(change);
+      case AwaitingRepair(Change change, _, _) -> Optional.of(change);
+      case Failed(Change change) -> Optional.of(change);
+      case Untouched _, Preparing _, Finishing _, Accepted _ -> Optional.empty();
+    };
+  }
+
+  /** Returns the change whose baseline the node's next change inherits. */
+  default Optional<Change> unaccepted() {
+    return this instanceof Preparing preparing ? preparing.attempt() : pending();
+  }
+
+  default Steps steps() {
+    return Steps.NONE;
+  }
+
+  /** Returns how far the node has come in this run. */
+  default Progress progress() {
+    return Progress.NONE;
+  }
+
+  /** Returns every step that the node is still owed, including a later afterReady hook. */
+  default List<MaintenanceStep> owedSteps() {
+    return Stream.concat(
+            steps().remaining().stream(),
+            pending().map(Change::steps).orElse(List.of()).stream()
+                .filter(step -> step == MaintenanceStep.AFTER_READY))
+        .distinct()
+        .toList();
+  }
+
+  /** Returns whether the node is meant to be down, so that restart timeouts do not apply. */
+  default boolean expectsDowntime() {
+    return this instanceof Applying && !steps().isEmpty();
+  }
+
+  /** Returns whether ending the run now would abandon a step or leave the node down. */
+  default boolean isBusy() {
+    return steps().isRunning()
+        || ((expectsDowntime() || this instanceof Finishing) && !steps().isFailed());
+  }
+
+  /** Returns the part that stays true while no roller observes the node. */
+  default NodeChange withoutProgress() {
+    return switch (this) {
+      case Applying(var change, var steps, _) -> new Applying(change, steps, Progress.NONE);
+      case Verifying(var change, _) -> new Verifying(change, Progress.NONE);
+      case AwaitingRepair(var change, var steps, _) ->
+          new AwaitingRepair(change, steps, Progress.NONE);
+      case Untouched _, Preparing _, Failed _, Finishing _, Accepted _ -> this;
+    };
+  }
 }

@@ -1,16 +1,26 @@
 package dev.sluice.planner.change;
 
-/** How the command of a maintenance step ended. */
+/** How a step ended. */
 public sealed interface StepResult {
+
+  /** Returns a clause that follows the name of the step, such as "exited with status 1". */
+  default String message() {
+    return switch (this) {
+      case Succeeded _ -> "succeeded";
+      case Failed(String reason) -> reason;
+      case Lost _ -> "was interrupted";
+      case NotNeeded _ -> "is not needed because the node has already restarted";
+    };
+  }
+
   record Succeeded() implements StepResult {}
 
-  /**
-   * The command failed or timed out.
-   *
-   * @param reason a clause that follows the name of the step, such as "exited with status 1"
-   */
+  /** The step failed, timed out or could not run. */
   record Failed(String reason) implements StepResult {}
 
   /** The command never started, or it died together with an earlier roller. */
   record Lost() implements StepResult {}
+
+  /** The node already runs a new process, so the remaining steps up to the start are skipped. */
+  record NotNeeded() implements StepResult {}
 }

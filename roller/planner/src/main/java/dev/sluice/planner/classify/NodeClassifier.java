@@ -1,15 +1,17 @@
 package dev.sluice.planner.classify;
 
+import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.NodeStateMachine;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
@@ -32,7 +34,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Determines the state and required action of each node. */
+/**
+ * Determines the state and required action of each node. The direction of the roll decides the
+ * target: the desired state, or the state from before the roll.
+ */
 public final class NodeClassifier {
 
   /** With a larger skew, timestamps cannot be used to order events. */
@@ -60,35 +65,43 @@ public final class NodeClassifier {
 
   private NodeAssessment assess(NodeStatus node) {
     boolean selected = !policy.skippedNodes().contains(node.id());
-    Observed<ConfigDiff> configDiff = configDiff(node);
+    NodeHistory nodeHistory = history.forNode(node.id());
+    boolean forward = history.direction().isForward();
+    Observed<ConfigDiff> configDiff = forward ? node.configDiff() : diffFromOriginals(node);
     ChangeVerifier.Verdict verdict =
-        new ChangeVerifier(
-                snapshot, history, policy, node, classify(node, history.forNode(node.id())))
-            .next(configDiff.toOptional().map(ConfigDiff::operations));
-    boolean needsRepair = verdict.change() instanceof NodeChange.AwaitingRepair;
+        ChangeVerifier.verify(
+            snapshot,
+            history,
+            policy,
+            node,
+            classify(node, nodeHistory),
+            configDiff.toOptional().map(ConfigDiff::operations));
+    NodeChange change =
+        verdict
+            .event()
+            .map(event -> NodeStateMachine.next(nodeHistory.change(), event))
+            .orElse(nodeHistory.change());
+    boolean needsRepair = change instanceof NodeChange.AwaitingRepair;
     return new NodeAssessment(
         node.id(),
         node.roles(),
         selected,
         verdict.state(),
-        history.maintenance().isRollingBack()
-            ? rollbackAction(node, verdict.state(), configDiff, needsRepair)
-            : requiredAction(node, verdict.state(), needsRepair),
+        forward
+            ? requiredAction(node, verdict.state(), needsRepair)
+            : rollbackAction(node, verdict.state(), configDiff, needsRepair),
         configDiff.toOptional().map(diff -> selected ? diff : diff.skipped()),
         node.platform().toOptional().map(PlatformStatus::since),
         snapshot.partitions().toOptional().map(table -> table.outOfSyncCount(node.id())).orElse(0),
         node.isFenced(),
-        verdict.change(),
+        change,
         node.server(),
         node.checks(),
         verdict.failedCheck());
   }
 
   /** During a rollback, a node's desired dynamic configs are those that it had before the roll. */
-  private Observed<ConfigDiff> configDiff(NodeStatus node) {
-    if (!history.maintenance().isRollingBack()) {
-      return node.configDiff();
-    }
+  private Observed<ConfigDiff> diffFromOriginals(NodeStatus node) {
     List<OriginalConfig> originals = history.forNode(node.id()).originalConfigs();
     return !originals.isEmpty()
             && node.configDiff().toOptional().filter(diff -> !diff.compared()).isPresent()
@@ -115,7 +128,7 @@ public final class NodeClassifier {
                 ? !(restore instanceof RequiredAction.None)
                 : restore instanceof RequiredAction.Reconfigure
                     && nodeHistory.attempts().updates() < RollPolicy.MAX_ATTEMPTS);
-    boolean restarts = needsRepair && history.maintenance().rollbackCauses().containsKey(node.id());
+    boolean restarts = needsRepair && history.direction().rollsBack(node.id());
     return restarts && !restoresFirst
         ? new RequiredAction.Restart(List.of(new RestartReason.Rollback()))
         : restore;
@@ -124,10 +137,10 @@ public final class NodeClassifier {
   private NodeState classify(NodeStatus node, NodeHistory nodeHistory) {
     return switch (node.platform()) {
       case Known<PlatformStatus>(PlatformStatus platform, _)
-          when !platform.isRunning() && expectsDowntime(node) ->
+          when !platform.isRunning() && nodeHistory.change().expectsDowntime() ->
           new NodeState.NotRunning("stopped by this roll", platform.since());
       case Known<PlatformStatus>(PlatformStatus platform, _)
-          when platform.isStopped() && history.maintenance().awaitsRollback(node.id()) ->
+          when platform.isStopped() && isKnownBroken(nodeHistory.change()) ->
           new NodeState.NotRunning(platform.describeReason(), platform.since());
       case Missing<PlatformStatus>(String reason) ->
           new NodeState.Unknown("cannot read the process status: " + reason);
@@ -152,12 +165,10 @@ public final class NodeClassifier {
         || (platform.isRunning() && stoppedByRoll && (node.isFenced() || !node.responds()));
   }
 
-  private boolean expectsDowntime(NodeStatus node) {
-    return history
-        .maintenance()
-        .forNode(node.id())
-        .filter(NodeMaintenance::expectsDowntime)
-        .isPresent();
+  /** Nothing else is about to start such a node, so the startup timeout need not pass first. */
+  private static boolean isKnownBroken(NodeChange state) {
+    return state instanceof NodeChange.AwaitingRepair
+        || state.pending().filter(Change::retried).isPresent();
   }
 
   private boolean hasClockSkew(PlatformStatus platform) {
@@ -304,8 +315,8 @@ public final class NodeClassifier {
     if (needsRepair) {
       reasons.add(new RestartReason.Repair());
     }
-    if (reasons.isEmpty() && history.maintenance().awaitsBatch(node.id())) {
-      Instant since = history.maintenance().forNode(node.id()).orElseThrow().since();
+    if (reasons.isEmpty() && nodeHistory.change() instanceof NodeChange.Preparing(Steps steps, _)) {
+      Instant since = steps.since();
       reasons.add(
           new RestartReason.Requested(
               PlatformStatus.RestartTrigger.BY_HAND, "unfinished maintenance", since));

@@ -48,15 +48,8 @@ public sealed interface JournalEntry {
     }
   }
 
-  /** A step whose command is about to start or has ended. */
-  record Step(Instant time, NodeMaintenance step) implements JournalEntry {
-    public static Step of(NodeMaintenance step) {
-      return new Step(step.since(), step);
-    }
-  }
-
-  /** A restart or config update that the platform or Kafka rejected. */
-  record Failure(Instant time, int nodeId, String message) implements JournalEntry {}
+  /** Something that happened to a node, for the operator to read: a step, or a rejected action. */
+  record Event(Instant time, int nodeId, String message) implements JournalEntry {}
 
   /**
    * The end of a run.
@@ -81,7 +74,9 @@ public sealed interface JournalEntry {
       Map<Integer, NodeHistory> nodes,
       Optional<Instant> lastActionAt,
       Optional<ClusterHealth> baseline,
-      List<Incident> incidents)
+      List<Incident> incidents,
+      RollDirection direction,
+      Map<Integer, String> actionFailures)
       implements JournalEntry {
     /** Returns the checkpoint that turns one history into the other, or empty if none is needed. */
     public static Optional<Checkpoint> between(
@@ -101,11 +96,34 @@ public sealed interface JournalEntry {
       return changed.isEmpty()
               && baseline.isEmpty()
               && after.lastActionAt().equals(before.lastActionAt())
+              && after.direction().equals(before.direction())
+              && after.actionFailures().equals(before.actionFailures())
               && after.health().incidents().equals(before.health().incidents())
           ? Optional.empty()
           : Optional.of(
               new Checkpoint(
-                  time, changed, after.lastActionAt(), baseline, after.health().incidents()));
+                  time,
+                  changed,
+                  after.lastActionAt(),
+                  baseline,
+                  after.health().incidents(),
+                  after.direction(),
+                  after.actionFailures()));
+    }
+
+    RollHistory applyTo(RollHistory before) {
+      var health =
+          new HealthHistory(baseline.or(before.health()::baseline), Optional.empty(), incidents);
+      return new RollHistory(
+              before.nodes(),
+              lastActionAt,
+              Optional.empty(),
+              before.managedConfigs(),
+              before.steps(),
+              direction,
+              actionFailures,
+              health)
+          .withNodes(nodes, lastActionAt);
     }
   }
 

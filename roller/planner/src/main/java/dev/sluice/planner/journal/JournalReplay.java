@@ -24,7 +24,7 @@ public final class JournalReplay implements Consumer<JournalEntry> {
     revertedNodes =
         entry instanceof JournalEntry.Outcome outcome
                 && outcome.result().equals(JournalEntry.Outcome.ROLLED_BACK)
-            ? roll.map(ended -> ended.history().maintenance().rollbackCauses().keySet())
+            ? roll.map(ended -> ended.history().direction().rollbackCauses().keySet())
                 .orElse(Set.of())
             : Set.of();
     roll =
@@ -49,19 +49,12 @@ public final class JournalReplay implements Consumer<JournalEntry> {
 
   private static RollHistory apply(JournalEntry entry, RollHistory history) {
     return switch (entry) {
-      case JournalEntry.Checkpoint(_, var nodes, var lastActionAt, var baseline, var incidents) ->
-          history
-              .withNodes(nodes, lastActionAt)
-              .withHealth(
-                  new HealthHistory(
-                      baseline.or(history.health()::baseline), Optional.empty(), incidents));
-      case JournalEntry.Step(_, var step) -> history.afterStep(step);
-      case JournalEntry.Failure(_, int nodeId, String message) ->
-          history.withActionFailure(nodeId, message);
+      case JournalEntry.Checkpoint checkpoint -> checkpoint.applyTo(history);
       case JournalEntry.Outcome outcome when outcome.result().equals(JournalEntry.Outcome.HALTED) ->
           history.afterHalt();
       case JournalEntry.Request _,
           JournalEntry.Batch _,
+          JournalEntry.Event _,
           JournalEntry.Outcome _,
           JournalEntry.Halt _ ->
           history;

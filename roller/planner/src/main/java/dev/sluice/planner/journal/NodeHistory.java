@@ -2,8 +2,9 @@ package dev.sluice.planner.journal;
 
 import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.Change;
-import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.NodeEvent;
+import dev.sluice.planner.change.NodeStateMachine;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
@@ -79,9 +80,9 @@ public record NodeHistory(
     return change.pending().filter(Change::isUpdate).isPresent();
   }
 
-  /** Returns whether the pending change has halted a run. */
+  /** Returns whether the node has failed its pending change. */
   public boolean hasFailed() {
-    return change.pending().flatMap(Change::reported).isPresent();
+    return change.pending().flatMap(Change::failure).isPresent();
   }
 
   /** Returns the latest restart that has replaced the node's process. */
@@ -101,7 +102,7 @@ public record NodeHistory(
   /** Returns the part that stays valid while no roller observes the node. */
   public NodeHistory withoutProgress() {
     return new NodeHistory(
-        change.durable(), attempts, Progress.NONE, lastRestart, reverted, originalConfigs);
+        change.withoutProgress(), attempts, Progress.NONE, lastRestart, reverted, originalConfigs);
   }
 
   public NodeHistory with(NodeChange newChange) {
@@ -120,11 +121,15 @@ public record NodeHistory(
     return with(new Attempts(attempts.restarts(), updates, updatedAt));
   }
 
+  NodeHistory after(NodeEvent event) {
+    return with(NodeStateMachine.next(change, event));
+  }
+
   NodeHistory after(NodeAssessment node, Instant time) {
     Progress.Milestone milestone = node.state().milestone();
     Progress nextStartup =
         milestone.equals(Progress.Milestone.NONE) ? startup : startup.after(milestone, 0, time);
-    boolean accepted = node.change() instanceof NodeChange.Accepted;
+    boolean accepted = node.hasPassed();
     var next =
         new NodeHistory(
             node.change(),
@@ -137,97 +142,26 @@ public record NodeHistory(
     return updateInEffect ? next.withUpdates(attempts.updates(), Optional.empty()) : next;
   }
 
-  NodeHistory afterRestart(Restart restart, Baseline current, boolean causesOutage) {
+  NodeHistory afterRestart(Restart restart, Baseline current) {
     SortedMap<String, Integer> counts = new TreeMap<>(attempts.restarts());
     restart.reasons().stream()
         .map(RestartReason::kind)
         .distinct()
         .forEach(kind -> counts.merge(kind, 1, Integer::sum));
     return with(new Attempts(counts, attempts.updates(), attempts.updatedAt()))
-        .applying(
-            Change.of(Optional.of(restart), restart.startedAt(), baselineOr(current), causesOutage),
-            restart.startedAt());
+        .after(new NodeEvent.RestartBegan(restart, current));
   }
 
-  /**
-   * An update replaces an earlier one that failed, but leaves a failed restart to be repaired.
-   *
-   * @param originals the values that it replaces and that no node has recorded yet
-   */
+  /** Records an update, with the values that it replaces and that no node has recorded yet. */
   NodeHistory afterUpdate(Instant time, Baseline current, List<OriginalConfig> originals) {
-    Change update = Change.of(Optional.empty(), time, baselineOr(current), false);
-    return new NodeHistory(
-            pendingRestart().isPresent()
-                ? new NodeChange.Verifying(
-                    change.pending().orElseThrow().withSince(time), change.progress())
-                : new NodeChange.Applying(update, Progress.NONE),
-            attempts,
-            startup,
-            lastRestart,
-            reverted,
-            Stream.concat(originalConfigs.stream(), originals.stream()).toList())
+    var allOriginals = Stream.concat(originalConfigs.stream(), originals.stream()).toList();
+    return new NodeHistory(change, attempts, startup, lastRestart, reverted, allOriginals)
+        .after(new NodeEvent.UpdateBegan(time, current))
         .withUpdates(attempts.updates() + 1, Optional.of(time));
-  }
-
-  /** Restart timeouts count from the latest step. */
-  NodeHistory afterStep(NodeMaintenance step) {
-    boolean startsOver = step.isRunning() && !step.step().isHook();
-    boolean lost = change.durable() instanceof NodeChange.Failed;
-    if ((lost || hasFailed() || step.awaitsRollback()) && !startsOver) {
-      return this;
-    }
-    // A node whose repair did not begin is still broken.
-    Optional<Restart> restart =
-        step.restart().isPresent() && !step.awaitsBatch()
-            ? step.restart()
-            : pendingRestart().filter(Restart::isRepair);
-    if (restart.isEmpty()) {
-      return pendingRestart().isEmpty()
-          ? this
-          : with(new NodeChange.Suspended(change.pending().orElseThrow()));
-    }
-    // A retry of afterReady verifies a node that has already passed, and so has no baseline.
-    Change begun =
-        unaccepted().orElseGet(() -> Change.of(restart, step.since(), Baseline.NONE, false));
-    return applying(
-        Change.of(restart, begun.since(), begun.baseline(), begun.causesOutage())
-            .withShutdown(begun.shutdown()),
-        step.since());
-  }
-
-  /** Records the failure that a halt reports, which allows a later run to repair the node. */
-  NodeHistory afterReport(Failure failure) {
-    return change
-        .pending()
-        .map(
-            failed ->
-                failure.type() == Failure.Type.CHECK_MISSING
-                    ? failed
-                    : failed.withReported(failure))
-        .map(failed -> with(new NodeChange.Verifying(failed, Progress.NONE)))
-        .orElse(this);
   }
 
   /** Returns what a different roll inherits: a change that was never accepted. */
   NodeHistory forNextRoll() {
-    return EMPTY
-        .with(unaccepted().isPresent() ? change.durable() : new NodeChange.Untouched())
-        .withReverted(reverted);
-  }
-
-  private NodeHistory applying(Change begun, Instant time) {
-    return with(new NodeChange.Applying(begun, Progress.since(time)));
-  }
-
-  private Baseline baselineOr(Baseline current) {
-    return unaccepted()
-        .map(earlier -> earlier.baseline().withOnlyCopiesOf(current))
-        .orElse(current);
-  }
-
-  private Optional<Change> unaccepted() {
-    return change instanceof NodeChange.Suspended(Change suspended)
-        ? Optional.of(suspended)
-        : change.pending();
+    return EMPTY.with(change).after(new NodeEvent.RollReplaced()).withReverted(reverted);
   }
 }

@@ -6,13 +6,16 @@ import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.PlatformStatus;
@@ -36,6 +39,7 @@ import java.util.stream.Collectors;
  * @param lastActionAt the time of the last action; earlier observations are stale
  * @param blockedSince when all actions became blocked; empty if the roll can proceed
  * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
+ * @param steps the steps of a restart that the platform has; not journaled
  * @param actionFailures the last error of each node that is not up to date yet, by node ID
  */
 public record RollHistory(
@@ -43,7 +47,8 @@ public record RollHistory(
     Optional<Instant> lastActionAt,
     Optional<Instant> blockedSince,
     ManagedConfigs managedConfigs,
-    MaintenanceState maintenance,
+    List<MaintenanceStep> steps,
+    RollDirection direction,
     Map<Integer, String> actionFailures,
     HealthHistory health) {
   public static final RollHistory EMPTY =
@@ -52,7 +57,8 @@ public record RollHistory(
           Optional.empty(),
           Optional.empty(),
           ManagedConfigs.NONE,
-          MaintenanceState.NONE,
+          List.of(),
+          RollDirection.FORWARD,
           Map.of(),
           HealthHistory.NONE);
 
@@ -63,7 +69,14 @@ public record RollHistory(
 
   public RollHistory withHealth(HealthHistory newHealth) {
     return new RollHistory(
-        nodes, lastActionAt, blockedSince, managedConfigs, maintenance, actionFailures, newHealth);
+        nodes,
+        lastActionAt,
+        blockedSince,
+        managedConfigs,
+        steps,
+        direction,
+        actionFailures,
+        newHealth);
   }
 
   /** Returns a copy in which the given nodes have the given histories. */
@@ -73,21 +86,29 @@ public record RollHistory(
     next.putAll(changed);
     next.values().removeIf(NodeHistory.EMPTY::equals);
     return new RollHistory(
-        next, newLastActionAt, blockedSince, managedConfigs, maintenance, actionFailures, health);
+        next,
+        newLastActionAt,
+        blockedSince,
+        managedConfigs,
+        steps,
+        direction,
+        actionFailures,
+        health);
   }
 
   public RollHistory withManagedConfigs(ManagedConfigs configs) {
     return new RollHistory(
-        nodes, lastActionAt, blockedSince, configs, maintenance, actionFailures, health);
+        nodes, lastActionAt, blockedSince, configs, steps, direction, actionFailures, health);
   }
 
-  public RollHistory withMaintenanceSteps(List<MaintenanceStep> steps) {
+  public RollHistory withSteps(List<MaintenanceStep> newSteps) {
     return new RollHistory(
         nodes,
         lastActionAt,
         blockedSince,
         managedConfigs,
-        new MaintenanceState(steps, maintenance.nodes()),
+        newSteps,
+        direction,
         actionFailures,
         health);
   }
@@ -96,7 +117,7 @@ public record RollHistory(
     var failures = new HashMap<>(actionFailures);
     failures.put(nodeId, message);
     return new RollHistory(
-        nodes, lastActionAt, blockedSince, managedConfigs, maintenance, failures, health);
+        nodes, lastActionAt, blockedSince, managedConfigs, steps, direction, failures, health);
   }
 
   /**
@@ -105,13 +126,16 @@ public record RollHistory(
    */
   public RollHistory afterHalt() {
     var next = new TreeMap<>(nodes);
-    next.replaceAll((_, node) -> node.withoutProgress().with(NodeHistory.Attempts.NONE));
+    next.replaceAll(
+        (_, node) ->
+            node.withoutProgress().with(NodeHistory.Attempts.NONE).after(new NodeEvent.Retried()));
     return new RollHistory(
         next,
         lastActionAt,
         Optional.empty(),
         managedConfigs,
-        maintenance,
+        steps,
+        direction,
         actionFailures,
         new HealthHistory(health.baseline(), Optional.empty(), List.of()));
   }
@@ -146,13 +170,9 @@ public record RollHistory(
 
   /** Returns a copy in which those nodes must still pass every other check. */
   public RollHistory withLossesAccepted() {
-    Map<Integer, NodeHistory> changed = new TreeMap<>();
-    for (int id : nodesWithLostStorage()) {
-      Change change = forNode(id).change().pending().orElseThrow();
-      changed.put(
-          id, forNode(id).with(new NodeChange.Verifying(change.withLossAccepted(), Progress.NONE)));
-    }
-    return withNodes(changed, lastActionAt);
+    var next = new TreeMap<>(nodes);
+    next.replaceAll((_, node) -> node.after(new NodeEvent.LossAccepted()));
+    return withNodes(next, lastActionAt);
   }
 
   /** Returns a copy that no longer verifies the restarts of the given nodes. */
@@ -161,49 +181,94 @@ public record RollHistory(
         nodeIds.stream().collect(Collectors.toMap(id -> id, _ -> NodeHistory.EMPTY)), lastActionAt);
   }
 
-  /** Returns a copy that includes a restart which the planner did not decide on but must verify. */
-  public RollHistory withPendingRestart(int nodeId, Restart restart) {
-    return withNodes(
-        Map.of(
-            nodeId,
-            NodeHistory.EMPTY.with(
-                new NodeChange.Applying(
-                    Change.of(Optional.of(restart), restart.startedAt(), Baseline.NONE, false),
-                    Progress.NONE))),
-        lastActionAt);
-  }
-
-  /** Returns the history that includes a transition. Restart timeouts count from the latest one. */
-  public RollHistory afterStep(NodeMaintenance node) {
+  /** Returns the history that includes an event of one node. */
+  public RollHistory after(int nodeId, NodeEvent event) {
     var next = new TreeMap<>(nodes);
-    if (node.remaining().contains(MaintenanceStep.AWAIT_READY)) {
-      next.put(node.nodeId(), forNode(node.nodeId()).afterStep(node));
-    }
-    if (node.rollbackCause().isPresent() && !maintenance.isRollingBack()) {
-      // Restoring a config gets as many attempts as changing it.
-      next.replaceAll((_, history) -> history.withUpdates(0, Optional.empty()));
+    next.put(nodeId, forNode(nodeId).after(event));
+    RollDirection newDirection = direction;
+    if (event instanceof NodeEvent.RollbackBegan rollback) {
+      newDirection = direction.rollingBack(nodeId, rollback.cause());
+      if (direction.isForward()) {
+        // Restoring a config gets as many attempts as changing it.
+        next.replaceAll((_, node) -> node.withUpdates(0, Optional.empty()));
+      }
     }
     return new RollHistory(
         next,
         lastActionAt,
         blockedSince,
         managedConfigs,
-        maintenance.with(node),
+        steps,
+        newDirection,
         actionFailures,
         health);
+  }
+
+  /** Returns the state of each node that is owed a step, by node ID. */
+  public SortedMap<Integer, NodeChange> inMaintenance() {
+    SortedMap<Integer, NodeChange> states = new TreeMap<>();
+    nodes.forEach((id, node) -> states.put(id, node.change()));
+    states.values().removeIf(state -> state.owedSteps().isEmpty());
+    return states;
+  }
+
+  /** Returns whether the node is being rolled back and has yet to be stopped for that. */
+  public boolean awaitsRollback(int nodeId) {
+    NodeChange state = forNode(nodeId).change();
+    return direction.rollsBack(nodeId)
+        && state instanceof NodeChange.AwaitingRepair
+        && !state.steps().isEmpty();
+  }
+
+  /** Returns the harm that keeps the roll from changing another healthy node. */
+  public List<Incident> blockingIncidents() {
+    return direction.blocking(health.incidents());
+  }
+
+  /** Returns the steps of a rollback after its hook. The other hooks may apply the change. */
+  public List<MaintenanceStep> rollbackSteps() {
+    return steps.stream().filter(step -> !step.isHook()).toList();
+  }
+
+  private List<MaintenanceStep> restartSteps(NodeAssessment node) {
+    if (node.change().steps().awaitsBatch()) {
+      return node.change().steps().remaining();
+    }
+    // A node that exited during its startup has had its hooks, and needs only another start.
+    List<MaintenanceStep> failedSteps =
+        node.change().pending().map(Change::steps).orElse(List.of());
+    if (node.state() instanceof NodeState.NotRunning
+        && failedSteps.stream().anyMatch(MaintenanceStep::isStartCommand)) {
+      return List.of(MaintenanceStep.START);
+    }
+    return direction.rollsBack(node.nodeId())
+        ? rollbackSteps()
+        : steps.stream().filter(step -> step != MaintenanceStep.ROLLBACK).toList();
+  }
+
+  /**
+   * Returns the beforeStop hooks that a batch must run first, by node ID. If there are any, the
+   * caller must begin them instead of the batch, which is decided again after them.
+   */
+  public SortedMap<Integer, NodeEvent> hooksBefore(RollDecision.Execute batch) {
+    SortedMap<Integer, NodeEvent> hooks = new TreeMap<>();
+    for (NodeAssessment node : batch.nodes()) {
+      if (batch.targets().get(node.nodeId()) instanceof RequiredAction.Restart
+          && restartSteps(node).contains(MaintenanceStep.BEFORE_STOP)) {
+        hooks.put(node.nodeId(), new NodeEvent.HookBegan(batch.time(), restartSteps(node)));
+      }
+    }
+    return hooks;
   }
 
   public NodeHistory forNode(int nodeId) {
     return nodes.getOrDefault(nodeId, NodeHistory.EMPTY);
   }
 
-  /** Returns the history that includes what a decision has seen, but not what it does. */
-  public RollHistory afterObservation(RollDecision decision) {
+  /** Returns the history that includes what was seen of some nodes. */
+  public RollHistory afterObservation(List<NodeAssessment> observed, Instant time) {
     Map<Integer, NodeHistory> next = new TreeMap<>();
-    decision
-        .nodes()
-        .forEach(
-            node -> next.put(node.nodeId(), forNode(node.nodeId()).after(node, decision.time())));
+    observed.forEach(node -> next.put(node.nodeId(), forNode(node.nodeId()).after(node, time)));
     return withNodes(next, lastActionAt);
   }
 
@@ -220,8 +285,8 @@ public record RollHistory(
           && batch.targets().containsKey(node.nodeId())) {
         after = afterAction(after, node, batch);
       }
-      if (decision instanceof RollDecision.Halt halt) {
-        after = findReported(node, halt.reason()).map(after::afterReport).orElse(after);
+      if (decision instanceof RollDecision.Halt halt && isAccessError(halt.reason())) {
+        after = after.after(new NodeEvent.AccessLost(unconfirmed(node)));
       }
       if (node.isReady() && node.requiredAction() instanceof RequiredAction.None) {
         failures.remove(node.nodeId());
@@ -245,8 +310,9 @@ public record RollHistory(
         next,
         newLastActionAt,
         blocked || halted ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
-        managedConfigs.after(decision, !maintenance.isRollingBack()),
-        maintenance,
+        managedConfigs.after(decision, direction.isForward()),
+        steps,
+        direction,
         failures,
         changesBlindly
             ? new HealthHistory(
@@ -256,7 +322,8 @@ public record RollHistory(
 
   /** Progress resets the blocked timeout. */
   private static boolean hasProgressed(NodeHistory before, NodeHistory after) {
-    return (after.change() instanceof NodeChange.Accepted && before.change().pending().isPresent())
+    return (after.change() instanceof NodeChange.Accepted
+            && !after.change().equals(before.change()))
         || (!after.progress().equals(Progress.NONE)
             && !after.progress().progressAt().equals(before.progress().progressAt()));
   }
@@ -267,9 +334,14 @@ public record RollHistory(
     return switch (batch.actionFor(node.nodeId())) {
       case RequiredAction.Restart(List<RestartReason> reasons) ->
           before.afterRestart(
-              new Restart(batch.time(), node.processStartedAt(), reasons, node.isActive()),
-              baseline,
-              !batch.outages().isEmpty());
+              new Restart(
+                  batch.time(),
+                  node.processStartedAt(),
+                  reasons,
+                  node.isActive(),
+                  !batch.outages().isEmpty(),
+                  restartSteps(node)),
+              baseline);
       case RequiredAction.Reconfigure(List<ConfigOperation> operations) ->
           before.afterUpdate(
               batch.time(),
@@ -292,26 +364,17 @@ public record RollHistory(
             .anyMatch(original -> original.isChangedBy(operation));
   }
 
-  /** A node that was merely catching up when something else failed needs no repair. */
-  private static Optional<Failure> findReported(NodeAssessment node, HaltReason reason) {
-    if (node.change() instanceof NodeChange.Failed(_, Failure failure)) {
-      return Optional.of(failure);
-    }
-    if (!node.needsRepair()
-        && !(reason.condition() instanceof HaltReason.PermanentErrors)
-        && !(reason.condition() instanceof HaltReason.MissingAcls)) {
-      return Optional.empty();
-    }
-    Optional<Failure> earlier = node.change().pending().flatMap(Change::reported);
-    boolean defect =
-        node.needsRepair()
-            || earlier.filter(failure -> failure.type() == Failure.Type.DEFECT).isPresent();
-    return Optional.of(
-        new Failure(
-            defect ? Failure.Type.DEFECT : Failure.Type.UNCONFIRMED,
-            earlier.map(Failure::check).orElse(Check.REGISTRATION),
-            earlier.map(Failure::cause).orElse("is " + node.state().message()),
-            node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE)));
+  private static boolean isAccessError(HaltReason reason) {
+    return reason.condition() instanceof HaltReason.PermanentErrors
+        || reason.condition() instanceof HaltReason.MissingAcls;
+  }
+
+  private static Failure unconfirmed(NodeAssessment node) {
+    return new Failure(
+        Failure.Type.UNCONFIRMED,
+        Check.REGISTRATION,
+        "is " + node.state().message(),
+        node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE));
   }
 
   /**

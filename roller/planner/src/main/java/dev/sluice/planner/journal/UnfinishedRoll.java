@@ -1,6 +1,13 @@
 package dev.sluice.planner.journal;
 
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 
 /**
  * A roll that can be resumed.
@@ -8,4 +15,71 @@ import java.time.Instant;
  * @param history the history so far; see {@link RollHistory#afterHalt}
  * @param updatedAt the time of its last entry
  */
-public record UnfinishedRoll(RollRequest request, RollHistory history, Instant updatedAt) {}
+public record UnfinishedRoll(RollRequest request, RollHistory history, Instant updatedAt) {
+
+  /** Returns the nodes that have had their beforeStop hook at most, and were never stopped. */
+  public Set<Integer> preparedNodes() {
+    SortedMap<Integer, NodeChange> nodes = history.inMaintenance();
+    nodes.values().removeIf(state -> !state.steps().awaitsBatch());
+    nodes
+        .values()
+        .removeIf(
+            state ->
+                state instanceof NodeChange.Preparing
+                    && state.unaccepted().flatMap(Change::restart).isPresent());
+    return nodes.keySet();
+  }
+
+  /**
+   * Explains why a different roll would leave a node in the middle of its steps, if it would.
+   *
+   * @param abandonedIds the nodes whose remaining steps the operator has given up
+   */
+  public Optional<String> findConflictWithNewRoll(Set<Integer> abandonedIds) {
+    for (var node : history.inMaintenance().entrySet()) {
+      NodeChange state = node.getValue();
+      if (!abandonedIds.contains(node.getKey())
+          && (state.steps().isRunning()
+              || state.owedSteps().stream().anyMatch(MaintenanceStep::isHook))) {
+        return Optional.of(describe(node.getKey(), state) + ", so a new roll cannot start");
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns whether the operator may discard the roll. */
+  public boolean canBeAbandoned() {
+    return findConflictWithNewRoll(preparedNodes()).isEmpty();
+  }
+
+  /**
+   * Explains why a run could not finish the steps of a node, if it could not.
+   *
+   * @param steps the steps that the run's platform has
+   * @param includedIds the nodes that the run may act on
+   */
+  public Optional<String> findConflictWithRun(
+      List<MaintenanceStep> steps, Set<Integer> includedIds) {
+    for (var node : history.inMaintenance().entrySet()) {
+      String prefix = describe(node.getKey(), node.getValue());
+      if (!includedIds.contains(node.getKey())) {
+        return Optional.of(prefix + ", but the node is now skipped or unknown");
+      }
+      for (MaintenanceStep step : node.getValue().owedSteps()) {
+        // A restart command also starts a stopped node.
+        boolean substituted =
+            step == MaintenanceStep.START && steps.contains(MaintenanceStep.RESTART);
+        if (!steps.contains(step) && !substituted) {
+          return Optional.of(
+              prefix + ", but the " + step.description() + " is no longer configured");
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static String describe(int nodeId, NodeChange state) {
+    return "The maintenance of node %d is unfinished at the %s"
+        .formatted(nodeId, state.owedSteps().getFirst().description());
+  }
+}

@@ -49,7 +49,7 @@ public record NodeAssessment(
    */
   public boolean isChanging() {
     return change instanceof NodeChange.Verifying
-        || (change instanceof NodeChange.Applying(Change applied, _)
+        || (change instanceof NodeChange.Applying(Change applied, _, _)
             && !(applied.isUpdate() && !operations().orElse(List.of()).isEmpty()));
   }
 
@@ -90,6 +90,11 @@ public record NodeAssessment(
 
   public boolean isController() {
     return roles.contains(NodeRole.CONTROLLER);
+  }
+
+  /** Returns whether the node has passed the checks of its latest change. */
+  public boolean hasPassed() {
+    return change instanceof NodeChange.Accepted || change instanceof NodeChange.Finishing;
   }
 
   public boolean needsRepair() {

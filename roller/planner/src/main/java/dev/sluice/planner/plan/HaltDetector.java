@@ -4,9 +4,9 @@ import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
@@ -50,11 +50,9 @@ public final class HaltDetector {
   private Optional<HaltReason> checkFailedSteps() {
     SortedMap<Integer, String> failures = new TreeMap<>();
     for (NodeAssessment node : nodes) {
-      history
-          .maintenance()
-          .forNode(node.nodeId())
-          .filter(NodeMaintenance::isFailed)
-          .ifPresent(step -> failures.put(node.nodeId(), describeFailure(step, node.state())));
+      if (node.change().steps().isFailed()) {
+        failures.put(node.nodeId(), describeFailedStep(node));
+      }
     }
     return failures.isEmpty()
         ? Optional.empty()
@@ -63,16 +61,18 @@ public final class HaltDetector {
                 List.copyOf(failures.keySet()), List.copyOf(failures.values())));
   }
 
-  private static String describeFailure(NodeMaintenance step, NodeState state) {
-    if (!step.expectsDowntime()) {
-      return step.message();
+  private static String describeFailedStep(NodeAssessment node) {
+    Steps steps = node.change().steps();
+    String message = steps.describe(node.nodeId(), steps.error());
+    if (!node.change().expectsDowntime()) {
+      return message;
     }
-    return step.message()
+    return message
         + "; node "
-        + step.nodeId()
-        + (state instanceof NodeState.NotRunning
+        + node.nodeId()
+        + (node.state() instanceof NodeState.NotRunning
             ? " was left stopped"
-            : " was stopped by this roll and is now " + state.message());
+            : " was stopped by this roll and is now " + node.state().message());
   }
 
   private Optional<HaltReason> checkRestartFailed(NodeAssessment node) {
@@ -82,8 +82,9 @@ public final class HaltDetector {
   }
 
   public static HaltReason.RestartFailed restartFailure(NodeAssessment node) {
-    return node.change() instanceof NodeChange.Failed(_, Failure failure)
-        ? new HaltReason.RestartFailed(node.nodeId(), node.state(), failure.type(), failure.cause())
+    return node.change() instanceof NodeChange.Failed failed
+        ? new HaltReason.RestartFailed(
+            node.nodeId(), node.state(), failed.failure().type(), failed.failure().cause())
         : new HaltReason.RestartFailed(
             node.nodeId(),
             node.state(),
@@ -100,7 +101,7 @@ public final class HaltDetector {
       return Optional.empty();
     }
     Optional<Restart> lastRestart =
-        node.change() instanceof NodeChange.Accepted
+        node.hasPassed()
             ? nodeHistory.pendingRestart().or(nodeHistory::lastRestart)
             : nodeHistory.lastRestart();
     List<RestartReason> lastRestartReasons = lastRestart.map(Restart::reasons).orElse(List.of());
@@ -144,7 +145,6 @@ public final class HaltDetector {
             && !(node.requiredAction() instanceof RequiredAction.Restart)
             && !node.isChanging()
             && !isSkipped(node)
-            && !history.maintenance().isRollingBack()
             && !policy.continueWithNodesDown();
     return shouldHalt
         ? Optional.of(new HaltReason.UpToDateNodeDown(node.nodeId(), node.state()))

@@ -1,6 +1,7 @@
 package dev.sluice.planner.plan;
 
 import dev.sluice.planner.batching.BatchSolver;
+import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
@@ -8,7 +9,6 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.classify.NodeClassifier;
 import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.AvailabilityWarning;
 import dev.sluice.planner.model.BlockReason;
@@ -63,13 +63,13 @@ public final class NextStepPlanner {
   private final ConfigApprovalChecks configChecks;
   private final HealthTracker health;
   private final Obstacles obstacles;
-  private final boolean rollingBack;
+
   private final List<BlockedNode> blocked = new ArrayList<>();
 
-  public NextStepPlanner(ClusterSnapshot observed, RollHistory history, RollPolicy policy) {
-    this.snapshot = discardStale(observed, history, policy);
+  public NextStepPlanner(ClusterSnapshot observed, RollHistory history, RollPolicy configured) {
     this.history = history;
-    this.policy = policy;
+    this.policy = history.direction().adjust(configured);
+    this.snapshot = discardStale(observed, history, policy);
     this.nodes = new NodeClassifier(snapshot, history, policy).assess();
     Map<Integer, NodeAssessment> byId = new HashMap<>();
     nodes.forEach(node -> byId.put(node.nodeId(), node));
@@ -79,7 +79,6 @@ public final class NextStepPlanner {
     this.configChecks = new ConfigApprovalChecks(nodes, snapshot, policy);
     this.health = new HealthTracker(snapshot, nodes, history, policy);
     this.obstacles = snapshot.obstacles();
-    this.rollingBack = history.maintenance().isRollingBack();
   }
 
   /** Discards observations that are too old or that predate the last action. */
@@ -130,9 +129,9 @@ public final class NextStepPlanner {
   public RollDecision decide() {
     // Even a halt waits, so that the other nodes of the batch are not left stopped.
     SortedMap<Integer, MaintenanceStep> activeSteps = new TreeMap<>();
-    for (NodeMaintenance node : history.maintenance().unfinished()) {
-      if (node.isActive()) {
-        activeSteps.put(node.nodeId(), node.step());
+    for (NodeAssessment node : nodes) {
+      if (node.change().isBusy()) {
+        activeSteps.put(node.nodeId(), node.change().steps().current());
       }
     }
     if (!activeSteps.isEmpty()) {
@@ -192,9 +191,8 @@ public final class NextStepPlanner {
     return voters;
   }
 
-  /** Harm is what a rollback is for, so it is reported afterward. */
   private boolean hasIncidents() {
-    return !rollingBack && !history.health().incidents().isEmpty();
+    return !history.blockingIncidents().isEmpty();
   }
 
   /**
@@ -206,7 +204,7 @@ public final class NextStepPlanner {
     return nodes.stream()
         .anyMatch(
             node ->
-                history.maintenance().awaitsRollback(node.nodeId())
+                history.awaitsRollback(node.nodeId())
                     || history
                         .forNode(node.nodeId())
                         .progress()
@@ -234,7 +232,8 @@ public final class NextStepPlanner {
   }
 
   private RollDecision complete() {
-    Optional<HaltReason> omission = rollingBack ? Optional.empty() : findOmission();
+    boolean forward = history.direction().isForward();
+    Optional<HaltReason> omission = forward ? findOmission() : Optional.empty();
     if (omission.isPresent()) {
       return halt(omission.get());
     }
@@ -252,7 +251,7 @@ public final class NextStepPlanner {
           ? halt(new HaltReason.ClusterDegraded(regressions))
           : waitFor(new WaitReason.ClusterDegraded(regressions));
     }
-    if (rollingBack) {
+    if (!forward) {
       return new RollDecision.Halt(snapshot.now(), nodes, rolledBack());
     }
     List<BlockedNode> skipped = new ArrayList<>(stages.skippedNodes());
@@ -264,12 +263,18 @@ public final class NextStepPlanner {
   }
 
   private HaltReason rolledBack() {
-    SortedMap<Integer, String> causes = history.maintenance().rollbackCauses();
+    SortedMap<Integer, String> causes = history.direction().rollbackCauses();
     return new HaltReason.RolledBack(
         causes,
         history.nodes().values().stream().anyMatch(node -> !node.originalConfigs().isEmpty()),
-        history.maintenance().nodes().keySet().stream()
-            .filter(id -> !causes.containsKey(id))
+        nodes.stream()
+            .filter(node -> !causes.containsKey(node.nodeId()))
+            .filter(
+                node ->
+                    history.forNode(node.nodeId()).pendingRestart().isPresent()
+                        || history.forNode(node.nodeId()).lastRestart().isPresent()
+                        || node.change() instanceof NodeChange.Preparing)
+            .map(NodeAssessment::nodeId)
             .toList());
   }
 
@@ -432,7 +437,11 @@ public final class NextStepPlanner {
     // An update that is no longer retried is still unverified, so its node restarts first. The
     // active controller has to wait for the other voters.
     List<NodeAssessment> unverified =
-        nodes.stream().filter(node -> node.selected() && hasIncompleteUpdate(node)).toList();
+        nodes.stream()
+            .filter(
+                node ->
+                    node.selected() && (hasIncompleteUpdate(node) || isPreparingAfterUpdate(node)))
+            .toList();
     if (!unverified.isEmpty()) {
       boolean includesVoter = unverified.stream().anyMatch(NodeAssessment::isController);
       candidates =
@@ -444,11 +453,12 @@ public final class NextStepPlanner {
                           || (includesVoter && node.isController()))
               .toList();
     }
-    if (stage == RollStage.RECONFIGURE || history.maintenance().unfinished().isEmpty()) {
+    if (stage == RollStage.RECONFIGURE
+        || nodes.stream().allMatch(node -> node.change().steps().isEmpty())) {
       return candidates;
     }
     return candidates.stream()
-        .filter(node -> !node.isReady() || history.maintenance().awaitsBatch(node.nodeId()))
+        .filter(node -> !node.isReady() || node.change().steps().awaitsBatch())
         .toList();
   }
 
@@ -458,6 +468,11 @@ public final class NextStepPlanner {
     return hasIncompleteUpdate(node)
         && (node.failedCheck().isPresent()
             || (node.selected() && attempts < RollPolicy.MAX_ATTEMPTS));
+  }
+
+  private static boolean isPreparingAfterUpdate(NodeAssessment node) {
+    return node.change() instanceof NodeChange.Preparing(_, var attempt)
+        && attempt.filter(Change::isUpdate).isPresent();
   }
 
   private boolean hasIncompleteUpdate(NodeAssessment node) {
@@ -516,8 +531,7 @@ public final class NextStepPlanner {
         obstacles.lockFailure().map(BlockReason.LockNotHeld::new).ifPresent(reasons::add);
       }
       // A node that became the active controller during its beforeStop hook keeps its turn.
-      if (stage == RollStage.ACTIVE_CONTROLLER
-          && !history.maintenance().awaitsBatch(node.nodeId())) {
+      if (stage == RollStage.ACTIVE_CONTROLLER && !node.change().steps().awaitsBatch()) {
         checkOtherControllers().ifPresent(reasons::add);
       }
       if (stage != RollStage.RECONFIGURE) {
@@ -542,7 +556,7 @@ public final class NextStepPlanner {
 
   /** A healthy node is changed only if a check that fails afterward can be blamed on the change. */
   private Optional<BlockReason> checkVerifiable(NodeAssessment node) {
-    if (rollingBack
+    if (!history.direction().isForward()
         || !node.state().isServing()
         || node.needsRepair()
         || history.forNode(node.nodeId()).hasPendingUpdate()) {
@@ -697,7 +711,7 @@ public final class NextStepPlanner {
 
   private RollDecision applyMaintenanceWindows(RollDecision action) {
     List<MaintenanceWindow> windows = policy.maintenanceWindows();
-    if (rollingBack || MaintenanceWindow.permits(windows, snapshot.now())) {
+    if (MaintenanceWindow.permits(windows, snapshot.now())) {
       return action;
     }
     Instant opening =
@@ -747,6 +761,6 @@ public final class NextStepPlanner {
         history.actionFailures().isEmpty()
             ? condition
             : new HaltReason.ActionsFailed(condition, new TreeMap<>(history.actionFailures()));
-    return new RollDecision.Halt(snapshot.now(), nodes, history.maintenance().explain(reason));
+    return new RollDecision.Halt(snapshot.now(), nodes, history.direction().explain(reason));
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.planner.plan;
 
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
@@ -140,7 +141,12 @@ final class StageAssigner {
 
   private boolean canReconfigure(NodeAssessment node) {
     List<ConfigOperation> operations = node.operations().orElse(List.of());
+    // A node whose restart has begun gets its update afterward.
+    boolean restartBegan =
+        node.change() instanceof NodeChange.Preparing
+            && node.requiredAction() instanceof RequiredAction.Restart;
     return !operations.isEmpty()
+        && !restartBegan
         && node.state().isServing()
         && history.forNode(node.nodeId()).attempts().updates() < RollPolicy.MAX_ATTEMPTS;
   }

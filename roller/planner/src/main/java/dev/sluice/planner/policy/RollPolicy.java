@@ -2,6 +2,7 @@ package dev.sluice.planner.policy;
 
 import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.model.SafetyRule;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -168,6 +169,23 @@ public record RollPolicy(
         configApprovals,
         expectedVersion,
         newVerify);
+  }
+
+  /** Returns a copy without maintenance windows and soak, that continues while nodes are down. */
+  public RollPolicy forRollback() {
+    return new RollPolicy(
+        timeouts,
+        maxParallel,
+        minIsrMargin,
+        true,
+        forbidOutages,
+        skippedNodes,
+        exemptions,
+        List.of(),
+        configApprovals,
+        expectedVersion,
+        new VerifyPolicy(
+            Duration.ZERO, verify.ignoredListeners(), verify.ephemeralStorage(), verify.waived()));
   }
 
   public boolean isExempt(int nodeId, SafetyRule rule) {

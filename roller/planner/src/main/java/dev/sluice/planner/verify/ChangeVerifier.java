@@ -6,11 +6,11 @@ import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
@@ -37,15 +37,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Takes the transition of {@link NodeChange} that one observation of one node allows. Instances are
- * not reused.
+ * Judges one observation of a node that has yet to pass a change.
  *
- * <p>A node is accepted only if every {@link Check} passes or is listed as not verifiable. It fails
- * only on a result that describes its current process, or after a time without any progress.
+ * <p>A node passes only if every {@link Check} passes or is listed as not verifiable. It fails only
+ * on a result that describes its current process, or after a time without any progress.
  */
 public final class ChangeVerifier {
 
-  /** How long a node that halted an earlier run may make no progress before it is repaired. */
+  /** How long a node that may be repaired can make no progress before it is. */
   private static final Duration REPAIR_DELAY = Duration.ofSeconds(30);
 
   /** The checks that a part of an incomplete update can already have broken. */
@@ -56,167 +55,187 @@ public final class ChangeVerifier {
   private final RollHistory history;
   private final RollPolicy policy;
   private final NodeStatus node;
+  private final NodeState observed;
   private final NodeChange before;
   private final Instant now;
   private final Optional<Instant> process;
-  private final SortedMap<Check, String> unverified = new TreeMap<>();
+  private final Effect effect;
+  private final Change change;
 
-  private NodeState state;
-  private Check check = Check.REGISTRATION;
-  private CheckResult result = new CheckResult.Pending("not serving", 0);
-  private Optional<Instant> healthySince = Optional.empty();
-  private Optional<Instant> soakingSince;
-  private Map<String, CanaryStatus.Counts> canaryStart;
+  /** How much of the change the node has. */
+  private enum Effect {
+    /** No new process runs yet, or the configuration cannot be read after an update. */
+    UNSEEN,
+
+    /** The node still needs some of the dynamic updates. */
+    PARTIAL,
+    FULL
+  }
 
   /**
-   * The node after the observation.
+   * The result of the checks.
    *
+   * @param check the first check that the node does not pass, or else the last one that ran
+   * @param unverified why each earlier check could not be made, if it could not
+   */
+  private record Findings(Check check, CheckResult result, SortedMap<Check, String> unverified) {
+
+    Findings(Check check, CheckResult result) {
+      this(check, result, new TreeMap<>());
+    }
+
+    boolean hasReached(Check other) {
+      return check.compareTo(other) >= 0;
+    }
+  }
+
+  /**
+   * What the observation shows.
+   *
+   * @param event empty if the node keeps its state
    * @param state the observed state, or the check that keeps a serving node from being ready
    * @param failedCheck why a check fails now
    */
-  public record Verdict(NodeChange change, NodeState state, Optional<String> failedCheck) {}
+  public record Verdict(Optional<NodeEvent> event, NodeState state, Optional<String> failedCheck) {}
 
-  public ChangeVerifier(
+  private ChangeVerifier(
       ClusterSnapshot snapshot,
       RollHistory history,
       RollPolicy policy,
       NodeStatus node,
-      NodeState observed) {
+      NodeState observed,
+      Optional<List<ConfigOperation>> operations) {
     this.snapshot = snapshot;
     this.history = history;
     this.policy = policy;
     this.node = node;
+    this.observed = observed;
     this.before = history.forNode(node.id()).change();
     this.now = snapshot.now();
     this.process = node.platform().toOptional().map(PlatformStatus::since);
-    this.state = observed;
-    this.soakingSince = before.progress().watch().flatMap(Progress.Watch::soakingSince);
-    this.canaryStart = before.progress().watch().map(Progress.Watch::canaryStart).orElse(Map.of());
+    Change journaled = before.pending().orElseThrow();
+    this.effect = findEffect(journaled, operations);
+    // No earlier result is known to follow an update that has just taken effect.
+    boolean justUpdated =
+        journaled.isUpdate() && effect == Effect.FULL && before instanceof NodeChange.Applying;
+    this.change =
+        (justUpdated ? journaled.withSince(now) : journaled)
+            .withShutdown(findShutdown(node.checks(), observed, journaled));
   }
 
   /**
-   * Returns the next state.
+   * Judges a node, which need not have a pending change.
    *
    * @param operations the dynamic updates that the node still needs; empty if unknown
    */
-  public Verdict next(Optional<List<ConfigOperation>> operations) {
-    NodeChange next =
-        switch (before) {
-          case NodeChange.Untouched _, NodeChange.Accepted _ -> before;
-          // While the steps are unfinished, they decide whether the node must stop again.
-          case NodeChange.Suspended(Change change) ->
-              isReplaced(change) && step().isEmpty() ? advance(change, operations) : before;
-          case NodeChange.Failed(Change change, _) when !awaitsRollback() -> {
-            NodeChange _ = advance(change, operations);
-            yield before;
-          }
-          default -> advance(before.pending().orElseThrow(), operations);
-        };
-    return new Verdict(
-        next,
-        state,
-        result instanceof CheckResult.Failing(String cause)
+  public static Verdict verify(
+      ClusterSnapshot snapshot,
+      RollHistory history,
+      RollPolicy policy,
+      NodeStatus node,
+      NodeState observed,
+      Optional<List<ConfigOperation>> operations) {
+    return history.forNode(node.id()).change().pending().isEmpty()
+        ? new Verdict(Optional.empty(), observed, Optional.empty())
+        : new ChangeVerifier(snapshot, history, policy, node, observed, operations).verify();
+  }
+
+  private Effect findEffect(Change journaled, Optional<List<ConfigOperation>> operations) {
+    if (!journaled.isUpdate()) {
+      boolean replaced =
+          node.platform()
+              .toOptional()
+              .filter(journaled.restart().orElseThrow()::hasReplacedProcess)
+              .isPresent();
+      return replaced ? Effect.FULL : Effect.UNSEEN;
+    }
+    if (operations.isEmpty()) {
+      return before instanceof NodeChange.Applying ? Effect.UNSEEN : Effect.FULL;
+    }
+    return operations.get().isEmpty() ? Effect.FULL : Effect.PARTIAL;
+  }
+
+  private Verdict verify() {
+    Findings findings = check();
+    NodeState state = describe(findings);
+    Progress progress = track(findings, state);
+    Optional<Failure> failure = findFailure(findings, progress);
+    Optional<String> failedCheck =
+        findings.result() instanceof CheckResult.Failing(String cause)
             ? Optional.of(cause)
-            : Optional.empty());
+            : Optional.empty();
+    if (failure.isPresent()
+        && failedCheck.isPresent()
+        && !(state instanceof NodeState.NotRunning)) {
+      state = new NodeState.Faulty(failedCheck.get());
+    }
+    return new Verdict(
+        before instanceof NodeChange.Failed
+            ? Optional.empty()
+            : Optional.of(judge(findings, state, progress, failure)),
+        state,
+        failedCheck);
   }
 
-  private NodeChange advance(Change journaled, Optional<List<ConfigOperation>> operations) {
-    Change change = journaled.withShutdown(findShutdown(node.checks(), state, journaled));
-    boolean incomplete = change.isUpdate() && !operations.orElse(List.of()).isEmpty();
-    boolean wasApplying = before instanceof NodeChange.Applying;
-    boolean inEffect =
-        change.isUpdate()
-            ? !incomplete && (operations.isPresent() || !wasApplying)
-            : isReplaced(change);
-    if (change.isUpdate() && inEffect && wasApplying) {
-      change = change.withSince(now); // No earlier result is known to follow the update.
+  private NodeEvent judge(
+      Findings findings, NodeState state, Progress progress, Optional<Failure> failure) {
+    Optional<Failure> loss = failure.filter(found -> found.type() == Failure.Type.STORAGE_LOST);
+    if (!before.steps().isEmpty()) {
+      // The steps finish first. A loss is noted now, because its evidence goes as the node catches
+      // up.
+      Change noted = loss.map(change::withFailure).orElse(change);
+      return before instanceof NodeChange.AwaitingRepair
+          ? new NodeEvent.RepairDue(noted, progress)
+          : new NodeEvent.Unfinished(noted, progress, false);
     }
-    boolean serving = state.isServing() && !node.isFenced();
-    boolean hasNotBegun = !change.isUpdate() && !inEffect && hasNotBegun();
-    if (serving && inEffect) {
-      runChecks(change, EnumSet.allOf(Check.class));
-    } else if (serving && change.isUpdate()) {
-      runChecks(change, CLIENT_CHECKS);
-      if (!incomplete && result.allowsNextCheck()) {
-        show(new CheckResult.Unconfirmed("its configuration cannot be read"));
-      }
-    } else {
-      findExit(change).ifPresent(cause -> result = new CheckResult.Failing(cause));
+    if (isServing() && effect == Effect.FULL && findings.result().allowsNextCheck()) {
+      return new NodeEvent.Passed(change, new NodeChange.Accepted(findings.unverified()));
     }
-    Progress progress = track(inEffect, serving);
-    Optional<Failure> failure = findFailure(progress);
-    if (awaitsRollback()) {
-      return new NodeChange.AwaitingRepair(change, progress);
+    if (loss.isPresent()) {
+      return new NodeEvent.CheckFailed(change, loss.get());
     }
-    NodeChange waiting =
-        inEffect
-            ? new NodeChange.Verifying(change, progress)
-            : new NodeChange.Applying(change, progress);
-    if (serving && inEffect && result.allowsNextCheck()) {
-      state = new NodeState.Ready();
-      return new NodeChange.Accepted(Collections.unmodifiableSortedMap(unverified));
+    var unfinished = new NodeEvent.Unfinished(change, progress, effect == Effect.FULL);
+    if (!change.isUpdate() && effect == Effect.UNSEEN && hasNotBegun()) {
+      Instant lastStepAt = Collections.max(List.of(before.steps().since(), change.startedAt()));
+      return hasElapsed(lastStepAt, policy.timeouts().actionStartTimeout())
+          ? new NodeEvent.NeverBegan(change, progress)
+          : unfinished;
     }
-    if (failure.isPresent() && failure.get().type() == Failure.Type.STORAGE_LOST) {
-      return new NodeChange.Failed(change, failure.get());
-    }
-    if (step().filter(NodeMaintenance::expectsDowntime).isPresent()) {
-      return waiting;
-    }
-    if (hasNotBegun) {
-      Restart restart = change.restart().orElseThrow();
-      if (!hasElapsed(
-          step().map(NodeMaintenance::since).orElse(restart.startedAt()),
-          policy.timeouts().actionStartTimeout())) {
-        return waiting;
-      }
-      // Forgetting a repair that never began would let the broken node pass for a healthy one.
-      return restart.isRepair()
-          ? new NodeChange.AwaitingRepair(change, progress)
-          : new NodeChange.Untouched();
-    }
-    if (incomplete) {
-      // It is retried. After a halt, that may also correct a bad update.
-      boolean skipped = policy.skippedNodes().contains(node.id());
-      if (change.reported().isPresent() && !skipped) {
-        return waiting;
-      }
+    if (effect == Effect.PARTIAL) {
+      // The update is sent again. After a halt, that may also correct a bad update.
+      boolean retried = change.retried() && !policy.skippedNodes().contains(node.id());
       Optional<Failure> cause =
-          failure.isPresent()
-              ? failure
-              : change.reported().filter(reported -> reported.type() == Failure.Type.DEFECT);
-      return cause.isPresent() ? new NodeChange.Failed(change, cause.get()) : waiting;
+          failure.or(
+              () -> change.failure().filter(earlier -> earlier.type() == Failure.Type.DEFECT));
+      return cause.isPresent() && !retried
+          ? new NodeEvent.CheckFailed(change, cause.get())
+          : unfinished;
     }
-    return judge(change, progress, failure).orElse(waiting);
+    if (failure.isPresent()) {
+      return mayRepair() && failure.get().type() == Failure.Type.DEFECT
+          ? new NodeEvent.RepairDue(change, progress)
+          : new NodeEvent.CheckFailed(change, failure.get());
+    }
+    return findings.hasReached(Check.READY_TIME)
+        ? unfinished
+        : judgeWait(findings, state, progress).orElse(unfinished);
   }
 
-  /** Decides on a node that has not passed. Returns empty if it may go on trying. */
-  private Optional<NodeChange> judge(Change change, Progress progress, Optional<Failure> failure) {
-    // A restart would load the update that a rollback has not undone on this node.
-    boolean repairable =
-        change.reported().isPresent()
-            && !(change.isUpdate() && history.maintenance().isRollingBack());
-    if (failure.isPresent()) {
-      return Optional.of(
-          repairable && failure.get().type() == Failure.Type.DEFECT
-              ? new NodeChange.AwaitingRepair(change, progress)
-              : new NodeChange.Failed(change, failure.get()));
-    }
-    if (healthySince.isPresent()) {
-      return Optional.empty();
-    }
+  /** Decides on a node that is not healthy yet. Returns empty if it may go on trying. */
+  private Optional<NodeEvent> judgeWait(Findings findings, NodeState state, Progress progress) {
     // Without the end offsets, a replica that catches up slowly looks like one that is stuck.
     boolean unobserved =
-        result instanceof CheckResult.Unconfirmed
-            || (isCatchingUp() && node.checks().lag().isEmpty());
-    boolean unconfirmed =
-        unobserved || state instanceof NodeState.Unknown || state instanceof NodeState.Recovering;
+        findings.result() instanceof CheckResult.Unconfirmed
+            || (isCatchingUp(findings) && node.checks().lag().isEmpty());
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
-    if (repairable && !unobserved && (down || hasElapsed(progress.progressAt(), REPAIR_DELAY))) {
-      return Optional.of(new NodeChange.AwaitingRepair(change, progress));
+    if (mayRepair() && !unobserved && (down || hasElapsed(progress.progressAt(), REPAIR_DELAY))) {
+      return Optional.of(new NodeEvent.RepairDue(change, progress));
     }
     if (!hasElapsed(progress.progressAt(), policy.timeouts().restartProgressTimeout())) {
       return Optional.empty();
     }
+    boolean unconfirmed =
+        unobserved || state instanceof NodeState.Unknown || state instanceof NodeState.Recovering;
     String cause =
         "did not become ready after its %s (no progress for %s); it is %s"
             .formatted(
@@ -224,30 +243,53 @@ public final class ChangeVerifier {
                 PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now)),
                 state.message());
     return Optional.of(
-        new NodeChange.Failed(
-            change, failure(unconfirmed ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT, cause)));
+        new NodeEvent.CheckFailed(
+            change,
+            failure(
+                unconfirmed ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT, findings, cause)));
+  }
+
+  /** A restart would load an update that a rollback has not undone on this node. */
+  private boolean mayRepair() {
+    return change.retried() && (!change.isUpdate() || history.direction().isForward());
+  }
+
+  private Findings check() {
+    if (!isServing() || (effect != Effect.FULL && !change.isUpdate())) {
+      return new Findings(
+          Check.REGISTRATION,
+          findExit()
+              .<CheckResult>map(CheckResult.Failing::new)
+              .orElse(new CheckResult.Pending("not serving", 0)));
+    }
+    if (effect == Effect.FULL) {
+      return runChecks(EnumSet.allOf(Check.class));
+    }
+    Findings findings = runChecks(CLIENT_CHECKS);
+    return effect == Effect.UNSEEN && findings.result().allowsNextCheck()
+        ? new Findings(
+            findings.check(), new CheckResult.Unconfirmed("its configuration cannot be read"))
+        : findings;
   }
 
   /** Runs the checks in order, up to the first that does not pass. */
-  private void runChecks(Change change, Set<Check> checks) {
+  private Findings runChecks(Set<Check> checks) {
     var clients = new ClientChecks(node, change, policy);
     var replication = new ReplicationChecks(snapshot, history, policy, node, change);
     CheckResult storage = StorageCheck.check(node, change, process.orElseThrow(), policy);
-    boolean complete = checks.contains(Check.STORAGE);
     // A loss goes first, so that no other failure leads to a rollback or a repair.
-    if (complete
+    if (effect == Effect.FULL
         && storage instanceof CheckResult.Failed(var type, _)
         && type == Failure.Type.STORAGE_LOST) {
-      check = Check.STORAGE;
-      show(storage);
-      return;
+      return new Findings(Check.STORAGE, storage);
     }
-    for (Check next : checks) {
-      check = next;
-      result =
-          switch (next) {
+    SortedMap<Check, String> unverified = new TreeMap<>();
+    clients.findMissing().keySet().forEach(check -> unverified.put(check, "it was waived"));
+    for (Check check : checks) {
+      CheckResult result =
+          switch (check) {
             case REGISTRATION -> sameProcessAndChecks(clients);
-            case VERSION -> version(change);
+            case VERSION -> version();
             case LISTENERS -> clients.listeners();
             case STORAGE -> storage;
             case QUORUM -> replication.quorum();
@@ -257,38 +299,44 @@ public final class ChangeVerifier {
             case FOLLOWERS -> replication.followers();
             case REPLICATION -> replication.replication();
             case COORDINATORS -> clients.coordinators();
-            case CANARY -> canary(clients);
+            case CANARY -> clients.canary(canaryStart());
             case HOOK -> clients.hook();
             case READY_TIME -> readyTime(replication.isIdleLeader(), clients);
-            case SHUTDOWN -> shutdown(change);
+            case SHUTDOWN -> shutdown();
             case IMPACT -> impact();
-            case SOAK -> soak(change);
+            case SOAK -> soak();
           };
+      // During an incomplete update, the node must stay ready for a retry or a restart.
+      boolean skipped = effect != Effect.FULL && result instanceof CheckResult.Pending;
       if (result instanceof CheckResult.NotVerifiable(String reason)) {
-        unverified.put(next, reason);
-      } else if (!complete && result instanceof CheckResult.Pending) {
-        result = CheckResult.passed(); // The node must stay ready for a retry or a restart.
-      } else if (!result.allowsNextCheck()) {
-        show(result);
-        return;
+        unverified.put(check, reason);
+      } else if (!result.allowsNextCheck() && !skipped) {
+        return new Findings(check, result);
       }
     }
+    return new Findings(
+        Collections.max(checks),
+        CheckResult.passed(),
+        Collections.unmodifiableSortedMap(unverified));
   }
 
-  /** Makes the node's state say which check it is at. */
-  private void show(CheckResult unmet) {
-    result = unmet;
-    state =
-        switch (unmet) {
-          case CheckResult.Pending(String condition, long remaining) ->
-              new NodeState.CatchingUp(check, condition, remaining);
-          case CheckResult.Unconfirmed(String condition) ->
-              new NodeState.CatchingUp(check, condition, 0);
-          case CheckResult.Failing(String cause) -> new NodeState.CatchingUp(check, cause, 0);
-          case CheckResult.Failed(var type, String cause) ->
-              new NodeState.Faulty(type == Failure.Type.DEFECT ? cause : "it " + cause);
-          case CheckResult.Passed _, CheckResult.NotVerifiable _ -> state;
-        };
+  /** Returns the node's state, which for a serving node says which check it is at. */
+  private NodeState describe(Findings findings) {
+    if (!isServing() || (effect != Effect.FULL && !change.isUpdate())) {
+      return observed;
+    }
+    Check check = findings.check();
+    return switch (findings.result()) {
+      case CheckResult.Pending(String condition, long remaining) ->
+          new NodeState.CatchingUp(check, condition, remaining);
+      case CheckResult.Unconfirmed(String condition) ->
+          new NodeState.CatchingUp(check, condition, 0);
+      case CheckResult.Failing(String cause) -> new NodeState.CatchingUp(check, cause, 0);
+      case CheckResult.Failed(var type, String cause) ->
+          new NodeState.Faulty(type == Failure.Type.DEFECT ? cause : "it " + cause);
+      case CheckResult.Passed _, CheckResult.NotVerifiable _ ->
+          effect == Effect.FULL ? new NodeState.Ready() : observed;
+    };
   }
 
   private CheckResult sameProcessAndChecks(ClientChecks clients) {
@@ -299,24 +347,20 @@ public final class ChangeVerifier {
             "has yet to pass a check of an earlier run. Run again with %s, or accept the node without that check with --waive %s"
                 .formatted(missing.getValue(), missing.getKey().label()));
       }
-      unverified.put(missing.getKey(), "it was waived");
     }
-    return before
-            .progress()
-            .watch()
-            .filter(watch -> !process.equals(Optional.of(watch.process())))
-            .isPresent()
+    return watch().filter(watch -> !process.equals(Optional.of(watch.process()))).isPresent()
         ? CheckResult.defect("it restarted while it was being verified")
         : CheckResult.passed();
   }
 
   /** Only the restart that is not a rollback brings the new version. */
-  private CheckResult version(Change change) {
-    return change.isUpdate() || history.maintenance().rollbackCauses().containsKey(node.id())
+  private CheckResult version() {
+    return change.isUpdate() || history.direction().rollsBack(node.id())
         ? CheckResult.passed()
         : findWrongVersion(node, policy).map(CheckResult::defect).orElse(CheckResult.passed());
   }
 
+  /** Returns how the node's Kafka version differs from the expected one, if it does. */
   public static Optional<String> findWrongVersion(NodeStatus node, RollPolicy policy) {
     Optional<String> actual = node.server().version();
     if (policy.expectedVersion().isEmpty() || policy.expectedVersion().equals(actual)) {
@@ -329,26 +373,16 @@ public final class ChangeVerifier {
                 + (node.isBroker() ? "" : " without --bootstrap-controller"));
   }
 
-  /** The error rate counts from the first round trip that the node served with the change. */
-  private CheckResult canary(ClientChecks clients) {
-    CheckResult canary = clients.canary(canaryStart);
-    if (canaryStart.isEmpty() && canary.allowsNextCheck()) {
-      canaryStart = Baseline.of(node.checks()).canaries();
-    }
-    return canary;
-  }
-
   private CheckResult readyTime(boolean idleLeader, ClientChecks clients) {
-    Instant since = before.progress().watch().flatMap(Progress.Watch::healthySince).orElse(now);
-    healthySince = Optional.of(since);
     CheckResult waited =
         idleLeader
             ? waitUntil(
-                since.plus(policy.timeouts().idleReadyTime()),
+                healthySince().plus(policy.timeouts().idleReadyTime()),
                 "no writes show that its followers can fetch, so it is watched for another ")
             : waitUntil(
-                since.plus(policy.timeouts().minReadyTime()), "healthy, and watched for another ");
-    return waited.allowsNextCheck() && !clients.hasCanarySample(canaryStart)
+                healthySince().plus(policy.timeouts().minReadyTime()),
+                "healthy, and watched for another ");
+    return waited.allowsNextCheck() && !clients.hasCanarySample(canaryStart())
         ? new CheckResult.Pending("healthy, and watched until the canary's error rate is known", 0)
         : waited;
   }
@@ -362,7 +396,7 @@ public final class ChangeVerifier {
   }
 
   /** An uncontrolled shutdown is an incident, so that the node recovers before the roll halts. */
-  private static CheckResult shutdown(Change change) {
+  private CheckResult shutdown() {
     if (!change.restart().map(Restart::wasActive).orElse(false)) {
       return CheckResult.passed();
     }
@@ -379,7 +413,7 @@ public final class ChangeVerifier {
 
   /** Returns how the process that a restart stopped has ended, if this observation shows it. */
   static Optional<ShutdownReport> findShutdown(NodeChecks checks, NodeState state, Change change) {
-    if (!change.restart().map(Restart::wasActive).orElse(false) || change.reported().isPresent()) {
+    if (!change.restart().map(Restart::wasActive).orElse(false) || change.failure().isPresent()) {
       return Optional.empty();
     }
     return checks.shutdown().isEmpty()
@@ -389,35 +423,32 @@ public final class ChangeVerifier {
         : checks.shutdown();
   }
 
-  /** Harm is what a rollback is for, so it is reported afterward. */
   private CheckResult impact() {
-    return !history.maintenance().isRollingBack()
-            && history.health().incidents().stream()
-                .anyMatch(incident -> incident.nodeIds().contains(node.id()))
+    return history.blockingIncidents().stream()
+            .anyMatch(incident -> incident.nodeIds().contains(node.id()))
         ? new CheckResult.Pending("healthy, but its restart did harm", 0)
         : CheckResult.passed();
   }
 
-  private CheckResult soak(Change change) {
+  private CheckResult soak() {
     if (!policy.verify().soak().isPositive()
         || !change.restart().map(Restart::interruptedService).orElse(true)
-        || history.maintenance().isRollingBack()
-        || hasProvenPeer(change.isUpdate())) {
+        || hasProvenPeer()) {
       return CheckResult.passed();
     }
-    soakingSince = Optional.of(soakingSince.orElse(now));
-    return waitUntil(soakingSince.get().plus(policy.verify().soak()), "soaking for another ");
+    Instant since = watch().flatMap(Progress.Watch::soakingSince).orElse(now);
+    return waitUntil(since.plus(policy.verify().soak()), "soaking for another ");
   }
 
   /**
    * A change that suits a controller says nothing about a broker, and a peer that is outdated again
    * has tried an earlier change.
    */
-  private boolean hasProvenPeer(boolean update) {
+  private boolean hasProvenPeer() {
     for (NodeStatus peer : snapshot.nodes().values()) {
       ConfigDiff diff = peer.configDiff().toOptional().orElse(ConfigDiff.NONE);
       boolean proven =
-          update
+          change.isUpdate()
               ? history.hasProvenUpdate(peer.id()) && diff.operations().isEmpty()
               : history.hasProvenRestart(peer.id())
                   && diff.restartKeys().isEmpty()
@@ -432,22 +463,23 @@ public final class ChangeVerifier {
   }
 
   /** Returns why a node that does not serve will not begin to. */
-  private Optional<String> findExit(Change change) {
+  private Optional<String> findExit() {
     if (!(node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _))) {
       return Optional.empty();
     }
-    // Kubernetes has no steps, and its crash loops and pending pods can resolve themselves.
+    // In contrast, the crash loop of a pod, or a pod that is pending, can resolve itself.
     if (platform.processState() == ProcessState.CANNOT_START
-        && step().filter(step -> step.step() == MaintenanceStep.AWAIT_READY).isPresent()) {
+        && before.steps().isEmpty()
+        && change.steps().stream().anyMatch(MaintenanceStep::isStartCommand)) {
       return Optional.of("it has exited: " + platform.describeReason());
     }
     // Kafka unfences a broker only after log recovery, so this one has nothing left to wait for.
-    if ((change.isUpdate() || isReplaced(change))
+    if ((change.isUpdate() || effect == Effect.FULL)
         && platform.processState() == ProcessState.RUNNING
         && node.isBroker()
         && !node.fenced().toOptional().orElse(true)
         && !node.responds()
-        && !(state instanceof NodeState.Recovering)) {
+        && !(observed instanceof NodeState.Recovering)) {
       return Optional.of(
           "it is unfenced, but does not serve Sluice on its advertised address"
               + (node.responsive() instanceof Missing<Boolean>(String reason)
@@ -457,71 +489,91 @@ public final class ChangeVerifier {
     return Optional.empty();
   }
 
-  private Progress track(boolean inEffect, boolean serving) {
+  private Progress track(Findings findings, NodeState state) {
     Progress earlier = before.progress();
     // If the old process counted as progress, the new one could never get further.
-    Progress.Milestone milestone = inEffect ? state.milestone() : Progress.Milestone.NONE;
+    Progress.Milestone milestone =
+        effect == Effect.FULL ? state.milestone() : Progress.Milestone.NONE;
     long fetched =
-        isCatchingUp()
+        isCatchingUp(findings)
             ? node.checks().lag().map(ReplicaLag::fetched).orElse(earlier.fetched())
             : earlier.fetched();
     Optional<Instant> failingSince = Optional.empty();
-    if (result instanceof CheckResult.Failing) {
+    if (findings.result() instanceof CheckResult.Failing) {
       failingSince = Optional.of(earlier.failingSince().orElse(now));
     } else if (state instanceof NodeState.Unknown) {
       // A failed observation says nothing about whether the check still fails.
       failingSince = earlier.failingSince();
     }
-    Optional<Instant> watched = earlier.watch().map(Progress.Watch::process);
-    if (watched.isEmpty() && inEffect && serving) {
-      watched = process;
-    }
-    return earlier
-        .after(milestone, fetched, now)
-        .with(
-            failingSince,
-            watched.map(
-                since -> new Progress.Watch(since, healthySince, soakingSince, canaryStart)));
+    return earlier.after(milestone, fetched, now).with(failingSince, trackWatch(findings));
   }
 
-  private Optional<Failure> findFailure(Progress progress) {
-    if (result instanceof CheckResult.Failing(String cause)
-        && hasElapsed(progress.failingSince().orElseThrow(), policy.timeouts().checkTimeout())) {
-      state = state instanceof NodeState.NotRunning ? state : new NodeState.Faulty(cause);
-      return Optional.of(failure(Failure.Type.DEFECT, "failed verification: " + cause));
+  private Optional<Progress.Watch> trackWatch(Findings findings) {
+    if (watch().isEmpty() && !(effect == Effect.FULL && isServing())) {
+      return Optional.empty();
     }
-    if (result instanceof CheckResult.Failed(var type, String cause)) {
-      return Optional.of(
-          failure(type, type == Failure.Type.DEFECT ? "failed verification: " + cause : cause));
-    }
-    return Optional.empty();
+    // The error rate counts from the first round trip that the node served with the change.
+    boolean servesCanary = findings.hasReached(Check.HOOK);
+    return Optional.of(
+        new Progress.Watch(
+            watch().map(Progress.Watch::process).or(() -> process).orElseThrow(),
+            findings.hasReached(Check.READY_TIME) ? Optional.of(healthySince()) : Optional.empty(),
+            watch()
+                .flatMap(Progress.Watch::soakingSince)
+                .or(() -> findings.hasReached(Check.SOAK) ? Optional.of(now) : Optional.empty()),
+            canaryStart().isEmpty() && servesCanary
+                ? Baseline.of(node.checks()).canaries()
+                : canaryStart()));
   }
 
-  private Failure failure(Failure.Type type, String cause) {
+  private Optional<Failure> findFailure(Findings findings, Progress progress) {
+    return switch (findings.result()) {
+      case CheckResult.Failing(String cause)
+          when hasElapsed(
+              progress.failingSince().orElseThrow(), policy.timeouts().checkTimeout()) ->
+          Optional.of(failure(Failure.Type.DEFECT, findings, "failed verification: " + cause));
+      case CheckResult.Failed(var type, String cause) ->
+          Optional.of(
+              failure(
+                  type,
+                  findings,
+                  type == Failure.Type.DEFECT ? "failed verification: " + cause : cause));
+      default -> Optional.empty();
+    };
+  }
+
+  private Failure failure(Failure.Type type, Findings findings, String cause) {
+    Check check =
+        type == Failure.Type.CHECK_MISSING
+            ? new ClientChecks(node, change, policy).findMissing().firstKey()
+            : findings.check();
     return new Failure(type, check, cause, process.orElse(PlatformStatus.UNKNOWN_SINCE));
   }
 
-  private boolean isCatchingUp() {
-    return check == Check.ISR || check == Check.FOLLOWERS;
+  private Optional<Progress.Watch> watch() {
+    return before.progress().watch();
+  }
+
+  private Instant healthySince() {
+    return watch().flatMap(Progress.Watch::healthySince).orElse(now);
+  }
+
+  private Map<String, CanaryStatus.Counts> canaryStart() {
+    return watch().map(Progress.Watch::canaryStart).orElse(Map.of());
+  }
+
+  private boolean isServing() {
+    return observed.isServing() && !node.isFenced();
+  }
+
+  private static boolean isCatchingUp(Findings findings) {
+    return findings.check() == Check.ISR || findings.check() == Check.FOLLOWERS;
   }
 
   private boolean hasNotBegun() {
-    return state instanceof NodeState.NotRunning
+    return observed instanceof NodeState.NotRunning
         ? history.forNode(node.id()).isReplacing(process)
-        : state instanceof NodeState.Ready;
-  }
-
-  private boolean isReplaced(Change change) {
-    return node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-        && change.restart().filter(restart -> restart.hasReplacedProcess(platform)).isPresent();
-  }
-
-  private Optional<NodeMaintenance> step() {
-    return history.maintenance().forNode(node.id()).filter(step -> !step.isComplete());
-  }
-
-  private boolean awaitsRollback() {
-    return history.maintenance().awaitsRollback(node.id());
+        : observed instanceof NodeState.Ready;
   }
 
   private boolean hasElapsed(Instant since, Duration duration) {

@@ -179,7 +179,7 @@ public final class ClientChecks {
       missing.put(Check.HOOK, "--verify-command");
     }
     if (policy.expectedVersion().isEmpty()
-        && change.reported().filter(failure -> failure.check() == Check.VERSION).isPresent()) {
+        && change.failure().filter(failure -> failure.check() == Check.VERSION).isPresent()) {
       missing.put(Check.VERSION, "--expect-version");
     }
     return missing;

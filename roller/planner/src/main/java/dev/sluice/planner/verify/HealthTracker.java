@@ -217,8 +217,8 @@ public final class HealthTracker {
       NodeAssessment node, List<Integer> restarting, String when) {
     if (node.failedCheck().isPresent()
         || history.nodes().values().stream()
-            .anyMatch(other -> other.change().pending().filter(Change::causesOutage).isPresent())
-        || history.maintenance().rollbackCauses().containsKey(node.nodeId())) {
+            .anyMatch(other -> other.pendingRestart().filter(Restart::causesOutage).isPresent())
+        || history.direction().rollsBack(node.nodeId())) {
       return Optional.empty();
     }
     return node.checks().canaries().stream()

@@ -212,7 +212,7 @@ final class ReplicationChecks {
   /** The process that replaces an isolated leader starts without followers, which need time. */
   private boolean inheritsIsolation(Instant process) {
     return change
-        .reported()
+        .failure()
         .map(failure -> !failure.process().equals(process))
         .orElse(change.restart().filter(restart -> !restart.replacesHealthyProcess()).isPresent());
   }

@@ -32,8 +32,8 @@ final class StorageCheck {
     boolean ephemeral = policy.verify().ephemeralStorage();
     if (change.hasLostStorage()
         && !ephemeral
-        && change.reported().orElseThrow().process().equals(process)) {
-      return new CheckResult.Failed(Failure.Type.STORAGE_LOST, change.reported().get().cause());
+        && change.failure().orElseThrow().process().equals(process)) {
+      return new CheckResult.Failed(Failure.Type.STORAGE_LOST, change.failure().get().cause());
     }
     StorageReport before = change.baseline().storage();
     List<String> offline = node.server().knownOfflineLogDirs();

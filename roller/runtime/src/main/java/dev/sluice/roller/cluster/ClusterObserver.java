@@ -251,7 +251,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Set<Integer> respondingIds =
         snapshot.nodes().values().stream()
             .filter(NodeStatus::responds)
-            .filter(node -> !history.maintenance().awaitsRollback(node.id()))
+            .filter(node -> !history.awaitsRollback(node.id()))
             .map(NodeStatus::id)
             .collect(Collectors.toSet());
     // Any unfenced broker may answer for the whole cluster, so all of them must be up to date.

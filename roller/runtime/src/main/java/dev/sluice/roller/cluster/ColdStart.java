@@ -1,9 +1,13 @@
 package dev.sluice.roller.cluster;
 
+import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.NodeEvent;
+import dev.sluice.planner.change.NodeStateMachine;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;
@@ -26,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
@@ -112,12 +117,11 @@ public final class ColdStart {
   /**
    * Starts the nodes without waiting until they are ready. Brokers wait for the quorum themselves.
    *
-   * @param timeout the time that a platform without commands may take for each batch
-   * @param journal receives each step before its command starts and after it has ended
+   * @param journal receives each event of a node before its step starts and after it has ended
    * @return by node ID, when each started node had stopped
    */
   public Map<Integer, Instant> start(
-      Duration timeout, Consumer<String> progress, Consumer<NodeMaintenance> journal)
+      Consumer<String> progress, BiConsumer<Integer, NodeEvent> journal)
       throws IOException, InterruptedException {
     Map<Integer, Instant> stoppedSince = new TreeMap<>();
     for (List<RollNode> batch : batches) {
@@ -126,69 +130,49 @@ public final class ColdStart {
               + (isController(batch.getFirst()) ? "controllers " : "brokers ")
               + ids(batch));
       // A node may have been started since it was planned, for example during the confirmation.
+      Map<Integer, Instant> stopped = new TreeMap<>();
       requireAll(readStatuses(batch))
           .forEach(
               (node, status) -> {
                 if (status.isStopped()) {
-                  stoppedSince.put(node.id(), status.since());
+                  stopped.put(node.id(), status.since());
                 }
               });
-      List<RollNode> stopped =
-          batch.stream().filter(node -> stoppedSince.containsKey(node.id())).toList();
-      Optional<StepExecutor> executor = platform.stepExecutor(stopped);
-      if (executor.isPresent()) {
-        runStartSteps(executor.get(), stopped, journal);
-      } else {
-        var _ =
-            requireAll(
-                callAll(
-                    stopped,
-                    timeout,
-                    node ->
-                        () -> {
-                          platform.restart(node, Optional.ofNullable(stoppedSince.get(node.id())));
-                          return true;
-                        }));
-      }
+      runStartSteps(platform.stepExecutor(batch), stopped, journal);
+      stoppedSince.putAll(stopped);
     }
     return stoppedSince;
   }
 
   private static void runStartSteps(
-      StepExecutor executor, List<RollNode> nodes, Consumer<NodeMaintenance> journal)
+      StepExecutor executor,
+      Map<Integer, Instant> stoppedSince,
+      BiConsumer<Integer, NodeEvent> journal)
       throws IOException, InterruptedException {
-    List<NodeMaintenance> steps = new ArrayList<>();
-    for (RollNode node : nodes) {
-      Instant now = Instant.now();
-      var start = new Restart(now, Optional.empty(), List.of(), false);
-      steps.add(
-          new NodeMaintenance(
-                  node.id(),
-                  List.of(MaintenanceStep.START),
-                  NodeMaintenance.Status.PENDING,
-                  now,
-                  Optional.of(start),
-                  "",
-                  Optional.empty())
-              .started(now));
-      journal.accept(steps.getLast());
-      executor.start(steps.getLast());
+    Instant now = Instant.now();
+    var step =
+        List.of(
+            executor.steps().contains(MaintenanceStep.REPLACE_POD)
+                ? MaintenanceStep.REPLACE_POD
+                : MaintenanceStep.START);
+    for (var node : stoppedSince.entrySet()) {
+      var start = new Restart(now, Optional.of(node.getValue()), List.of(), false, false, step);
+      var event = new NodeEvent.RestartBegan(start, Baseline.NONE);
+      journal.accept(node.getKey(), event);
+      executor.start(node.getKey(), NodeStateMachine.next(new NodeChange.Untouched(), event));
     }
+    Steps steps = Steps.running(step, now);
     List<String> failures = new ArrayList<>();
-    for (NodeMaintenance step : steps) {
-      Optional<StepResult> result = executor.poll(step);
+    for (int nodeId : stoppedSince.keySet()) {
+      Optional<StepResult> result = executor.poll(nodeId, steps);
       while (result.isEmpty()) {
         Thread.sleep(POLL_INTERVAL);
-        result = executor.poll(step);
+        result = executor.poll(nodeId, steps);
       }
-      // A failed start leaves nothing to finish, because the next cold start repeats it.
-      NodeMaintenance ended =
-          step.advanced(
-              Instant.now(),
-              result.get() instanceof StepResult.Failed(String reason) ? reason : "succeeded");
-      journal.accept(ended);
-      if (result.get() instanceof StepResult.Failed) {
-        failures.add("Cannot start node " + step.nodeId() + ": " + ended.message());
+      // A failed start leaves no step to finish, because the next cold start repeats it.
+      journal.accept(nodeId, new NodeEvent.StepEnded(Instant.now(), new StepResult.Succeeded()));
+      if (result.get() instanceof StepResult.Failed(String reason)) {
+        failures.add("Cannot start node " + nodeId + ": " + steps.describe(nodeId, reason));
       }
     }
     if (!failures.isEmpty()) {

@@ -1,11 +1,9 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.act.MaintenancePlanner;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.journal.UnfinishedRoll;
@@ -29,7 +27,6 @@ import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStore;
-import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.verify.CheckObserver;
 import java.io.IOException;
 import java.time.Clock;
@@ -116,9 +113,9 @@ public final class RollRunner {
     // The host of a node in maintenance may be rebooting.
     store.readUnfinishedRoll().stream()
         .filter(roll -> options.resumes(roll.request()))
-        .flatMap(roll -> roll.history().maintenance().unfinished().stream())
-        .filter(NodeMaintenance::expectsDowntime)
-        .forEach(node -> skippedIds.add(node.nodeId()));
+        .flatMap(roll -> roll.history().inMaintenance().entrySet().stream())
+        .filter(node -> node.getValue().expectsDowntime())
+        .forEach(node -> skippedIds.add(node.getKey()));
     context.platform().verify(context.nodes(), skippedIds);
   }
 
@@ -138,11 +135,9 @@ public final class RollRunner {
       var history =
           initialHistory(unfinished, options, basePolicy)
               .afterHalt()
-              .withMaintenanceSteps(maintenanceSteps())
+              .withSteps(maintenanceSteps())
               .withManagedConfigs(store.readManagedConfigs());
-      for (var transition : MaintenancePlanner.resume(history, clock.instant())) {
-        history = history.afterStep(transition);
-      }
+
       var snapshot = observer.observe(history, policy).snapshot();
       return Planner.plan(snapshot, Planner.track(snapshot, history, policy), policy);
     }
@@ -238,8 +233,8 @@ public final class RollRunner {
           return runLocked(options, listener, startCallback, journal, cancellation, lock::failure);
         } finally {
           if (journal.unfinishedRoll().stream()
-              .flatMap(roll -> roll.history().maintenance().unfinished().stream())
-              .anyMatch(NodeMaintenance::isRunning)) {
+              .flatMap(roll -> roll.history().inMaintenance().values().stream())
+              .anyMatch(state -> state.steps().isRunning())) {
             lock.keepUntilExpiry();
           }
         }
@@ -279,13 +274,10 @@ public final class RollRunner {
     var listeners = new ArrayList<>(platformListeners);
     listeners.add(listener);
     try (var cluster = new ClusterObserver(context.withRequest(request), clock);
-        var observer = withChecks(cluster, true);
-        var executor =
-            new ClusterRollActionExecutor(
-                context.adminClients(),
-                context.platform(),
-                context.nodes(),
-                ALTER_CONFIGS_TIMEOUT)) {
+        var observer = withChecks(cluster, true)) {
+      var executor =
+          new ClusterRollActionExecutor(
+              context.adminClients(), context.platform(), context.nodes(), ALTER_CONFIGS_TIMEOUT);
       var loop =
           new RollLoop(
               withLock(observer, lockFailure),
@@ -389,11 +381,7 @@ public final class RollRunner {
   }
 
   private List<MaintenanceStep> maintenanceSteps() {
-    return context
-        .platform()
-        .stepExecutor(context.nodes())
-        .map(StepExecutor::steps)
-        .orElse(List.of());
+    return context.platform().stepExecutor(context.nodes()).steps();
   }
 
   /**
@@ -414,23 +402,24 @@ public final class RollRunner {
             .map(RollNode::id)
             .filter(id -> !basePolicy.skippedNodes().contains(id))
             .collect(Collectors.toSet());
-    var maintenance = roll.history().withMaintenanceSteps(maintenanceSteps()).maintenance();
+    var direction = roll.history().direction();
     var arguments = roll.request().toCommandLine();
     var advice =
-        (maintenance.canBeAbandoned() ? "To abandon the earlier roll, pass --no-resume. " : "")
+        (roll.canBeAbandoned() ? "To abandon the earlier roll, pass --no-resume. " : "")
             + "To resume the earlier roll, use its configuration and hooks, and "
             + (arguments.isEmpty()
                 ? "omit --reason, --node and --no-resume."
                 : "replace any --reason, --node and --no-resume with: " + arguments);
-    if (maintenance.isRollingBack() && !options.resumes(roll.request()) && !options.noResume()) {
+    if (!direction.isForward() && !options.resumes(roll.request()) && !options.noResume()) {
       return Optional.of(
           "The rollback of %s is unfinished, so a new roll cannot start. %s"
-              .formatted(
-                  PlannerMessageFormat.nodes(maintenance.rollbackCauses().keySet()), advice));
+              .formatted(PlannerMessageFormat.nodes(direction.rollbackCauses().keySet()), advice));
     }
-    return (options.noResume() ? maintenance.withoutAbandonableNodes() : maintenance)
-        .findConflict(options.resumes(roll.request()), includedIds)
-        .map(conflict -> conflict + ". " + advice);
+    Optional<String> found =
+        options.resumes(roll.request())
+            ? roll.findConflictWithRun(maintenanceSteps(), includedIds)
+            : roll.findConflictWithNewRoll(options.noResume() ? roll.preparedNodes() : Set.of());
+    return found.map(conflict -> conflict + ". " + advice);
   }
 
   private void checkNodeIds(RollOptions options) throws IOException {

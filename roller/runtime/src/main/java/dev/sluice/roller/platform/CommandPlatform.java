@@ -239,7 +239,7 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
-  public Optional<StepExecutor> stepExecutor(List<RollNode> nodes) {
+  public StepExecutor stepExecutor(List<RollNode> nodes) {
 
     Map<MaintenanceStep, StepCommand> steps = new TreeMap<>(commands.hooks());
     commands
@@ -250,15 +250,14 @@ public final class CommandPlatform implements Platform {
     steps.put(
         commands.stop().isPresent() ? MaintenanceStep.START : MaintenanceStep.RESTART,
         new StepCommand(commands.start(), commands.restartTimeout()));
-    return Optional.of(
-        new CommandStepExecutor(
-            steps,
-            (template, id) ->
-                template.expand(
-                    nodes.stream().filter(node -> node.id() == id).findFirst().orElseThrow(),
-                    variables.getOrDefault(id, Map.of())),
-            stateDir,
-            Clock.systemUTC()));
+    return new CommandStepExecutor(
+        steps,
+        (template, id) ->
+            template.expand(
+                nodes.stream().filter(node -> node.id() == id).findFirst().orElseThrow(),
+                variables.getOrDefault(id, Map.of())),
+        stateDir,
+        Clock.systemUTC());
   }
 
   @Override

@@ -1,8 +1,9 @@
 package dev.sluice.roller.platform;
 
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
@@ -19,7 +20,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 
 /** Runs the hooks and the stop and start commands of the command platform. */
 final class CommandStepExecutor implements StepExecutor {
@@ -47,39 +47,37 @@ final class CommandStepExecutor implements StepExecutor {
 
   @Override
   public List<MaintenanceStep> steps() {
-    return Stream.concat(commands.keySet().stream(), Stream.of(MaintenanceStep.AWAIT_READY))
-        .sorted()
-        .toList();
+    return List.copyOf(commands.keySet());
   }
 
   @Override
-  public void start(NodeMaintenance node) throws IOException {
+  public void start(int nodeId, NodeChange state) throws IOException {
     List<List<String>> remaining;
     try {
       // Expanding the later steps too finds an undefined placeholder before the node is stopped.
       remaining =
-          node.remaining().stream()
-              .filter(step -> step != MaintenanceStep.AWAIT_READY)
-              .map(step -> expander.apply(command(step).template(), node.nodeId()))
+          state.owedSteps().stream()
+              .map(step -> expander.apply(command(step).template(), nodeId))
               .toList();
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }
-    detachedCommand(node).start(runId(node), remaining.getFirst());
-    startedNodeIds.add(node.nodeId());
+    detachedCommand(nodeId, state.steps()).start(runId(state.steps()), remaining.getFirst());
+    startedNodeIds.add(nodeId);
   }
 
   @Override
-  public Optional<StepResult> poll(NodeMaintenance node) throws IOException, InterruptedException {
-    DetachedCommand process = detachedCommand(node);
-    Optional<StepResult> result = process.poll(runId(node));
-    Duration timeout = command(node.step()).timeout();
-    if (result.isEmpty() && clock.instant().isAfter(node.since().plus(timeout))) {
-      process.kill(runId(node));
+  public Optional<StepResult> poll(int nodeId, Steps steps)
+      throws IOException, InterruptedException {
+    DetachedCommand process = detachedCommand(nodeId, steps);
+    Optional<StepResult> result = process.poll(runId(steps));
+    Duration timeout = command(steps.current()).timeout();
+    if (result.isEmpty() && clock.instant().isAfter(steps.since().plus(timeout))) {
+      process.kill(runId(steps));
       return Optional.of(
           process.failure("timed out after " + PlannerMessageFormat.duration(timeout)));
     }
-    if (result.orElse(null) instanceof StepResult.Lost && startedNodeIds.contains(node.nodeId())) {
+    if (result.orElse(null) instanceof StepResult.Lost && startedNodeIds.contains(nodeId)) {
       return Optional.of(process.failure("was killed"));
     }
     return result;
@@ -91,12 +89,12 @@ final class CommandStepExecutor implements StepExecutor {
     return Objects.requireNonNull(commands.get(useRestart ? MaintenanceStep.RESTART : step));
   }
 
-  private DetachedCommand detachedCommand(NodeMaintenance node) {
+  private DetachedCommand detachedCommand(int nodeId, Steps steps) {
     return new DetachedCommand(
-        dir.resolve("node-" + node.nodeId()), node.step().name().toLowerCase(Locale.ROOT) + ".log");
+        dir.resolve("node-" + nodeId), steps.current().name().toLowerCase(Locale.ROOT) + ".log");
   }
 
-  private static String runId(NodeMaintenance node) {
-    return node.step() + " " + node.since();
+  private static String runId(Steps steps) {
+    return steps.current() + " " + steps.since();
   }
 }

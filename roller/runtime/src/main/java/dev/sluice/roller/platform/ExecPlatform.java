@@ -1,8 +1,9 @@
 package dev.sluice.roller.platform;
 
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
@@ -121,7 +122,7 @@ public final class ExecPlatform implements Platform {
   }
 
   @Override
-  public Optional<StepExecutor> stepExecutor(List<RollNode> nodes) {
+  public StepExecutor stepExecutor(List<RollNode> nodes) {
     Map<Integer, RollNode> byId =
         nodes.stream().collect(Collectors.toMap(RollNode::id, node -> node));
     var executor =
@@ -131,42 +132,41 @@ public final class ExecPlatform implements Platform {
             stateDir,
             Clock.systemUTC());
     Map<Integer, Thread> watchers = new HashMap<>();
-    return Optional.of(
-        new StepExecutor() {
-          @Override
-          public List<MaintenanceStep> steps() {
-            return executor.steps();
-          }
+    return new StepExecutor() {
+      @Override
+      public List<MaintenanceStep> steps() {
+        return executor.steps();
+      }
 
-          @Override
-          public void start(NodeMaintenance step) throws IOException {
-            executor.start(step);
-            watch(step);
-          }
+      @Override
+      public void start(int nodeId, NodeChange state) throws IOException {
+        executor.start(nodeId, state);
+        watch(nodeId);
+      }
 
-          @Override
-          public Optional<StepResult> poll(NodeMaintenance step)
-              throws IOException, InterruptedException {
-            if (!watchers.containsKey(step.nodeId())) {
-              watch(step); // An earlier run started the command.
-            }
-            return executor.poll(step);
-          }
+      @Override
+      public Optional<StepResult> poll(int nodeId, Steps steps)
+          throws IOException, InterruptedException {
+        if (!watchers.containsKey(nodeId)) {
+          watch(nodeId); // An earlier run started the command.
+        }
+        return executor.poll(nodeId, steps);
+      }
 
-          private void watch(NodeMaintenance step) throws IOException {
-            if (needsWatching()) {
-              RollNode node = withLastAddress(Objects.requireNonNull(byId.get(step.nodeId())));
-              Files.createDirectories(nodeDir(node));
-              Files.writeString(addressFile(node), node.address().orElse(""));
-              watchers.compute(
-                  node.id(),
-                  (_, watcher) ->
-                      watcher != null && watcher.isAlive()
-                          ? watcher
-                          : Thread.ofVirtual().start(() -> awaitShutdown(node)));
-            }
-          }
-        });
+      private void watch(int nodeId) throws IOException {
+        if (needsWatching()) {
+          RollNode node = withLastAddress(Objects.requireNonNull(byId.get(nodeId)));
+          Files.createDirectories(nodeDir(node));
+          Files.writeString(addressFile(node), node.address().orElse(""));
+          watchers.compute(
+              node.id(),
+              (_, watcher) ->
+                  watcher != null && watcher.isAlive()
+                      ? watcher
+                      : Thread.ofVirtual().start(() -> awaitShutdown(node)));
+        }
+      }
+    };
   }
 
   private void awaitShutdown(RollNode node) {

@@ -4,8 +4,12 @@ import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
+import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Stands in when no platform is configured. It assumes that every process has been running for a
@@ -26,5 +30,10 @@ public final class ReadOnlyPlatform implements Platform {
   @Override
   public List<String> logTail(RollNode node, int maxLines) {
     return List.of();
+  }
+
+  @Override
+  public StepExecutor stepExecutor(List<RollNode> nodes) {
+    return new CommandStepExecutor(Map.of(), (_, _) -> List.of(), Path.of(""), Clock.systemUTC());
   }
 }

@@ -1,8 +1,11 @@
 package dev.sluice.roller.session;
 
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.journal.JournalEntry;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.PlannerMessageFormat;
@@ -42,7 +45,7 @@ public final class ClusterStarter {
   private RollOptions options;
   private boolean recordedRequest;
   private Optional<String> clusterId = Optional.empty();
-  private List<NodeMaintenance> unfinishedMaintenance = List.of();
+  private Map<Integer, NodeChange> unfinishedMaintenance = Map.of();
 
   /**
    * Creates a starter.
@@ -204,22 +207,32 @@ public final class ClusterStarter {
   /** Without a cluster ID, any journal may be the one that requires a node to stay down. */
   private void checkAllJournals(ColdStart coldStart) throws IOException {
     for (var id : FileRollStore.listClusterIds(config.stateDir())) {
-      for (var node : readUnfinishedMaintenance(new FileRollStore(config.stateDir(), id))) {
-        if (coldStart.batches().stream().anyMatch(batch -> batch.contains(node.nodeId()))) {
+      for (int nodeId :
+          readUnfinishedMaintenance(new FileRollStore(config.stateDir(), id)).keySet()) {
+        if (coldStart.batches().stream().anyMatch(batch -> batch.contains(nodeId))) {
           throw new IOException(
               "The maintenance of node %d of cluster %s is unfinished, and this may be that cluster. Use the bootstrap servers of that roll, or leave the node out of --node."
-                  .formatted(node.nodeId(), id));
+                  .formatted(nodeId, id));
         }
       }
     }
   }
 
-  private static List<NodeMaintenance> readUnfinishedMaintenance(RollStore store)
+  /** Returns the nodes that a roll has begun to restart and has not accepted, by node ID. */
+  private static Map<Integer, NodeChange> readUnfinishedMaintenance(RollStore store)
       throws IOException {
-    return store
+    Map<Integer, NodeChange> states = new TreeMap<>();
+    store
         .readUnfinishedRoll()
-        .map(roll -> roll.history().maintenance().unfinished())
-        .orElse(List.of());
+        .ifPresent(
+            roll -> roll.history().nodes().forEach((id, node) -> states.put(id, node.change())));
+    states
+        .values()
+        .removeIf(
+            state ->
+                state.steps().isEmpty()
+                    && state.pending().map(Change::steps).orElse(List.of()).isEmpty());
+    return states;
   }
 
   /**
@@ -233,7 +246,7 @@ public final class ClusterStarter {
         .filter(
             roll ->
                 options.resumes(roll.request())
-                    || roll.history().maintenance().findConflict(false, Set.of()).isPresent())
+                    || roll.findConflictWithNewRoll(Set.of()).isPresent())
         .isEmpty()) {
       recordedRequest = true;
       journal.append(
@@ -247,10 +260,8 @@ public final class ClusterStarter {
     var startedAt = hasHooks() ? roll.request().requestedAt().minusMillis(1) : requestedAt;
     var history = roll.history();
     for (var node : started.entrySet()) {
-      history =
-          history.withPendingRestart(
-              node.getKey(),
-              new Restart(startedAt, Optional.of(node.getValue()), List.of(), false));
+      var start = new Restart(startedAt, Optional.of(node.getValue()), List.of(), false);
+      history = history.after(node.getKey(), new NodeEvent.RestartBegan(start, Baseline.NONE));
     }
     journal.checkpoint(history, Instant.now());
   }
@@ -275,13 +286,17 @@ public final class ClusterStarter {
         }
         if (clusterId.isEmpty()) {
           // There is no journal to write to until the cluster has reported its ID.
-          started.putAll(coldStart.start(timeout(), progress, _ -> {}));
+          started.putAll(coldStart.start(progress, (_, _) -> {}));
         } else {
           try (var journal = store.openJournal()) {
             recordRequest(journal);
             started.putAll(
                 coldStart.start(
-                    timeout(), progress, step -> journal.append(JournalEntry.Step.of(step))));
+                    progress,
+                    (nodeId, event) ->
+                        journal.checkpoint(
+                            journal.unfinishedRoll().orElseThrow().history().after(nodeId, event),
+                            Instant.now())));
             recordRequest(journal);
           }
         }
@@ -297,9 +312,7 @@ public final class ClusterStarter {
   private boolean mayStart(int nodeId) {
     return (options.nodeIds().isEmpty() || options.nodeIds().contains(nodeId))
         && !config.policy().skippedNodes().contains(nodeId)
-        && unfinishedMaintenance.stream()
-            .noneMatch(
-                node -> node.nodeId() == nodeId && (node.expectsDowntime() || node.awaitsBatch()));
+        && unfinishedMaintenance.getOrDefault(nodeId, new NodeChange.Untouched()).steps().isEmpty();
   }
 
   private RollSession awaitConnection(ColdStart coldStart)

@@ -8,7 +8,6 @@ import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollActionExecutor;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOutcome;
@@ -180,23 +179,12 @@ public final class RollStatusTracker implements RollListener {
   }
 
   @Override
-  public void onBatchExecuted(
-      RollDecision.Execute batch, List<RollActionExecutor.ActionResult> results) {
-    for (RollActionExecutor.ActionResult result : results) {
-      result
-          .failure()
-          .ifPresent(
-              reason ->
-                  updateLastAction(
-                      result.nodeId(),
-                      action ->
-                          new NodeAction(
-                              action.nodeId(),
-                              action.description(),
-                              action.duration(),
-                              Optional.of(reason))));
-    }
-    publish(batch, Optional.empty());
+  public void onActionFailed(int nodeId, String reason) {
+    updateLastAction(
+        nodeId,
+        action ->
+            new NodeAction(nodeId, action.description(), action.duration(), Optional.of(reason)));
+    status().ifPresent(last -> publish(last.decision(), Optional.empty()));
   }
 
   @Override

@@ -41,6 +41,7 @@ public final class JournalCodec {
           .addMixIn(NodeHistory.class, OmitsProgress.class)
           .addMixIn(NodeChange.Applying.class, OmitsProgress.class)
           .addMixIn(NodeChange.Verifying.class, OmitsProgress.class)
+          .addMixIn(NodeChange.AwaitingRepair.class, OmitsProgress.class)
           .addMixIn(JournalEntry.class, JournalEntryTypes.class)
           .addMixIn(RestartReason.class, RestartReasonTypes.class)
           .addMixIn(NodeChange.class, NodeChangeTypes.class)
@@ -97,8 +98,7 @@ public final class JournalCodec {
   @JsonSubTypes({
     @JsonSubTypes.Type(value = JournalEntry.Request.class, name = "request"),
     @JsonSubTypes.Type(value = JournalEntry.Batch.class, name = "batch"),
-    @JsonSubTypes.Type(value = JournalEntry.Step.class, name = "step"),
-    @JsonSubTypes.Type(value = JournalEntry.Failure.class, name = "failure"),
+    @JsonSubTypes.Type(value = JournalEntry.Event.class, name = "event"),
     @JsonSubTypes.Type(value = JournalEntry.Outcome.class, name = "outcome"),
     @JsonSubTypes.Type(value = JournalEntry.Checkpoint.class, name = "checkpoint"),
     @JsonSubTypes.Type(value = JournalEntry.Halt.class, name = "halt")
@@ -124,8 +124,9 @@ public final class JournalCodec {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
   @JsonSubTypes({
     @JsonSubTypes.Type(value = NodeChange.Untouched.class, name = "untouched"),
+    @JsonSubTypes.Type(value = NodeChange.Preparing.class, name = "preparing"),
     @JsonSubTypes.Type(value = NodeChange.Applying.class, name = "applying"),
-    @JsonSubTypes.Type(value = NodeChange.Suspended.class, name = "suspended"),
+    @JsonSubTypes.Type(value = NodeChange.Finishing.class, name = "finishing"),
     @JsonSubTypes.Type(value = NodeChange.Verifying.class, name = "verifying"),
     @JsonSubTypes.Type(value = NodeChange.Failed.class, name = "failed"),
     @JsonSubTypes.Type(value = NodeChange.AwaitingRepair.class, name = "awaiting_repair"),

@@ -117,7 +117,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
       }
       if (hook.isPresent()
           && history.forNode(node.id()).change().pending().isEmpty()
-          && !history.maintenance().isRollingBack()) {
+          && history.direction().isForward()) {
         hook.get().runNow(node);
       }
       if (status.isBroker() && batch.stage() != RollStage.RECONFIGURE) {
@@ -129,7 +129,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   @Override
   public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
     // A broken node would only delay its own rollback.
-    if (latest.isEmpty() && canary.isPresent() && !history.maintenance().isRollingBack()) {
+    if (latest.isEmpty() && canary.isPresent() && history.direction().isForward()) {
       canary.get().awaitBaseline();
     }
     Observation observation = source.observe(history, policy);

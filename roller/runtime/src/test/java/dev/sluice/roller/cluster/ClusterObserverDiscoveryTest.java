@@ -16,6 +16,7 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
 import java.time.Clock;
@@ -166,7 +167,9 @@ class ClusterObserverDiscoveryTest {
     }
 
     @Override
-    public void restart(RollNode node, Optional<Instant> expectedSince) {}
+    public StepExecutor stepExecutor(List<RollNode> nodes) {
+      throw new AssertionError("The test restarts no node");
+    }
 
     @Override
     public List<String> logTail(RollNode node, int maxLines) {

@@ -5,11 +5,14 @@ import static dev.sluice.planner.observe.NodeRole.CONTROLLER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.NodeEvent;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
+import dev.sluice.roller.ImmediateStepExecutor;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.CommandTemplate;
 import java.io.IOException;
@@ -44,7 +47,7 @@ class ColdStartTest {
     assertThat(coldStart.batches()).containsExactly(List.of(1, 2), List.of(4));
 
     running.add(2);
-    coldStart.start(TIMEOUT, _ -> {}, _ -> {});
+    coldStart.start(_ -> {}, (_, _) -> {});
 
     assertThat(started).containsExactly(1, 4);
   }
@@ -68,7 +71,7 @@ class ColdStartTest {
     var coldStart = plan(id -> id == 2);
     assertThat(coldStart.findFailure()).isEmpty();
 
-    coldStart.start(TIMEOUT, _ -> {}, _ -> {});
+    coldStart.start(_ -> {}, (_, _) -> {});
 
     assertThat(coldStart.findFailure()).contains("Node 2 failed after it was started: bad config");
   }
@@ -81,36 +84,27 @@ class ColdStartTest {
     var stoppedSince =
         plan(commandPlatform("touch started-{id}", dir), id -> id != 3 && id != 5)
             .start(
-                TIMEOUT,
                 _ -> {},
-                step -> {
-                  assertThat(Files.exists(dir.resolve("started-" + step.nodeId())))
-                      .isEqualTo(step.isComplete());
-                  journal.add(step.message());
+                (id, event) -> {
+                  boolean ended = event instanceof NodeEvent.StepEnded;
+                  assertThat(Files.exists(dir.resolve("started-" + id))).isEqualTo(ended);
+                  journal.add((ended ? "end " : "start ") + id);
                 });
 
     assertThat(stoppedSince).containsOnlyKeys(1, 2, 4);
-    assertThat(journal)
-        .containsExactly(
-            "the start command of node 1 started",
-            "the start command of node 2 started",
-            "the start command of node 1 succeeded",
-            "the start command of node 2 succeeded",
-            "the start command of node 4 started",
-            "the start command of node 4 succeeded");
+    assertThat(journal).containsExactly("start 1", "start 2", "end 1", "end 2", "start 4", "end 4");
   }
 
   @Test
   void shouldFinishBatchButStartNoBrokerWhenCommandFails(@TempDir Path dir) throws Exception {
     var coldStart = plan(commandPlatform("test {id} != 1", dir), _ -> true);
-    var lastSteps = new TreeMap<Integer, NodeMaintenance>();
+    var lastSteps = new TreeMap<Integer, NodeEvent>();
 
-    assertThatThrownBy(
-            () -> coldStart.start(TIMEOUT, _ -> {}, step -> lastSteps.put(step.nodeId(), step)))
+    assertThatThrownBy(() -> coldStart.start(_ -> {}, lastSteps::put))
         .hasMessageContainingAll("Cannot start node 1", "exited with status 1");
 
     assertThat(lastSteps).containsOnlyKeys(1, 2, 3);
-    assertThat(lastSteps.values()).allMatch(NodeMaintenance::isComplete);
+    assertThat(lastSteps.values()).allMatch(NodeEvent.StepEnded.class::isInstance);
   }
 
   private static Platform commandPlatform(String script, Path dir) {
@@ -162,8 +156,12 @@ class ColdStartTest {
     }
 
     @Override
-    public void restart(RollNode node, Optional<Instant> expectedSince) {
-      started.add(node.id());
+    public StepExecutor stepExecutor(List<RollNode> nodes) {
+      return new ImmediateStepExecutor(
+          id -> {
+            started.add(id);
+            return new StepResult.Succeeded();
+          });
     }
 
     @Override

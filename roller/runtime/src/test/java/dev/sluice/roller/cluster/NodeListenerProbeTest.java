@@ -10,6 +10,7 @@ import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.ApiVersionsProbe;
 import dev.sluice.roller.cluster.client.MissingAclCollector;
@@ -54,7 +55,9 @@ class NodeListenerProbeTest {
               }
 
               @Override
-              public void restart(RollNode target, Optional<Instant> expectedSince) {}
+              public StepExecutor stepExecutor(List<RollNode> nodes) {
+                throw new AssertionError("The test restarts no node");
+              }
 
               @Override
               public List<String> logTail(RollNode target, int maxLines) {

@@ -2,8 +2,10 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.change.Baseline;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.journal.JournalEntry;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.LogRecoveryProbe;
@@ -63,16 +65,11 @@ class RollRunnerTest {
     var now = Instant.now();
     try (var journal = store.openJournal()) {
       journal.append(new JournalEntry.Request(now, Optional.of("patch"), Set.of(), Map.of()));
-      journal.append(
-          JournalEntry.Step.of(
-              new NodeMaintenance(
-                  1,
-                  List.of(),
-                  NodeMaintenance.Status.PENDING,
-                  now,
-                  Optional.empty(),
-                  "",
-                  Optional.of("a test"))));
+      journal.checkpoint(
+          RollHistory.EMPTY
+              .after(1, new NodeEvent.UpdateBegan(now, Baseline.NONE))
+              .after(1, new NodeEvent.RollbackBegan(now, List.of(), "a test")),
+          now);
     }
     assertStart(store, reason, resume, expected);
   }

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform.ProcessExit;
@@ -35,15 +36,9 @@ class CommandPlatformTest {
 
   private static final RollNode NODE = new RollNode(3, Set.of(NodeRole.BROKER), Optional.empty());
 
-  private final NodeMaintenance restartStep =
-      new NodeMaintenance(
-          NODE.id(),
-          List.of(MaintenanceStep.RESTART),
-          NodeMaintenance.Status.RUNNING,
-          Instant.now(),
-          Optional.empty(),
-          "",
-          Optional.empty());
+  private final NodeChange restartStep =
+      new NodeChange.Preparing(
+          Steps.running(List.of(MaintenanceStep.RESTART), Instant.now()), Optional.empty());
 
   @TempDir private Path dir;
 
@@ -320,15 +315,15 @@ class CommandPlatformTest {
   void shouldRunSingleRestartCommandOnceAndOutsideProcessGroupOfRoller() throws Exception {
     var script = "cd %s; cat /proc/$$/stat >>stat; mkfifo gate; cat gate".formatted(dir);
     var executor = stepExecutor(platform(script, "true", Optional.empty()));
-    assertThat(executor.steps())
-        .containsExactly(MaintenanceStep.RESTART, MaintenanceStep.AWAIT_READY);
-    executor.start(restartStep);
+    assertThat(executor.steps()).containsExactly(MaintenanceStep.RESTART);
+    executor.start(NODE.id(), restartStep);
     await().atMost(TIMEOUT).until(() -> Files.exists(dir.resolve("gate")));
 
     var successor = stepExecutor(platform(script, "true", Optional.empty()));
     try {
-      assertThat(successor.poll(restartStep)).isEmpty();
-      assertThatThrownBy(() -> successor.start(restartStep)).hasMessageContaining("still running");
+      assertThat(successor.poll(NODE.id(), restartStep.steps())).isEmpty();
+      assertThatThrownBy(() -> successor.start(NODE.id(), restartStep))
+          .hasMessageContaining("still running");
     } finally {
       Files.writeString(dir.resolve("gate"), "open");
     }
@@ -345,19 +340,19 @@ class CommandPlatformTest {
   }
 
   private static StepExecutor stepExecutor(CommandPlatform platform) {
-    return platform.stepExecutor(List.of(NODE)).orElseThrow();
+    return platform.stepExecutor(List.of(NODE));
   }
 
   private StepResult restart(CommandPlatform platform) throws IOException {
     var executor = stepExecutor(platform);
-    executor.start(restartStep);
+    executor.start(NODE.id(), restartStep);
     return awaitResult(executor);
   }
 
   private StepResult awaitResult(StepExecutor executor) {
     return await()
         .atMost(TIMEOUT)
-        .until(() -> executor.poll(restartStep), Optional::isPresent)
+        .until(() -> executor.poll(NODE.id(), restartStep.steps()), Optional::isPresent)
         .orElseThrow();
   }
 

@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
@@ -27,15 +28,9 @@ class CommandStepExecutorTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final RollNode NODE = new RollNode(3, Set.of(NodeRole.BROKER), Optional.empty());
-  private static final NodeMaintenance STEP =
-      new NodeMaintenance(
-          3,
-          List.of(MaintenanceStep.WHILE_STOPPED),
-          NodeMaintenance.Status.RUNNING,
-          Instant.EPOCH,
-          Optional.empty(),
-          "",
-          Optional.empty());
+  private static final NodeChange STEP =
+      new NodeChange.Preparing(
+          Steps.running(List.of(MaintenanceStep.WHILE_STOPPED), Instant.EPOCH), Optional.empty());
 
   @TempDir private Path dir;
   private Instant now = Instant.EPOCH;
@@ -43,7 +38,7 @@ class CommandStepExecutorTest {
   private CommandStepExecutor executor(String script) {
     var template = new CommandTemplate(List.of("sh", "-c", "cd \"$0\"; " + script, dir.toString()));
     return new CommandStepExecutor(
-        Map.of(STEP.step(), new StepCommand(template, Duration.ofMinutes(1))),
+        Map.of(STEP.steps().current(), new StepCommand(template, Duration.ofMinutes(1))),
         (command, _) -> command.expand(NODE, Map.of()),
         dir,
         () -> now);
@@ -52,14 +47,14 @@ class CommandStepExecutorTest {
   private static StepResult awaitResult(StepExecutor executor) {
     return await()
         .atMost(TIMEOUT)
-        .until(() -> executor.poll(STEP), Optional::isPresent)
+        .until(() -> executor.poll(NODE.id(), STEP.steps()), Optional::isPresent)
         .orElseThrow();
   }
 
   @Test
   void shouldReportExitStatusAndEndOfOutput() throws Exception {
     var executor = executor("seq 100000; echo disk full on {id} >&2; exit 7");
-    executor.start(STEP);
+    executor.start(NODE.id(), STEP);
 
     assertThat(((StepResult.Failed) awaitResult(executor)).reason())
         .contains("exited with status 7", "disk full on 3")
@@ -68,16 +63,18 @@ class CommandStepExecutorTest {
 
   @Test
   void shouldAdoptCommandOfEarlierRoller() throws Exception {
-    executor("mkfifo gate; cat gate").start(STEP);
+    executor("mkfifo gate; cat gate").start(NODE.id(), STEP);
     var successor = executor("false");
     await().atMost(TIMEOUT).until(() -> Files.exists(dir.resolve("gate")));
 
-    assertThat(successor.poll(STEP)).isEmpty();
-    assertThatThrownBy(() -> successor.start(STEP)).hasMessageContaining("still running");
+    assertThat(successor.poll(NODE.id(), STEP.steps())).isEmpty();
+    assertThatThrownBy(() -> successor.start(NODE.id(), STEP))
+        .hasMessageContaining("still running");
 
     Files.writeString(dir.resolve("gate"), "open");
     assertThat(awaitResult(successor)).isEqualTo(new StepResult.Succeeded());
-    assertThat(executor("false").poll(STEP.started(now.plusSeconds(1))))
+    assertThat(
+            executor("false").poll(NODE.id(), Steps.running(STEP.owedSteps(), now.plusSeconds(1))))
         .as("a later run that never started")
         .contains(new StepResult.Lost());
   }
@@ -85,10 +82,10 @@ class CommandStepExecutorTest {
   @Test
   void shouldRetryKilledCommandOnlyInLaterRoller() throws Exception {
     var executor = executor("kill -9 $PPID $$");
-    executor.start(STEP);
+    executor.start(NODE.id(), STEP);
 
     assertThat(awaitResult(executor)).isEqualTo(new StepResult.Failed("was killed (no output)"));
-    assertThat(executor("true").poll(STEP)).contains(new StepResult.Lost());
+    assertThat(executor("true").poll(NODE.id(), STEP.steps())).contains(new StepResult.Lost());
   }
 
   @Test
@@ -97,7 +94,7 @@ class CommandStepExecutorTest {
     var executor =
         executor(
             "(sleep 600 & echo $! >pids); setsid sleep 600 & echo $! >>pids; echo patching; touch started; wait");
-    executor.start(STEP);
+    executor.start(NODE.id(), STEP);
     await().atMost(TIMEOUT).until(() -> Files.exists(dir.resolve("started")));
     var children =
         Files.readAllLines(dir.resolve("pids")).stream()

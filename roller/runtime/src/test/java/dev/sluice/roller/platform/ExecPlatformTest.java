@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
@@ -29,15 +30,9 @@ class ExecPlatformTest {
   private static final RollNode NODE =
       new RollNode(3, Set.of(NodeRole.BROKER), Optional.of("kafka-3:9092"));
 
-  private final NodeMaintenance step =
-      new NodeMaintenance(
-          NODE.id(),
-          List.of(MaintenanceStep.RESTART),
-          NodeMaintenance.Status.RUNNING,
-          Instant.now(),
-          Optional.empty(),
-          "",
-          Optional.empty());
+  private final NodeChange step =
+      new NodeChange.Preparing(
+          Steps.running(List.of(MaintenanceStep.RESTART), Instant.now()), Optional.empty());
   private final AtomicInteger listenerChecks = new AtomicInteger();
   private volatile boolean listenerClosed;
 
@@ -49,7 +44,7 @@ class ExecPlatformTest {
     Instant before = platform.status(NODE).since();
     var executor = stepExecutor(platform);
 
-    executor.start(step);
+    executor.start(NODE.id(), step);
     assertThat(awaitResult(executor)).isEqualTo(new StepResult.Succeeded());
     await().atMost(TIMEOUT).until(() -> listenerChecks.get() > 1);
     assertThat(platform.status(NODE).since()).isEqualTo(before);
@@ -61,7 +56,7 @@ class ExecPlatformTest {
 
   @Test
   void shouldWatchListenerForCommandOfEarlierRun() throws Exception {
-    stepExecutor(platform(commandPlatform(), "true")).start(step);
+    stepExecutor(platform(commandPlatform(), "true")).start(NODE.id(), step);
     var platform = platform(new ReadOnlyPlatform(), "false");
     Instant before = platform.status(NODE).since();
     listenerClosed = true;
@@ -76,7 +71,7 @@ class ExecPlatformTest {
     var executor = stepExecutor(platform);
     listenerClosed = true;
 
-    executor.start(step);
+    executor.start(NODE.id(), step);
 
     assertThat(awaitResult(executor)).isEqualTo(new StepResult.Succeeded());
     assertThat(platform.status(NODE).since()).isEqualTo(Instant.ofEpochSecond(7));
@@ -114,7 +109,7 @@ class ExecPlatformTest {
   @Test
   void shouldAcceptNodeThatHasBeenDownSinceEarlierCommand() throws Exception {
     var executor = stepExecutor(platform(new ReadOnlyPlatform(), "true"));
-    executor.start(step);
+    executor.start(NODE.id(), step);
     assertThat(awaitResult(executor)).isEqualTo(new StepResult.Succeeded());
     var down = new RollNode(NODE.id(), NODE.roles(), Optional.empty());
 
@@ -156,13 +151,13 @@ class ExecPlatformTest {
   }
 
   private static StepExecutor stepExecutor(Platform platform) {
-    return platform.stepExecutor(List.of(NODE)).orElseThrow();
+    return platform.stepExecutor(List.of(NODE));
   }
 
   private StepResult awaitResult(StepExecutor executor) {
     return await()
         .atMost(TIMEOUT)
-        .until(() -> executor.poll(step), Optional::isPresent)
+        .until(() -> executor.poll(NODE.id(), step.steps()), Optional::isPresent)
         .orElseThrow();
   }
 }

@@ -9,9 +9,11 @@ import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
@@ -22,7 +24,7 @@ import dev.sluice.planner.journal.HealthHistory;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollDirection;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.PartitionSet;
@@ -72,7 +74,9 @@ class FileJournalTest {
               new RestartReason.NotServing("silent"),
               new RestartReason.Repair(),
               new RestartReason.Rollback()),
-          true);
+          true,
+          true,
+          List.of(MaintenanceStep.values()));
   private static final Failure FAILURE =
       new Failure(Failure.Type.STORAGE_LOST, Check.STORAGE, "lost its storage", NOW);
   private static final Change CHANGE =
@@ -92,9 +96,9 @@ class FileJournalTest {
                   Map.of("log.retention.hours", "168")),
               new TreeMap<>(Map.of("app.properties", new CanaryStatus.Counts(5, 1, true))),
               true),
-          true,
           Optional.of(new ShutdownReport(false, "it was killed")),
-          Optional.of(FAILURE));
+          Optional.of(FAILURE),
+          true);
   private static final NodeHistory NODE =
       new NodeHistory(
           new NodeChange.Verifying(CHANGE, Progress.NONE),
@@ -153,15 +157,7 @@ class FileJournalTest {
 
   @Test
   void shouldRoundTripEveryTypeOfEntry() throws IOException {
-    var step =
-        new NodeMaintenance(
-            1,
-            List.of(MaintenanceStep.values()),
-            NodeMaintenance.Status.RUNNING,
-            NOW,
-            Optional.of(RESTART),
-            "started",
-            Optional.of("node 1 failed verification"));
+
     var halt =
         new HaltSnapshot(Optional.of(1), Optional.of(NOW), true, new TreeMap<>(Map.of(1, "a")));
     List<JournalEntry> entries =
@@ -169,14 +165,15 @@ class FileJournalTest {
             REQUEST,
             new JournalEntry.Request(NOW, Optional.empty(), Set.of(), Map.of(1, NODE)),
             new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of("min-isr")),
-            JournalEntry.Step.of(step),
-            new JournalEntry.Failure(NOW, 1, "two\nlines"),
+            new JournalEntry.Event(NOW, 1, "two\nlines"),
             new JournalEntry.Checkpoint(
                 NOW,
                 Map.of(1, NODE, 2, NodeHistory.EMPTY),
                 Optional.of(NOW),
                 Optional.of(BASELINE),
-                INCIDENTS),
+                INCIDENTS,
+                new RollDirection(new TreeMap<>(Map.of(1, "it failed"))),
+                Map.of(1, "rejected")),
             new JournalEntry.Outcome(NOW, "halted", "a test"),
             new JournalEntry.Halt(NOW, halt));
     try (var journal = FileJournal.open(file())) {
@@ -214,7 +211,9 @@ class FileJournalTest {
                 Map.of(2, NodeHistory.EMPTY, 3, NodeHistory.EMPTY),
                 Optional.of(NOW),
                 Optional.empty(),
-                INCIDENTS));
+                INCIDENTS,
+                RollDirection.FORWARD,
+                Map.of()));
     try (var journal = FileJournal.open(file())) {
       assertThat(journal.unfinishedRoll().orElseThrow().history())
           .isEqualTo(second.withNodes(Map.of(1, NODE.withoutProgress()), Optional.of(NOW)));
@@ -235,16 +234,13 @@ class FileJournalTest {
       assertThat(node.originalConfigs()).isEqualTo(NODE.originalConfigs());
       assertThat(node.change()).isEqualTo(NODE.change());
 
-      journal.append(
-          JournalEntry.Step.of(
-              new NodeMaintenance(
-                  1,
-                  List.of(),
-                  NodeMaintenance.Status.PENDING,
-                  NOW,
-                  Optional.empty(),
-                  "",
-                  Optional.of("it failed"))));
+      journal.checkpoint(
+          journal
+              .unfinishedRoll()
+              .orElseThrow()
+              .history()
+              .after(1, new NodeEvent.RollbackBegan(NOW, List.of(), "it failed")),
+          NOW);
       journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.ROLLED_BACK, "a test"));
       assertThat(journal.unfinishedRoll()).isEmpty();
       assertThat(journal.revertedNodes()).containsExactly(1);
@@ -252,14 +248,21 @@ class FileJournalTest {
   }
 
   @Test
-  void shouldReadEveryDurableStateOfChange() throws IOException {
-    for (NodeChange state :
+  void shouldReadEveryStateOfNode() throws IOException {
+    var steps = new Steps(List.of(MaintenanceStep.STOP), Steps.Status.FAILED, NOW, "timed out");
+    var accepted = new NodeChange.Accepted(new TreeMap<>(Map.of(Check.SHUTDOWN, "not seen")));
+    List<NodeChange> states =
         List.of(
             new NodeChange.Untouched(),
-            new NodeChange.Applying(CHANGE, Progress.NONE),
-            new NodeChange.Suspended(CHANGE),
-            new NodeChange.Failed(CHANGE, FAILURE),
-            new NodeChange.Accepted(new TreeMap<>(Map.of(Check.SHUTDOWN, "not seen"))))) {
+            new NodeChange.Preparing(steps, Optional.of(CHANGE)),
+            new NodeChange.Applying(CHANGE, steps, Progress.NONE),
+            new NodeChange.Verifying(CHANGE, Progress.NONE),
+            new NodeChange.Failed(CHANGE),
+            new NodeChange.AwaitingRepair(CHANGE, steps, Progress.NONE),
+            new NodeChange.Finishing(CHANGE, steps, accepted),
+            accepted);
+    assertThat(states).hasSameSizeAs(NodeChange.class.getPermittedSubclasses());
+    for (NodeChange state : states) {
       var entry =
           new JournalEntry.Request(NOW, Optional.empty(), Set.of(), Map.of(1, NODE.with(state)));
 
@@ -287,10 +290,10 @@ class FileJournalTest {
         "null",
         "{'type':",
         "{'type':'unknown','time':'2026-01-01T00:00:00Z'}",
-        "{'type':'failure','time':'yesterday','nodeId':1,'message':''}",
-        "{'type':'failure','time':'2026-01-01T00:00:00Z','nodeId':1}",
-        "{'type':'failure','time':'2026-01-01T00:00:00Z','message':''}",
-        "{'type':'failure','time':'2026-01-01T00:00:00Z','nodeId':1,'message':''}{}"
+        "{'type':'event','time':'yesterday','nodeId':1,'message':''}",
+        "{'type':'event','time':'2026-01-01T00:00:00Z','nodeId':1}",
+        "{'type':'event','time':'2026-01-01T00:00:00Z','message':''}",
+        "{'type':'event','time':'2026-01-01T00:00:00Z','nodeId':1,'message':''}{}"
       })
   void shouldRejectCorruptLine(String line) throws IOException {
     String valid = JournalCodec.encode(REQUEST) + "\n";

@@ -7,8 +7,9 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.LoopbackSshServer;
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
@@ -131,22 +132,14 @@ class SshSystemdCommandsIT {
   }
 
   private static void stopAndStart(CommandPlatform platform) throws Exception {
-    var executor = platform.stepExecutor(List.of(NODE)).orElseThrow();
+    var executor = platform.stepExecutor(List.of(NODE));
     for (var step : List.of(MaintenanceStep.STOP, MaintenanceStep.START)) {
-      var running =
-          new NodeMaintenance(
-              NODE.id(),
-              List.of(step),
-              NodeMaintenance.Status.RUNNING,
-              Instant.now(),
-              Optional.empty(),
-              "",
-              Optional.empty());
-      executor.start(running);
+      var running = Steps.running(List.of(step), Instant.now());
+      executor.start(NODE.id(), new NodeChange.Preparing(running, Optional.empty()));
       var result =
           await()
               .atMost(JavaClients.TIMEOUT)
-              .until(() -> executor.poll(running), Optional::isPresent);
+              .until(() -> executor.poll(NODE.id(), running), Optional::isPresent);
       assertThat(result).contains(new StepResult.Succeeded());
     }
   }

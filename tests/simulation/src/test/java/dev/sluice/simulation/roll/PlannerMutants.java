@@ -2,15 +2,17 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.journal.HealthHistory;
 import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.journal.RollDirection;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.SafetyRule;
@@ -49,6 +51,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -352,40 +355,48 @@ final class PlannerMutants {
         new Mutant<>(
             "forgets the command of an earlier roller",
             Set.of(RollInvariant.ONE_COMMAND_AT_A_TIME),
-            () -> recoverSteps(step -> step.isRunning() ? step.pending(step.since()) : step)),
+            () ->
+                recoverNodes(
+                    (history, id) ->
+                        history.forNode(id).change().steps().isRunning()
+                            ? history.after(
+                                id, new NodeEvent.StepEnded(Instant.EPOCH, new StepResult.Lost()))
+                            : history)),
         new Mutant<>(
             "runs no beforeStop hook",
             Set.of(RollInvariant.STEPS_RUN_IN_ORDER),
             () ->
                 recover(
                     history ->
-                        history.withMaintenanceSteps(
-                            history.maintenance().steps().stream()
+                        history.withSteps(
+                            history.steps().stream()
                                 .filter(step -> step != MaintenanceStep.BEFORE_STOP)
                                 .toList()))),
         new Mutant<>(
             "repeats the rollback hook",
             Set.of(RollInvariant.ROLLBACK_RUNS_ONCE),
             () ->
-                recoverSteps(
-                    step ->
-                        step.awaitsRollback() && step.step().stopsNode()
-                            ? step.rewoundTo(MaintenanceStep.ROLLBACK)
-                            : step)),
+                recoverNodes(
+                    (history, id) ->
+                        history.awaitsRollback(id)
+                                && history.forNode(id).change().steps().current().stopsNode()
+                            ? withRollbackHookPending(history, id)
+                            : history)),
         new Mutant<>(
             "forgets a rollback",
             Set.of(RollInvariant.ROLLBACK_ONLY_RESTORES),
             () ->
-                recoverSteps(
-                    step ->
-                        new NodeMaintenance(
-                            step.nodeId(),
-                            step.remaining(),
-                            step.status(),
-                            step.since(),
-                            step.restart(),
-                            step.message(),
-                            Optional.empty()))),
+                recover(
+                    history ->
+                        new RollHistory(
+                            history.nodes(),
+                            history.lastActionAt(),
+                            history.blockedSince(),
+                            history.managedConfigs(),
+                            history.steps(),
+                            RollDirection.FORWARD,
+                            history.actionFailures(),
+                            history.health()))),
         new Mutant<>(
             "forgets the original configs",
             Set.of(RollInvariant.ROLLBACK_RESTORES_CONFIGS),
@@ -405,6 +416,13 @@ final class PlannerMutants {
             () -> mutateNodes(node -> withDesiredRevision(node, PlatformStatus::runningRevision))));
   }
 
+  private static RollHistory withRollbackHookPending(RollHistory history, int nodeId) {
+    var steps = List.of(MaintenanceStep.ROLLBACK, MaintenanceStep.RESTART);
+    return history
+        .after(nodeId, new NodeEvent.RollbackBegan(Instant.EPOCH, steps, "it failed"))
+        .after(nodeId, new NodeEvent.StepEnded(Instant.EPOCH, new StepResult.Lost()));
+  }
+
   private static PlannerUnderTest recover(UnaryOperator<RollHistory> mutation) {
     return new PlannerUnderTest() {
       @Override
@@ -419,13 +437,13 @@ final class PlannerMutants {
     };
   }
 
-  private static PlannerUnderTest recoverSteps(UnaryOperator<NodeMaintenance> mutation) {
+  private static PlannerUnderTest recoverNodes(
+      BiFunction<RollHistory, Integer, RollHistory> mutation) {
     return recover(
         journaled -> {
           RollHistory history = journaled;
-          for (NodeMaintenance step : journaled.maintenance().nodes().values()) {
-            NodeMaintenance mutated = mutation.apply(step);
-            history = mutated.equals(step) ? history : history.afterStep(mutated);
+          for (int id : journaled.nodes().keySet()) {
+            history = mutation.apply(history, id);
           }
           return history;
         });

@@ -1,10 +1,9 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.Planner;
-import dev.sluice.planner.act.MaintenancePlanner;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.StepDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
 import java.util.Optional;
@@ -32,9 +31,9 @@ public interface PlannerUnderTest {
     return Planner.decide(input.snapshot(), input.history(), input.policy());
   }
 
-  default Optional<NodeMaintenance> nextStep(Input actual) {
+  default Optional<StepDecision> nextStep(Input actual) {
     Input input = mutate(actual);
-    return MaintenancePlanner.next(input.snapshot(), input.history(), input.policy());
+    return Planner.nextStep(input.snapshot(), input.history(), input.policy());
   }
 
   /** Returns the history that a run continues with. */

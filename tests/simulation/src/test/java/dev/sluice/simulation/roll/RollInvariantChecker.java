@@ -52,6 +52,11 @@ final class RollInvariantChecker {
   /** A stop is decided again after its hook, or after its command has failed. */
   void onStopDeferred(int nodeId) {
     inMaintenance.add(nodeId);
+    onStopUnconfirmed(nodeId);
+  }
+
+  /** A request that failed may have had no effect. */
+  void onStopUnconfirmed(int nodeId) {
     lastRestartReasons.remove(nodeId);
     restarting.remove(nodeId);
     stoppedByRoller.remove(nodeId);

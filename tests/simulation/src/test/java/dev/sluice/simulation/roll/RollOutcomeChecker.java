@@ -55,6 +55,9 @@ final class RollOutcomeChecker {
     boolean forThisRequest = true;
     boolean halted;
 
+    /** Its stop command did not succeed, so the node counts as healthy until the steps go on. */
+    boolean suspended;
+
     Restart(Instant decidedAt, boolean wasServing, boolean repair, List<SimPartition> preferred) {
       this.decidedAt = decidedAt;
       this.wasServing = wasServing;
@@ -136,16 +139,18 @@ final class RollOutcomeChecker {
   void afterDecision(RollDecision decision, RollPolicy policy) {
     servingAtDecision = 0;
     cluster.nodes.forEach(node -> servingAtDecision |= node.isServing() ? node.bit() : 0);
-    for (NodeAssessment node : decision.nodes()) {
-      Restart restart = unverified.get(node.nodeId());
-      if (node.change() instanceof NodeChange.Accepted && restart != null) {
-        checkVerified(cluster.nodes.get(node.nodeId()), restart, policy);
-      }
-    }
+    decision.nodes().forEach(node -> afterAssessment(node, policy));
     if (!rollingBack
         && (decision instanceof RollDecision.Done || decision instanceof RollDecision.Execute)) {
       RollInvariant.UNCONTROLLED_SHUTDOWN_HALTS.require(
           harm.uncontrolledShutdown().isEmpty(), harm.uncontrolledShutdown()::orElseThrow);
+    }
+  }
+
+  void afterAssessment(NodeAssessment node, RollPolicy policy) {
+    Restart restart = unverified.get(node.nodeId());
+    if (node.hasPassed() && restart != null) {
+      checkVerified(cluster.nodes.get(node.nodeId()), restart, policy);
     }
   }
 
@@ -162,16 +167,18 @@ final class RollOutcomeChecker {
     cluster.nodes.get(nodeId).storageLostAt = Instant.MIN;
   }
 
-  void afterObservationJournaled(RollDecision decision) {
+  void afterObservationJournaled(List<NodeAssessment> nodes) {
     journaledHarm = harm;
-    for (NodeAssessment node : decision.nodes()) {
-      if (node.change() instanceof NodeChange.Untouched
-          || node.change() instanceof NodeChange.Suspended) {
+    for (NodeAssessment node : nodes) {
+      if (unverified.containsKey(node.nodeId())) {
+        unverified.get(node.nodeId()).suspended = node.change() instanceof NodeChange.Preparing;
+      }
+      if (node.change() instanceof NodeChange.Untouched) {
         // Only a restart that never began may be forgotten.
         Instant stoppedAt = cluster.nodes.get(node.nodeId()).stoppedAt;
         unverified.computeIfPresent(
             node.nodeId(), (_, restart) -> stoppedAt.isAfter(restart.decidedAt) ? restart : null);
-      } else if (node.change() instanceof NodeChange.Accepted) {
+      } else if (node.hasPassed()) {
         unverifiedUpdates.remove(node.nodeId());
         haltedUpdates.remove(node.nodeId());
         Restart restart = unverified.remove(node.nodeId());
@@ -187,7 +194,7 @@ final class RollOutcomeChecker {
   }
 
   void afterJournaled(RollDecision decision, RollPolicy policy) {
-    afterObservationJournaled(decision);
+    afterObservationJournaled(decision.nodes());
     switch (decision) {
       case RollDecision.Execute batch -> onBatch(batch);
       case RollDecision.Halt _ -> {
@@ -207,7 +214,10 @@ final class RollOutcomeChecker {
   /** Checks that a healthy node stops only after all earlier restarts have been accepted. */
   void beforeStop(SimNode node, Set<Integer> batch) {
     RESTARTED_NODES_ARE_VERIFIED.require(
-        !node.isServing() || isUnderRepair(node.id) || batch.containsAll(unverified.keySet()),
+        !node.isServing()
+            || isUnderRepair(node.id)
+            || unverified.keySet().stream()
+                .allMatch(id -> batch.contains(id) || unverified.get(id).suspended),
         () -> "stopped %s before verifying %s".formatted(node, unverified.keySet()));
   }
 
@@ -227,10 +237,10 @@ final class RollOutcomeChecker {
         .targets()
         .forEach(
             (id, action) -> {
-              boolean updateHalted = haltedUpdates.remove(id);
               if (action instanceof RequiredAction.Reconfigure) {
                 unverifiedUpdates.add(id);
               } else if (action instanceof RequiredAction.Restart(var reasons)) {
+                boolean updateHalted = haltedUpdates.remove(id);
                 unverifiedUpdates.remove(id);
                 Restart earlier = unverified.get(id);
                 unverified.put(
@@ -238,7 +248,8 @@ final class RollOutcomeChecker {
                     new Restart(
                         batch.time(),
                         (servingAtDecision & (1 << id)) != 0,
-                        (earlier != null && (earlier.halted || earlier.repair))
+                        (earlier != null
+                                && ((earlier.halted && !earlier.suspended) || earlier.repair))
                             || (updateHalted && reasons.contains(new RestartReason.Repair())),
                         cluster.partitions.stream()
                             .filter(partition -> partition.preferredLeader == id)

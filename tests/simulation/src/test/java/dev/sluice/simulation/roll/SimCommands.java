@@ -2,6 +2,7 @@ package dev.sluice.simulation.roll;
 
 import static dev.sluice.planner.change.MaintenanceStep.AFTER_READY;
 import static dev.sluice.planner.change.MaintenanceStep.BEFORE_STOP;
+import static dev.sluice.planner.change.MaintenanceStep.REPLACE_POD;
 import static dev.sluice.planner.change.MaintenanceStep.RESTART;
 import static dev.sluice.planner.change.MaintenanceStep.ROLLBACK;
 import static dev.sluice.planner.change.MaintenanceStep.START;
@@ -20,12 +21,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Runs the steps that restart a node on a host, and checks their order. A command takes effect when
- * it starts. It can fail, with or without that effect, and can die together with the roller.
+ * Runs the steps that restart a node, on a host or as a pod, and checks their order. A command
+ * takes effect when it starts. It can fail, with or without that effect, and can die together with
+ * the roller.
  */
 final class SimCommands {
 
-  /** The configured steps; empty if the nodes are pods. */
   final List<MaintenanceStep> steps = new ArrayList<>();
 
   private final SimKafkaCluster cluster;
@@ -53,14 +54,21 @@ final class SimCommands {
     this.random = cluster.random;
     this.mayFail = !cluster.faults.calm() && random.oneIn(2);
     cluster.nodes.forEach(_ -> hosts.add(new Host()));
-    if (!pods) {
+    if (pods) {
+      steps.add(REPLACE_POD);
+    } else {
       steps.addAll(List.of(MaintenanceStep.values()));
+      steps.remove(REPLACE_POD);
       steps.removeAll(random.oneIn(3) ? List.of(STOP, WHILE_STOPPED, START) : List.of(RESTART));
       boolean noHooks = random.oneIn(3);
       steps.removeIf(
           step ->
               step == ROLLBACK ? random.oneIn(2) : step.isHook() && (noHooks || random.oneIn(4)));
     }
+  }
+
+  boolean hasPods() {
+    return steps.contains(REPLACE_POD);
   }
 
   void heal() {
@@ -81,7 +89,7 @@ final class SimCommands {
   }
 
   void onRollerCrashed() {
-    if (random.oneIn(2)) {
+    if (hasPods() || random.oneIn(2)) {
       hosts.forEach(host -> host.result = host.result.or(() -> Optional.of(new StepResult.Lost())));
     }
   }
@@ -123,7 +131,7 @@ final class SimCommands {
     switch (step) {
       case ROLLBACK -> cluster.revertFiles(node);
       case STOP -> cluster.stopForRoll(node, wasActive);
-      case RESTART -> cluster.restartForRoll(node, wasActive);
+      case RESTART, REPLACE_POD -> cluster.restartForRoll(node, wasActive);
       case START -> cluster.startIfDown(node);
       case WHILE_STOPPED -> {
         if (random.oneIn(4)) {
@@ -169,11 +177,11 @@ final class SimCommands {
                 || (host.rollbackBegan && (step == WHILE_STOPPED || !host.rolledBack))),
         () -> step + " on " + node);
     boolean settled =
-        node.stateChangedAt.plus(RollInvariantChecker.RACE_WINDOW).isBefore(cluster.time.now());
+        node.stateChangedAt.plus(SimObserver.MAX_TORN_DURATION).isBefore(cluster.time.now());
     boolean inOrder =
         switch (step) {
           case BEFORE_STOP -> !host.prepared;
-          case STOP, RESTART ->
+          case STOP, RESTART, REPLACE_POD ->
               host.rollbackBegan
                   || !steps.contains(BEFORE_STOP)
                   || host.hooks.contains(BEFORE_STOP);

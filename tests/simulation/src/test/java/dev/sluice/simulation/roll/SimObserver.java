@@ -53,6 +53,9 @@ final class SimObserver {
   /** As in {@code QuorumLossDetector}, a shorter time without a leader passes for an election. */
   private static final Duration ELECTION_GRACE_PERIOD = Duration.ofSeconds(5);
 
+  /** How much earlier than Kafka a slow observation may have read the platform. */
+  static final Duration MAX_TORN_DURATION = Duration.ofSeconds(10);
+
   private static final long RECORDS = 100;
 
   private record ProbeResults(

@@ -1,16 +1,19 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.act.MaintenancePlanner;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
-import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.StepResult;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigOperation;
-import dev.sluice.planner.journal.HealthHistory;
+import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.JournalReplay;
+import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.NodeMaintenance;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.RollRequest;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
@@ -18,6 +21,7 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.model.StepDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Obstacles;
@@ -34,7 +38,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,8 +63,8 @@ final class SimRoller {
   private RollPolicy policy;
   private List<RestartRequest> requests = List.of();
 
-  /** The history at the last checkpoint, of which {@link #replayJournal} recovers a part. */
-  private RollHistory journal = RollHistory.EMPTY;
+  private final JournalReplay journal = new JournalReplay();
+  private ManagedConfigs managedConfigs = ManagedConfigs.NONE;
 
   /** Incremented to invalidate the steps that were scheduled for a previous run. */
   private int epoch;
@@ -137,7 +140,7 @@ final class SimRoller {
 
   /** Like {@code RollRunner}, refuses to abandon a node in the middle of its steps. */
   private void newRequest(boolean withReason) {
-    if (!journal.maintenance().canBeAbandoned()) {
+    if (!journal.unfinishedRoll().map(UnfinishedRoll::canBeAbandoned).orElse(true)) {
       return;
     }
     commands.onNewRoll();
@@ -154,12 +157,23 @@ final class SimRoller {
             ? List.of(new RestartRequest(RestartTrigger.ROLL, "OS patch", time.now()))
             : List.of();
     cluster.trace.append(time.now() + " new request, skipping " + policy.skippedNodes());
-    journal = replayJournal().forNextRoll();
+    RollHistory inherited =
+        journaled()
+            .forNextRoll()
+            .withReverted(journal.revertedNodes())
+            .withManagedConfigs(managedConfigs);
+    journal.accept(
+        JournalEntry.Request.of(
+            new RollRequest(time.now(), Optional.empty(), Set.of()), inherited));
+    save(inherited);
     checker.resetAttempts();
     outcomeChecker.onRequest(withReason);
   }
 
   private void startRun() {
+    if (journal.unfinishedRoll().isEmpty()) {
+      newRequest(false);
+    }
     if (finalRoll) {
       restartForeignDefects();
     }
@@ -171,34 +185,22 @@ final class SimRoller {
   private void restartForeignDefects() {
     for (SimNode node : cluster.nodes) {
       if (node.defect != SimNode.Defect.NONE
-          && journal.forNode(node.id).pendingRestart().isEmpty()) {
+          && journaled().forNode(node.id).pendingRestart().isEmpty()) {
         cluster.restartByHand(node);
       }
-      if (journal.forNode(node.id).change().pending().isEmpty()) {
+      if (journaled().forNode(node.id).change().pending().isEmpty()) {
         cluster.clients.ifPresent(model -> model.repairByHand(node));
       }
     }
   }
 
-  /** Returns what {@code JournalEntry.Checkpoint} stores and {@code JournalReplay} restores. */
-  private RollHistory replayJournal() {
-    Map<Integer, NodeHistory> nodes = new HashMap<>(journal.nodes());
-    nodes.replaceAll((_, node) -> node.withoutProgress());
-    return new RollHistory(
-            new TreeMap<>(),
-            Optional.empty(),
-            Optional.empty(),
-            journal.managedConfigs(),
-            journal.maintenance(),
-            Map.of(),
-            HealthHistory.NONE)
-        .withMaintenanceSteps(commands.steps)
-        .withNodes(nodes, journal.lastActionAt())
-        .withHealth(
-            new HealthHistory(
-                journal.health().baseline().filter(_ -> journal.lastActionAt().isPresent()),
-                Optional.empty(),
-                journal.health().incidents()));
+  private RollHistory journaled() {
+    return journal.unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+  }
+
+  private void save(RollHistory history) {
+    managedConfigs = history.managedConfigs();
+    JournalEntry.Checkpoint.between(journaled(), history, time.now()).ifPresent(journal);
   }
 
   /** Schedules a step that is skipped if the roller has been killed by then. */
@@ -228,59 +230,67 @@ final class SimRoller {
     private final SimObserver observer = new SimObserver(cluster, requests);
     private final Map<Integer, Instant> startTimes = new HashMap<>();
     private Instant externalRestartAt = Instant.MIN;
-    private RollHistory history = planner.recover(replayJournal());
-    private boolean resumed;
+    private RollHistory history =
+        planner.recover(journaled().withManagedConfigs(managedConfigs).withSteps(commands.steps));
 
     void poll() {
-      Map<NodeMaintenance, StepResult> results = new LinkedHashMap<>();
-      for (NodeMaintenance step : history.maintenance().unfinished()) {
-        if (step.isRunning()) {
+      Map<Integer, StepResult> results = new TreeMap<>();
+      for (SimNode node : cluster.nodes) {
+        Steps steps = history.forNode(node.id).change().steps();
+        if (steps.isRunning()) {
           commands
-              .poll(cluster.nodes.get(step.nodeId()), step.step(), step.since())
-              .ifPresent(result -> results.put(step, result));
+              .poll(node, steps.current(), steps.since())
+              .ifPresent(result -> results.put(node.id, result));
         }
       }
       observe(2_000, input -> advance(results, input.snapshot()));
     }
 
     /** Takes the steps that the results and the observation allow, and then decides. */
-    private void advance(Map<NodeMaintenance, StepResult> results, ClusterSnapshot snapshot) {
-      if (!resumed) {
-        resumed = true;
-        MaintenancePlanner.resume(history, time.now()).forEach(this::journalStep);
-      }
+    private void advance(Map<Integer, StepResult> results, ClusterSnapshot snapshot) {
       results.forEach(
-          (step, result) -> journalStep(MaintenancePlanner.onResult(step, result, time.now())));
-      Optional<NodeMaintenance> next;
+          (id, result) -> journalEvent(id, new NodeEvent.StepEnded(time.now(), result)));
+      Optional<StepDecision> next;
       while ((next = planner.nextStep(new Input(snapshot, history, policy))).isPresent()) {
-        journalStep(next.get());
+        NodeAssessment node = next.get().node();
+        outcomeChecker.afterAssessment(node, policy);
+        history = history.afterObservation(List.of(node), time.now());
+        journalEvent(node.nodeId(), next.get().event());
+        outcomeChecker.afterObservationJournaled(List.of(node));
         if (maybeCrash()) {
           return;
         }
-        startCommand(next.get());
+        startStep(node.nodeId());
       }
       decide(new Input(snapshot, history, policy));
     }
 
-    private void journalStep(NodeMaintenance step) {
-      cluster.trace.append(time.now() + " " + step.message());
-      if (step.isRunning() && step.step() == MaintenanceStep.ROLLBACK) {
+    private void journalEvent(int nodeId, NodeEvent event) {
+      history = history.after(nodeId, event);
+      save(history);
+      Steps steps = history.forNode(nodeId).change().steps();
+      cluster.trace.append(
+          time.now() + " node " + nodeId + " " + steps.status() + steps.remaining());
+      if (event instanceof NodeEvent.RollbackBegan) {
         checker.onRollbackBegan();
-        outcomeChecker.onRollbackBegan(step.nodeId());
-      } else if (step.awaitsBatch()) {
-        checker.onStopDeferred(step.nodeId());
+        outcomeChecker.onRollbackBegan(nodeId);
+      } else if (steps.awaitsBatch()) {
+        checker.onStopDeferred(nodeId);
+      } else if (event instanceof NodeEvent.StepEnded(_, StepResult result)
+          && !(result instanceof StepResult.Succeeded)
+          && commands.hasPods()) {
+        checker.onStopUnconfirmed(nodeId);
       }
-      history = history.afterStep(step);
-      journal = journal.withMaintenanceSteps(commands.steps).afterStep(step);
     }
 
-    private void startCommand(NodeMaintenance step) {
-      if (step.isRunning()) {
+    private void startStep(int nodeId) {
+      NodeHistory node = history.forNode(nodeId);
+      if (node.change().steps().isRunning()) {
         commands.start(
-            cluster.nodes.get(step.nodeId()),
-            step.step(),
-            step.since(),
-            step.restart().filter(Restart::wasActive).isPresent());
+            cluster.nodes.get(nodeId),
+            node.change().steps().current(),
+            node.change().steps().since(),
+            node.pendingRestart().filter(Restart::wasActive).isPresent());
       }
     }
 
@@ -292,7 +302,7 @@ final class SimRoller {
       SimObserver.Observation observation = observer.start(history, policy);
       schedule(
           50,
-          observation.isTorn() ? 10_000 : maxDurationMs,
+          observation.isTorn() ? (int) SimObserver.MAX_TORN_DURATION.toMillis() : maxDurationMs,
           () -> {
             ClusterSnapshot snapshot = observation.complete();
             Obstacles obstacles =
@@ -332,12 +342,12 @@ final class SimRoller {
       outcomeChecker.afterDecision(decision, policy);
       electPreferredLeaders(cluster, decision);
       if (decision instanceof RollDecision.Execute batch) {
-        history = history.afterObservation(decision);
-        journal = history;
-        outcomeChecker.afterObservationJournaled(decision);
+        history = history.afterObservation(decision.nodes(), decision.time());
+        save(history);
+        outcomeChecker.afterObservationJournaled(decision.nodes());
         observe(1_000, fresh -> recheck(batch, fresh));
       } else {
-        apply(decision, List.of());
+        apply(decision);
       }
     }
 
@@ -345,13 +355,13 @@ final class SimRoller {
     private void recheck(RollDecision.Execute batch, Input fresh) {
       if (fresh.snapshot().obstacles().concurrentRoll().isEmpty()
           && planner.recheck(batch, fresh)) {
-        List<NodeMaintenance> steps = MaintenancePlanner.begin(batch, history);
-        if (steps.stream().anyMatch(step -> step.step() == MaintenanceStep.BEFORE_STOP)) {
-          steps.forEach(this::journalStep);
-          steps.forEach(this::startCommand);
+        var hooks = history.hooksBefore(batch);
+        if (!hooks.isEmpty()) {
+          hooks.forEach(this::journalEvent);
+          hooks.keySet().forEach(this::startStep);
           schedule(500, 3_000, this::poll);
         } else {
-          apply(batch.withChecksFrom(fresh.snapshot()), steps);
+          apply(batch.withChecksFrom(fresh.snapshot()));
         }
       } else {
         cluster.trace.append(time.now() + " dropped: " + batch.message());
@@ -360,10 +370,9 @@ final class SimRoller {
       }
     }
 
-    private void apply(RollDecision decision, List<NodeMaintenance> steps) {
+    private void apply(RollDecision decision) {
       history = history.after(decision);
-      journal = history;
-      steps.forEach(this::journalStep);
+      save(history);
       onDecision.accept(decision);
       trace(decision);
       outcomeChecker.afterJournaled(decision, policy);
@@ -378,15 +387,23 @@ final class SimRoller {
         return;
       }
       switch (decision) {
-        case RollDecision.Execute batch -> schedule(20, 1_000, () -> execute(batch, steps));
+        case RollDecision.Execute batch -> schedule(20, 1_000, () -> execute(batch));
         case RollDecision.Wait _ -> schedule(1_500, 9_000, this::poll);
-        case RollDecision.Done _ -> schedule(5_000, 30_000, SimRoller.this::startNextRoll);
+        case RollDecision.Done _ -> {
+          journal.accept(new JournalEntry.Outcome(time.now(), JournalEntry.Outcome.FINISHED, ""));
+          schedule(5_000, 30_000, SimRoller.this::startNextRoll);
+        }
         case RollDecision.Halt halt -> {
-          journal = journal.afterHalt();
+          boolean rolledBack = halt.reason() instanceof HaltReason.RolledBack;
+          journal.accept(
+              new JournalEntry.Outcome(
+                  time.now(),
+                  rolledBack ? JournalEntry.Outcome.ROLLED_BACK : JournalEntry.Outcome.HALTED,
+                  ""));
           outcomeChecker.onHaltReported();
-          if (halt.reason() instanceof HaltReason.RolledBack) {
+          if (rolledBack) {
             cluster.configs.ifPresent(SimConfigs::checkRestored);
-            journal = RollHistory.EMPTY.withManagedConfigs(journal.managedConfigs());
+
             newRequest(!requests.isEmpty());
           }
           schedule(5_000, 120_000, () -> continueAfterHalt(halt.reason().condition()));
@@ -394,8 +411,8 @@ final class SimRoller {
       }
     }
 
-    private void execute(RollDecision.Execute batch, List<NodeMaintenance> steps) {
-      boolean rollingBack = history.maintenance().isRollingBack();
+    private void execute(RollDecision.Execute batch) {
+      boolean rollingBack = !history.direction().isForward();
       checker.beforeAction(batch, policy.forbidOutages(), rollingBack);
       if (!rollingBack) {
         cluster.configs.ifPresent(model -> model.onAction(batch, policy));
@@ -411,11 +428,10 @@ final class SimRoller {
                   node.pendingConfigUpdate = false;
                   node.appliedUpdate = cluster.desiredUpdate;
                 }
-                if (action instanceof RequiredAction.Restart && steps.isEmpty()) {
-                  cluster.restartForRoll(node, batch.nodes().get(id).isActive());
+                if (action instanceof RequiredAction.Restart) {
+                  startStep(id);
                 }
               });
-      steps.forEach(this::startCommand);
       schedule(500, 3_000, this::poll);
     }
   }
@@ -464,8 +480,8 @@ final class SimRoller {
         && type == Failure.Type.STORAGE_LOST
         && random.oneIn(2)) {
       // The operator accepts the loss with --no-resume.
-      journal.nodesWithLostStorage().forEach(outcomeChecker::onLossAccepted);
-      journal = journal.withLossesAccepted();
+      journaled().nodesWithLostStorage().forEach(outcomeChecker::onLossAccepted);
+      save(journaled().withLossesAccepted().withManagedConfigs(managedConfigs));
       cluster.trace.append(time.now() + " accepted the loss of node " + nodeId);
       startNextRoll();
     } else if (random.oneIn(3) || (!finalRoll && reason instanceof HaltReason.ConfigRejected)) {

@@ -2,35 +2,34 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.act.MaintenancePlanner;
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.journal.NodeMaintenance;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.RollRequest;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Covers commands that report success without effect, and rolls that would abandon a node. */
-class MaintenancePlannerTest {
+class StepSchedulerTest {
   private static final List<MaintenanceStep> STEPS =
-      List.of(
-          MaintenanceStep.STOP,
-          MaintenanceStep.WHILE_STOPPED,
-          MaintenanceStep.START,
-          MaintenanceStep.AWAIT_READY);
+      List.of(MaintenanceStep.STOP, MaintenanceStep.WHILE_STOPPED, MaintenanceStep.START);
 
   private final MockCluster cluster = MockCluster.create().brokers(0, 1).outdated(0);
-  private RollHistory history = RollHistory.EMPTY.withMaintenanceSteps(STEPS);
+  private RollHistory history = RollHistory.EMPTY.withSteps(STEPS);
 
   @BeforeEach
   void runStopCommand() {
     var batch = (RollDecision.Execute) decide();
-    history = history.after(batch).afterStep(MaintenancePlanner.begin(batch, history).getFirst());
+    history = history.after(batch);
     endCommand(new StepResult.Succeeded());
   }
 
@@ -38,6 +37,7 @@ class MaintenancePlannerTest {
   void shouldNotRunHookIfStopCommandHadNoEffect() {
     assertThat(decide()).isInstanceOf(RollDecision.Wait.class);
     assertThat(node().isRunning()).isFalse();
+    history = history.after(decide());
     cluster.advanceTime(Duration.ofMinutes(10));
 
     assertThat(decide().message()).startsWith("halted").contains("not seen stopped");
@@ -73,7 +73,8 @@ class MaintenancePlannerTest {
     cluster.notRunning("invalid config", 0).unresponsive(0);
     for (var step : List.of(MaintenanceStep.WHILE_STOPPED, MaintenanceStep.START)) {
       decide();
-      assertThat(node().message()).endsWith(step.description() + " of node 0 started");
+      assertThat(node().current()).isEqualTo(step);
+      assertThat(node().isRunning()).isTrue();
       endCommand(new StepResult.Succeeded());
     }
     cluster.advanceTime(Duration.ofMinutes(11));
@@ -81,54 +82,47 @@ class MaintenancePlannerTest {
     assertThat(halt).isInstanceOf(RollDecision.Halt.class);
 
     history = history.after(halt).afterHalt();
-    history =
-        history.afterStep(MaintenancePlanner.resume(history, cluster.snapshot().now()).getFirst());
-    decide();
+    history = history.after(decide());
 
-    assertThat(node().message()).isEqualTo("the start command of node 0 started");
+    assertThat(node().remaining()).containsExactly(MaintenanceStep.START);
+    assertThat(node().isRunning()).isTrue();
   }
 
   /** A later time would make a properties file that was edited meanwhile look loaded. */
   @Test
   void shouldKeepRestartTimeOnResume() {
     var later = cluster.advanceTime(Duration.ofHours(1)).snapshot().now();
-    var resumed = history.afterStep(MaintenancePlanner.resume(history, later).getFirst());
+    var resumed = history.afterHalt();
 
     assertThat(resumed.restartedAt(0, later)).isEqualTo(history.lastActionAt());
   }
 
   @Test
   void shouldRefuseRollThatAbandonsHook() {
-    var state = history.afterHalt().maintenance();
-    var withoutHook =
-        history
-            .withMaintenanceSteps(STEPS.stream().filter(step -> !step.isHook()).toList())
-            .maintenance();
+    var request = new RollRequest(MockCluster.START, Optional.empty(), Set.of());
+    var roll = new UnfinishedRoll(request, history.afterHalt(), MockCluster.START);
+    var withoutHook = STEPS.stream().filter(step -> !step.isHook()).toList();
 
-    assertThat(state.canBeAbandoned()).isFalse();
-    assertThat(state.findConflict(true, Set.of(0, 1))).isEmpty();
-    assertThat(state.findConflict(false, Set.of(0, 1)).orElseThrow()).contains("new roll");
-    assertThat(state.findConflict(true, Set.of(1)).orElseThrow()).contains("skipped");
-    assertThat(withoutHook.findConflict(true, Set.of(0, 1)).orElseThrow())
+    assertThat(roll.canBeAbandoned()).isFalse();
+    assertThat(roll.findConflictWithRun(STEPS, Set.of(0, 1))).isEmpty();
+    assertThat(roll.findConflictWithNewRoll(Set.of()).orElseThrow()).contains("new roll");
+    assertThat(roll.findConflictWithRun(STEPS, Set.of(1)).orElseThrow()).contains("skipped");
+    assertThat(roll.findConflictWithRun(withoutHook, Set.of(0, 1)).orElseThrow())
         .contains("whileStopped hook is no longer configured");
   }
 
-  private NodeMaintenance node() {
-    return history.maintenance().forNode(0).orElseThrow();
+  private Steps node() {
+    return history.forNode(0).change().steps();
   }
 
   private void endCommand(StepResult result) {
-    history =
-        history.afterStep(MaintenancePlanner.onResult(node(), result, cluster.snapshot().now()));
+    history = history.after(0, new NodeEvent.StepEnded(cluster.now, result));
   }
 
   private RollDecision decide() {
     var snapshot = cluster.advanceTime(Duration.ofSeconds(1)).snapshot();
     history = Planner.track(snapshot, history, RollPolicy.DEFAULT);
-    history =
-        MaintenancePlanner.next(snapshot, history, RollPolicy.DEFAULT)
-            .map(history::afterStep)
-            .orElse(history);
+    history = RollTestDriver.takeSteps(snapshot, history, RollPolicy.DEFAULT);
     return Planner.decide(snapshot, history, RollPolicy.DEFAULT);
   }
 }

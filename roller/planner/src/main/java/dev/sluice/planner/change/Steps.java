@@ -1,0 +1,79 @@
+package dev.sluice.planner.change;
+
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * The steps that a node has yet to finish.
+ *
+ * @param remaining the current step and the steps after it
+ * @param status the status of the current step
+ * @param since when the latest step started or ended; identifies the run of a command
+ * @param error see {@link StepResult#message}; empty unless the current step has failed
+ */
+public record Steps(List<MaintenanceStep> remaining, Status status, Instant since, String error) {
+
+  public static final Steps NONE = pending(List.of(), Instant.EPOCH);
+
+  /** The status of a step. The names are journaled. */
+  public enum Status {
+    PENDING,
+    RUNNING,
+    FAILED
+  }
+
+  public Steps {
+    remaining = List.copyOf(remaining);
+  }
+
+  static Steps pending(List<MaintenanceStep> steps, Instant time) {
+    return new Steps(steps, Status.PENDING, time, "");
+  }
+
+  /** Returns the steps with the first one running, if there is one. */
+  public static Steps running(List<MaintenanceStep> steps, Instant time) {
+    return steps.isEmpty() ? NONE : new Steps(steps, Status.RUNNING, time, "");
+  }
+
+  public boolean isEmpty() {
+    return remaining.isEmpty();
+  }
+
+  /** Returns the first of the remaining steps, which must not be empty. */
+  public MaintenanceStep current() {
+    return remaining.getFirst();
+  }
+
+  public boolean isRunning() {
+    return status == Status.RUNNING;
+  }
+
+  public boolean isFailed() {
+    return status == Status.FAILED;
+  }
+
+  /** Returns whether the steps go on only in a batch that passes the safety checks. */
+  public boolean awaitsBatch() {
+    return !isRunning() && remaining.stream().anyMatch(MaintenanceStep::stopsNode);
+  }
+
+  /**
+   * Says what happened to the current step of a node, as in "the stop command of node 1 started".
+   */
+  public String describe(int nodeId, String event) {
+    return "the %s of node %d %s".formatted(current().description(), nodeId, event);
+  }
+
+  Steps after(StepResult result, Instant time) {
+    return switch (result) {
+      case StepResult.Succeeded _ -> pending(remaining.subList(1, remaining.size()), time);
+      case StepResult.Failed(String reason) -> new Steps(remaining, Status.FAILED, time, reason);
+      case StepResult.Lost _ -> pending(remaining, time);
+      case StepResult.NotNeeded _ -> pending(List.of(), time);
+    };
+  }
+
+  Steps with(List<MaintenanceStep> steps) {
+    return new Steps(steps, status, since, error);
+  }
+}

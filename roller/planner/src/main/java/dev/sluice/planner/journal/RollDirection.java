@@ -1,0 +1,55 @@
+package dev.sluice.planner.journal;
+
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
+import dev.sluice.planner.policy.RollPolicy;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Whether a roll applies its change or undoes it. The first rollback turns a roll back for good:
+ * the roll then only restores the cluster, and ends without success.
+ *
+ * @param rollbackCauses how each node failed that was or is being rolled back, by node ID
+ */
+public record RollDirection(SortedMap<Integer, String> rollbackCauses) {
+
+  public static final RollDirection FORWARD = new RollDirection(new TreeMap<>());
+
+  public RollDirection {
+    rollbackCauses = Collections.unmodifiableSortedMap(new TreeMap<>(rollbackCauses));
+  }
+
+  public boolean isForward() {
+    return rollbackCauses.isEmpty();
+  }
+
+  public boolean rollsBack(int nodeId) {
+    return rollbackCauses.containsKey(nodeId);
+  }
+
+  /** A rollback waits for no maintenance window and no soak, and goes on while a node is down. */
+  public RollPolicy adjust(RollPolicy policy) {
+    return isForward() ? policy : policy.forRollback();
+  }
+
+  /**
+   * Returns the harm that holds the roll up. Harm is what a rollback is for, so none holds it up.
+   */
+  public List<Incident> blocking(List<Incident> incidents) {
+    return isForward() ? incidents : List.of();
+  }
+
+  /** Adds to the reason for a halt that it leaves a rollback unfinished, if it does. */
+  public HaltReason explain(HaltReason reason) {
+    return isForward() ? reason : new HaltReason.RollbackIncomplete(rollbackCauses, reason);
+  }
+
+  RollDirection rollingBack(int nodeId, String cause) {
+    var causes = new TreeMap<>(rollbackCauses);
+    causes.put(nodeId, cause);
+    return new RollDirection(causes);
+  }
+}
