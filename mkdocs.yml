@@ -46,6 +46,7 @@ nav:
       - Limitations: limitations.md
   - Proxy:
       - Get started: proxy/getting-started.md
+      - Virtual cluster lifecycle: proxy/lifecycle.md
       - Proxy running clients: proxy/adoption.md
       - Connect:
           - SASL: proxy/sasl.md
@@ -95,7 +96,6 @@ nav:
       - Configuration: reference/configuration.md
       - Metrics: reference/metrics.md
       - Grafana and alerts: source/deploy/monitoring/README.md
-      - Virtual cluster lifecycle: reference/lifecycle.md
       - Client compatibility: reference/compatibility.md
       - Kafka APIs: reference/apis.md
       - Tenant APIs: reference/tenant-apis.md

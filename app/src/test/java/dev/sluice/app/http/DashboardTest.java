@@ -252,7 +252,7 @@ class DashboardTest {
   }
 
   private static List<String> documentedTransitions() throws IOException {
-    var page = Files.readString(Path.of("..", "docs/reference/lifecycle.md"));
+    var page = Files.readString(Path.of("..", "docs/proxy/lifecycle.md"));
     return Pattern.compile("^\\| `(\\w+)` \\|.*\\|(.*)\\|$", Pattern.MULTILINE)
         .matcher(page)
         .results()

@@ -48,7 +48,7 @@ class TransitionMatrixTest {
                 .endsWith("."));
   }
 
-  /** {@code docs/reference/lifecycle.md} lists those that lead to another state. */
+  /** {@code docs/proxy/lifecycle.md} lists those that lead to another state. */
   @Test
   void shouldOnlyMakeDocumentedTransitions() {
     assertThat(
