@@ -44,6 +44,7 @@ nav:
       - Install: install.md
       - Guarantees: guarantees.md
       - Limitations: limitations.md
+      - Origins: origins.md
   - Proxy:
       - Get started: proxy/getting-started.md
       - Virtual cluster lifecycle: proxy/lifecycle.md
