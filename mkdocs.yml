@@ -42,6 +42,7 @@ nav:
   - Overview:
       - Home: README.md
       - Install: install.md
+      - Does it work with my Kafka?: deployments.md
       - Guarantees: guarantees.md
       - Limitations: limitations.md
       - Origins: origins.md

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @ParameterizedClass
 @CsvSource({
   "guarantees.md, # Guarantees",
+  "deployments.md, ## What the tests cover",
   "design/security.md, ## Threats and mitigations",
   "reference/filter-guarantees.md, # Filter API guarantees"
 })
