@@ -44,9 +44,14 @@ class GuideCommandsIT {
   /** The bootstrap port, the automatic broker ports and the management port. */
   private static final int PORTS = 66;
 
-  /** {@code DemoCommandIT}, {@code SwitchoverDemoIT} and the build itself cover these. */
+  /** {@code UpCommandIT}, {@code DemoCommandIT} and the build itself cover these. */
   private static final Set<String> TESTED_ELSEWHERE =
-      Set.of("./sluice demo", "./sluice demo switchover", "mvn verify");
+      Set.of(
+          "./sluice up",
+          "./sluice drain payments",
+          "./sluice status",
+          "./sluice demo",
+          "mvn verify");
 
   @TempDir private Path dir;
   private final List<SluiceProcess> proxies = new ArrayList<>();
@@ -62,7 +67,7 @@ class GuideCommandsIT {
   void shouldShowOnlyTestedProxyCommandsInReadme() {
     assertThat(commands("README.md"))
         .filteredOn(command -> !TESTED_ELSEWHERE.contains(command))
-        .filteredOn(command -> !command.startsWith("sluice roll "))
+        .filteredOn(command -> !command.contains("sluice roll "))
         .isNotEmpty()
         .isSubsetOf(commands(GETTING_STARTED));
   }
