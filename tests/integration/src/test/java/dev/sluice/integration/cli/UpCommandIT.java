@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.console.ExitStatus;
+import dev.sluice.integration.docs.PlaygroundGuides;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code sluice up} from the tools archive. */
+/** Runs {@code sluice up} from the tools archive, and the documented examples that use it. */
 @Tag("integration")
 class UpCommandIT {
 
@@ -26,7 +27,8 @@ class UpCommandIT {
 
   @Test
   @Tag("acceptance")
-  void shouldServeClientsAndStopAllProcessesOnSigint(@TempDir Path dir) throws Exception {
+  void shouldServeClientsMatchGuidesAndStopAllProcessesOnSigint(@TempDir Path dir)
+      throws Exception {
     var port = FreePorts.allocateRange(PORTS);
     var link = Files.createSymbolicLink(dir.resolve("my sluice"), SluiceProcess.toolsLauncher());
     try (var up =
@@ -47,6 +49,7 @@ class UpCommandIT {
         assertThat(config).asString(StandardCharsets.UTF_8).contains("name: orders");
       }
       awaitSampleTraffic(port);
+      new PlaygroundGuides(dir, up, port).verify();
 
       var children = up.descendants();
       assertThat(children).isNotEmpty();
