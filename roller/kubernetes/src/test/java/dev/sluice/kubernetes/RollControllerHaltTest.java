@@ -311,7 +311,7 @@ class RollControllerHaltTest {
         Observed.known(false, now),
         Observed.known(configDiff(id), now),
         new ServerInfo(Optional.empty(), offlineLogDirs),
-        StartupConfig.UNCHANGED);
+        new StartupConfig(Optional.empty(), List.of(), desiredLimit));
   }
 
   private final class SimRoller implements RollController.Roller, RollActionExecutor, StepExecutor {

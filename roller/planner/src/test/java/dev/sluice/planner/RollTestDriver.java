@@ -2,6 +2,8 @@ package dev.sluice.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.NodeEvent;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeState;
@@ -119,6 +121,10 @@ final class RollTestDriver {
       (action.stage() == RollStage.RECONFIGURE ? reconfigurations : batches)
           .add(List.copyOf(action.targets().keySet()));
       cluster.execute(action);
+      for (int id : history.inMaintenance().keySet()) {
+        history =
+            history.after(id, new NodeEvent.StepEnded(cluster.now, new StepResult.Succeeded()));
+      }
     }
     cluster.advanceTime(POLL_INTERVAL);
     return decision;

@@ -88,6 +88,35 @@ class StepSchedulerTest {
     assertThat(node().isRunning()).isTrue();
   }
 
+  @Test
+  void shouldRunAllStepsAgainAtOnceWhenFileOfFailedNodeIsCorrected() {
+    cluster.desiredFile("bad").notRunning("invalid config", 0).unresponsive(0);
+    for (int step = 0; step < 2; step++) {
+      decide();
+      endCommand(new StepResult.Succeeded());
+    }
+    history = history.after(decide());
+
+    cluster.desiredFile("good");
+    history = history.after(decide());
+
+    assertThat(node().remaining()).isEqualTo(STEPS);
+    assertThat(node().isRunning()).isTrue();
+  }
+
+  @Test
+  void shouldNotTakeFileThatHookDeploysForCorrection() {
+    cluster.desiredFile("old").notRunning("invalid config", 0).unresponsive(0);
+    for (int step = 0; step < 2; step++) {
+      history = history.after(decide());
+      cluster.desiredFile("deployed by step " + step);
+      endCommand(new StepResult.Succeeded());
+    }
+    history = history.after(decide());
+
+    assertThat(decide()).isInstanceOf(RollDecision.Wait.class);
+  }
+
   /** A later time would make a properties file that was edited meanwhile look loaded. */
   @Test
   void shouldKeepRestartTimeOnResume() {

@@ -60,7 +60,12 @@ class RollNoticesTest {
     var change =
         Change.of(Optional.empty(), NOW, Baseline.NONE)
             .withFailure(
-                new Failure(Failure.Type.STORAGE_LOST, Check.STORAGE, "lost its storage", NOW));
+                new Failure(
+                    Failure.Type.STORAGE_LOST,
+                    Check.STORAGE,
+                    "lost its storage",
+                    NOW,
+                    Optional.empty()));
     var lost = NodeHistory.EMPTY.with(new NodeChange.Verifying(change, Progress.NONE));
     var history = RollHistory.EMPTY.withNodes(Map.of(2, lost), Optional.empty());
 

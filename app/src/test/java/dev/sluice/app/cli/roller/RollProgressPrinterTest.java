@@ -270,7 +270,12 @@ class RollProgressPrinterTest {
           case FAILED ->
               new NodeChange.Failed(
                   change.withFailure(
-                      new Failure(Failure.Type.DEFECT, Check.STORAGE, "failed", Instant.EPOCH)));
+                      new Failure(
+                          Failure.Type.DEFECT,
+                          Check.STORAGE,
+                          "failed",
+                          Instant.EPOCH,
+                          Optional.empty())));
           case NEEDS_REPAIR -> new NodeChange.AwaitingRepair(change, Steps.NONE, Progress.NONE);
           case COMPLETED -> new NodeChange.Accepted(new TreeMap<>());
         },

@@ -1,5 +1,6 @@
 package dev.sluice.planner.change;
 
+import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.observe.StorageReport;
 import java.time.Instant;
@@ -19,12 +20,14 @@ public record Change(
     Optional<Restart> restart,
     Instant since,
     Baseline baseline,
+    Target target,
     Optional<ShutdownReport> shutdown,
     Optional<Failure> failure,
     boolean retried) {
 
   public static Change of(Optional<Restart> restart, Instant since, Baseline baseline) {
-    return new Change(restart, since, baseline, Optional.empty(), Optional.empty(), false);
+    return new Change(
+        restart, since, baseline, Target.UNKNOWN, Optional.empty(), Optional.empty(), false);
   }
 
   /** Returns all steps from the stop on; empty for an update. */
@@ -37,29 +40,49 @@ public record Change(
   }
 
   public Change withSince(Instant time) {
-    return new Change(restart, time, baseline, shutdown, failure, retried);
+    return new Change(restart, time, baseline, target, shutdown, failure, retried);
+  }
+
+  /** Returns whether the desired state has changed since this change applied it. */
+  public boolean isSuperseded() {
+    return target.superseded();
+  }
+
+  /**
+   * Returns whether the roll may restart the node if it is broken. Without a correction or a retry,
+   * a restart would only repeat the change.
+   */
+  public boolean allowsRepair() {
+    return retried || isSuperseded();
+  }
+
+  /** Compares the desired state that an observation shows with the one that was applied. */
+  public Change withDesiredStateOf(NodeStatus node) {
+    return new Change(
+        restart, since, baseline, target.after(node, this), shutdown, failure, retried);
   }
 
   /** Keeps the first report, which the journal has. */
   public Change withShutdown(Optional<ShutdownReport> report) {
-    return new Change(restart, since, baseline, shutdown.or(() -> report), failure, retried);
+    return new Change(
+        restart, since, baseline, target, shutdown.or(() -> report), failure, retried);
   }
 
   /** Keeps a loss of storage for as long as the same process runs. */
   public Change withFailure(Failure latest) {
     return hasLostStorage() && failure.orElseThrow().process().equals(latest.process())
         ? this
-        : new Change(restart, since, baseline, shutdown, Optional.of(latest), retried);
+        : new Change(restart, since, baseline, target, shutdown, Optional.of(latest), retried);
   }
 
   /** Forgets which commands the restart had, because another roll may have different ones. */
   Change withoutCommands() {
     return new Change(
-        restart.map(Restart::withoutCommands), since, baseline, shutdown, failure, retried);
+        restart.map(Restart::withoutCommands), since, baseline, target, shutdown, failure, retried);
   }
 
   Change withRetry() {
-    return new Change(restart, since, baseline, shutdown, failure, true);
+    return new Change(restart, since, baseline, target, shutdown, failure, true);
   }
 
   Change withLossAccepted() {
@@ -70,7 +93,7 @@ public record Change(
             StorageReport.EMPTY,
             baseline.canaries(),
             baseline.hasHook());
-    return new Change(restart, since, rest, shutdown, Optional.empty(), false);
+    return new Change(restart, since, rest, target, shutdown, Optional.empty(), false);
   }
 
   public boolean hasLostStorage() {

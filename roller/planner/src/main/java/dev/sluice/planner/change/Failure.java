@@ -1,14 +1,17 @@
 package dev.sluice.planner.change;
 
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * Why a changed node failed.
  *
  * @param cause a phrase that follows the node's name, such as "failed verification: …"
  * @param process the start time of the process that failed
+ * @param stalledAt if the node failed by getting no further, how far it had come
  */
-public record Failure(Type type, Check check, String cause, Instant process) {
+public record Failure(
+    Type type, Check check, String cause, Instant process, Optional<Progress.Milestone> stalledAt) {
 
   /** Decides what may follow. The names are journaled. */
   public enum Type {
@@ -20,5 +23,10 @@ public record Failure(Type type, Check check, String cause, Instant process) {
     STORAGE_LOST,
     /** This run lacks a check that the change began with. */
     CHECK_MISSING
+  }
+
+  /** Returns whether a node that had stalled has got further after all. */
+  public boolean isOvercomeAt(Progress.Milestone current) {
+    return stalledAt.filter(current::isAheadOf).isPresent();
   }
 }

@@ -104,9 +104,14 @@ public final class NodeStateMachine {
       case Row(Preparing(_, var attempt), StepEnded(Instant time, StepResult.NotNeeded result)) ->
           applying(attempt.orElseThrow(), steps.after(result, time));
       // A request to Kubernetes may take effect although it failed, so only the checks can tell.
-      case Row(Applying applying, StepEnded ended)
+      // If it was a repair, the next start of a crash loop must not use up that repair.
+      case Row(Applying(Change change, _, _), StepEnded(Instant time, StepResult result))
           when steps.current() == MaintenanceStep.REPLACE_POD ->
-          applying(applying.change(), steps.after(new StepResult.Succeeded(), ended.time()));
+          applying(
+              isRepair(change) && !(result instanceof StepResult.Succeeded)
+                  ? change.withRetry()
+                  : change,
+              steps.after(new StepResult.Succeeded(), time));
       case Row(Applying applying, StepEnded(Instant time, StepResult result)) ->
           applyingOrBeforeStop(applying.change(), steps.after(result, time));
       case Row(

@@ -31,6 +31,7 @@ import dev.sluice.planner.verify.ChangeVerifier;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -140,7 +141,7 @@ public final class NodeClassifier {
           when !platform.isRunning() && nodeHistory.change().expectsDowntime() ->
           new NodeState.NotRunning("stopped by this roll", platform.since());
       case Known<PlatformStatus>(PlatformStatus platform, _)
-          when platform.isStopped() && isKnownBroken(nodeHistory.change()) ->
+          when platform.isStopped() && isRepairable(node) ->
           new NodeState.NotRunning(platform.describeReason(), platform.since());
       case Missing<PlatformStatus>(String reason) ->
           new NodeState.Unknown("cannot read the process status: " + reason);
@@ -150,7 +151,7 @@ public final class NodeClassifier {
           new NodeState.Stopping(false, platform.localSince());
       case Known<PlatformStatus>(PlatformStatus platform, _) when platform.isRunning() ->
           classifyRunning(node, platform, nodeHistory);
-      case Known<PlatformStatus>(PlatformStatus platform, _) -> classifyNotRunning(platform);
+      case Known<PlatformStatus>(PlatformStatus platform, _) -> classifyNotRunning(node, platform);
     };
   }
 
@@ -166,9 +167,16 @@ public final class NodeClassifier {
   }
 
   /** Nothing else is about to start such a node, so the startup timeout need not pass first. */
-  private static boolean isKnownBroken(NodeChange state) {
-    return state instanceof NodeChange.AwaitingRepair
-        || state.pending().filter(Change::retried).isPresent();
+  private boolean isRepairable(NodeStatus node) {
+    return history.forNode(node.id()).change() instanceof NodeChange.AwaitingRepair
+        || history.pendingChange(node).filter(Change::allowsRepair).isPresent();
+  }
+
+  /** A start that has already been superseded is not worth the whole timeout. */
+  private Duration startupTimeout(NodeStatus node) {
+    return history.pendingChange(node).filter(Change::isSuperseded).isPresent()
+        ? Collections.min(List.of(timeouts.startupTimeout(), ChangeVerifier.REPAIR_DELAY))
+        : timeouts.startupTimeout();
   }
 
   private boolean hasClockSkew(PlatformStatus platform) {
@@ -181,7 +189,7 @@ public final class NodeClassifier {
         + " is in the future";
   }
 
-  private NodeState classifyNotRunning(PlatformStatus platform) {
+  private NodeState classifyNotRunning(NodeStatus node, PlatformStatus platform) {
     if (platform.localSince().equals(PlatformStatus.UNKNOWN_SINCE)) {
       return new NodeState.NotRunning(platform.describeReason(), platform.localSince());
     }
@@ -189,10 +197,10 @@ public final class NodeClassifier {
       case CANNOT_START ->
           new NodeState.NotRunning(platform.describeReason(), platform.localSince());
       case ABSENT, PENDING ->
-          hasElapsed(platform.localSince(), timeouts.startupTimeout())
+          hasElapsed(platform.localSince(), startupTimeout(node))
               ? new NodeState.NotRunning(
                   "did not start within "
-                      + PlannerMessageFormat.duration(timeouts.startupTimeout())
+                      + PlannerMessageFormat.duration(startupTimeout(node))
                       + ": "
                       + platform.describeReason(),
                   platform.localSince())
@@ -243,13 +251,16 @@ public final class NodeClassifier {
    * unknown.
    */
   private NodeState classifyNotServing(NodeStatus node, PlatformStatus platform, String reason) {
-    if (!hasElapsed(platform.localSince(), timeouts.startupTimeout())) {
+    if (!hasElapsed(platform.localSince(), startupTimeout(node))) {
       return new NodeState.Starting(
           platform.localSince(),
           node.recovery() instanceof Missing<LogRecoveryStatus>(String failure) ? failure : "");
     }
     return switch (node.recovery()) {
       case Known<LogRecoveryStatus> _ -> new NodeState.NotReady(reason, platform.localSince());
+      // Kafka unfences a broker only after log recovery.
+      case Missing<LogRecoveryStatus> _ when isRepairable(node) && node.servesRequests() ->
+          new NodeState.NotReady(reason, platform.localSince());
       case Missing<LogRecoveryStatus>(String probeFailure) ->
           new NodeState.Unknown(reason + ", and log recovery cannot be ruled out: " + probeFailure);
     };

@@ -133,13 +133,27 @@ public record NodeHistory(
     var next =
         new NodeHistory(
             node.change(),
-            attempts,
+            attemptsAt(node),
             node.isReady() || node.change().pending().isPresent() ? Progress.NONE : nextStartup,
             accepted ? pendingRestart().or(() -> lastRestart) : lastRestart,
             reverted,
             originalConfigs);
     boolean updateInEffect = node.operations().map(List::isEmpty).orElse(false);
-    return updateInEffect ? next.withUpdates(attempts.updates(), Optional.empty()) : next;
+    return updateInEffect ? next.withUpdates(next.attempts.updates(), Optional.empty()) : next;
+  }
+
+  /**
+   * Returns the attempts that count against a node as it was observed. A correction of a change
+   * that did not work gets new attempts, however many corrections came before it.
+   */
+  public Attempts attemptsAt(NodeAssessment node) {
+    Optional<Change> superseded = node.change().pending().filter(Change::isSuperseded);
+    if (superseded.isEmpty() || node.isChanging()) {
+      return attempts;
+    }
+    return superseded.get().isUpdate()
+        ? Attempts.NONE
+        : new Attempts(new TreeMap<>(), attempts.updates(), attempts.updatedAt());
   }
 
   NodeHistory afterRestart(Restart restart, Baseline current) {

@@ -18,6 +18,7 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Instant;
 import java.util.Collections;
@@ -212,6 +213,18 @@ public record RollHistory(
     return states;
   }
 
+  /**
+   * Returns the node's pending change, compared with the desired state that an observation shows. A
+   * rollback is never superseded, nor is a change whose steps have yet to end: a hook may be
+   * working on the node's disk.
+   */
+  public Optional<Change> pendingChange(NodeStatus node) {
+    NodeChange state = forNode(node.id()).change();
+    return direction.isForward() && state.steps().isEmpty()
+        ? state.pending().map(change -> change.withDesiredStateOf(node))
+        : state.pending();
+  }
+
   /** Returns whether the node is being rolled back and has yet to be stopped for that. */
   public boolean awaitsRollback(int nodeId) {
     NodeChange state = forNode(nodeId).change();
@@ -235,9 +248,11 @@ public record RollHistory(
       return node.change().steps().remaining();
     }
     // A node that exited during its startup has had its hooks, and needs only another start.
+    // A correction may depend on the hooks to reach it.
     List<MaintenanceStep> failedSteps =
         node.change().pending().map(Change::steps).orElse(List.of());
     if (node.state() instanceof NodeState.NotRunning
+        && node.change().pending().filter(Change::isSuperseded).isEmpty()
         && failedSteps.stream().anyMatch(MaintenanceStep::isStartCommand)) {
       return List.of(MaintenanceStep.START);
     }
@@ -374,7 +389,8 @@ public record RollHistory(
         Failure.Type.UNCONFIRMED,
         Check.REGISTRATION,
         "is " + node.state().message(),
-        node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE));
+        node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE),
+        Optional.empty());
   }
 
   /**

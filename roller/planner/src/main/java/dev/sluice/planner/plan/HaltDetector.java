@@ -97,7 +97,7 @@ public final class HaltDetector {
   private Optional<HaltReason> checkRestartLoop(NodeAssessment node) {
     NodeHistory nodeHistory = history.forNode(node.nodeId());
     // A halt resets the attempts, after which the same reason may be tried once more.
-    if (nodeHistory.attempts().restarts().isEmpty()) {
+    if (nodeHistory.attemptsAt(node).restarts().isEmpty()) {
       return Optional.empty();
     }
     Optional<Restart> lastRestart =
@@ -128,7 +128,7 @@ public final class HaltDetector {
             instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
       return Optional.empty();
     }
-    Map<String, Integer> restarts = history.forNode(node.nodeId()).attempts().restarts();
+    Map<String, Integer> restarts = history.forNode(node.nodeId()).attemptsAt(node).restarts();
     return reasons.stream()
         .filter(reason -> restarts.getOrDefault(reason.kind(), 0) >= RollPolicy.MAX_ATTEMPTS)
         .findFirst()
@@ -152,7 +152,7 @@ public final class HaltDetector {
   }
 
   private Optional<HaltReason> checkReconfigurationLimit(NodeAssessment node) {
-    int attempts = history.forNode(node.nodeId()).attempts().updates();
+    int attempts = history.forNode(node.nodeId()).attemptsAt(node).updates();
     if (isSkipped(node)
         || attempts < RollPolicy.MAX_ATTEMPTS
         || !(node.requiredAction()

@@ -148,11 +148,11 @@ final class StageAssigner {
     return !operations.isEmpty()
         && !restartBegan
         && node.state().isServing()
-        && history.forNode(node.nodeId()).attempts().updates() < RollPolicy.MAX_ATTEMPTS;
+        && history.forNode(node.nodeId()).attemptsAt(node).updates() < RollPolicy.MAX_ATTEMPTS;
   }
 
   private void assignReconfiguration(NodeAssessment node) {
-    Optional<Instant> reconfiguredAt = history.forNode(node.nodeId()).attempts().updatedAt();
+    Optional<Instant> reconfiguredAt = history.forNode(node.nodeId()).attemptsAt(node).updatedAt();
     Duration timeout = policy.timeouts().reconfigurationTimeout();
     if (!node.state().isServing()) {
       block(node, stateBlockReason(node));

@@ -45,7 +45,7 @@ import java.util.TreeMap;
 public final class ChangeVerifier {
 
   /** How long a node that may be repaired can make no progress before it is. */
-  private static final Duration REPAIR_DELAY = Duration.ofSeconds(30);
+  public static final Duration REPAIR_DELAY = Duration.ofSeconds(30);
 
   /** The checks that a part of an incomplete update can already have broken. */
   private static final Set<Check> CLIENT_CHECKS =
@@ -113,7 +113,7 @@ public final class ChangeVerifier {
     this.before = history.forNode(node.id()).change();
     this.now = snapshot.now();
     this.process = node.platform().toOptional().map(PlatformStatus::since);
-    Change journaled = before.pending().orElseThrow();
+    Change journaled = history.pendingChange(node).orElseThrow();
     this.effect = findEffect(journaled, operations);
     // No earlier result is known to follow an update that has just taken effect.
     boolean justUpdated =
@@ -169,12 +169,35 @@ public final class ChangeVerifier {
         && !(state instanceof NodeState.NotRunning)) {
       state = new NodeState.Faulty(failedCheck.get());
     }
-    return new Verdict(
-        before instanceof NodeChange.Failed
-            ? Optional.empty()
-            : Optional.of(judge(findings, state, progress, failure)),
-        state,
-        failedCheck);
+    NodeEvent event = judge(findings, state, progress, failure);
+    boolean keepsFailure =
+        before instanceof NodeChange.Failed failed
+            && !endsFailure(failed.failure(), event, state, failure);
+    return new Verdict(keepsFailure ? Optional.empty() : Optional.of(event), state, failedCheck);
+  }
+
+  /**
+   * Returns whether a failed node is judged anew although nobody has asked for a retry. That takes
+   * a new fact, so that an unattended roller does not try the same thing again and again.
+   */
+  private boolean endsFailure(
+      Failure earlier, NodeEvent event, NodeState state, Optional<Failure> current) {
+    if (isServing() && !isSameProcess(earlier)) {
+      return true;
+    }
+    return switch (earlier.type()) {
+      case STORAGE_LOST -> false;
+      case CHECK_MISSING -> current.filter(failure -> failure.type() == earlier.type()).isEmpty();
+      case DEFECT, UNCONFIRMED ->
+          earlier.isOvercomeAt(state.milestone())
+              || (change.isSuperseded()
+                  && (event instanceof NodeEvent.RepairDue
+                      || (isServing() && earlier.type() == Failure.Type.DEFECT)));
+    };
+  }
+
+  private boolean isSameProcess(Failure earlier) {
+    return process.equals(Optional.of(earlier.process()));
   }
 
   private NodeEvent judge(
@@ -202,8 +225,8 @@ public final class ChangeVerifier {
           : unfinished;
     }
     if (effect == Effect.PARTIAL) {
-      // The update is sent again. After a halt, that may also correct a bad update.
-      boolean retried = change.retried() && !policy.skippedNodes().contains(node.id());
+      // The update is sent again. That may also correct a bad update.
+      boolean retried = change.allowsRepair() && !policy.skippedNodes().contains(node.id());
       Optional<Failure> cause =
           failure.or(
               () -> change.failure().filter(earlier -> earlier.type() == Failure.Type.DEFECT));
@@ -228,7 +251,22 @@ public final class ChangeVerifier {
         findings.result() instanceof CheckResult.Unconfirmed
             || (isCatchingUp(findings) && node.checks().lag().isEmpty());
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
-    if (mayRepair() && !unobserved && (down || hasElapsed(progress.progressAt(), REPAIR_DELAY))) {
+    // After a correction, a node that is where it failed before has had its time.
+    boolean stillFails =
+        change.isSuperseded()
+            && isServing()
+            && change
+                .failure()
+                .filter(
+                    earlier ->
+                        earlier.type() == Failure.Type.DEFECT
+                            && isSameProcess(earlier)
+                            && earlier.check() == findings.check()
+                            && !earlier.isOvercomeAt(state.milestone()))
+                .isPresent();
+    if (mayRepair()
+        && !unobserved
+        && (down || stillFails || hasElapsed(progress.progressAt(), REPAIR_DELAY))) {
       return Optional.of(new NodeEvent.RepairDue(change, progress));
     }
     if (!hasElapsed(progress.progressAt(), policy.timeouts().restartProgressTimeout())) {
@@ -242,16 +280,15 @@ public final class ChangeVerifier {
                 change.isUpdate() ? "update" : "restart",
                 PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now)),
                 state.message());
+    Failure.Type type = unconfirmed ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT;
+    Progress.Milestone stalledAt = isServing() ? state.milestone() : progress.furthest();
     return Optional.of(
-        new NodeEvent.CheckFailed(
-            change,
-            failure(
-                unconfirmed ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT, findings, cause)));
+        new NodeEvent.CheckFailed(change, failure(type, findings, cause, Optional.of(stalledAt))));
   }
 
   /** A restart would load an update that a rollback has not undone on this node. */
   private boolean mayRepair() {
-    return change.retried() && (!change.isUpdate() || history.direction().isForward());
+    return change.allowsRepair() && (!change.isUpdate() || history.direction().isForward());
   }
 
   private Findings check() {
@@ -531,23 +568,30 @@ public final class ChangeVerifier {
       case CheckResult.Failing(String cause)
           when hasElapsed(
               progress.failingSince().orElseThrow(), policy.timeouts().checkTimeout()) ->
-          Optional.of(failure(Failure.Type.DEFECT, findings, "failed verification: " + cause));
+          Optional.of(
+              failure(
+                  Failure.Type.DEFECT,
+                  findings,
+                  "failed verification: " + cause,
+                  Optional.empty()));
       case CheckResult.Failed(var type, String cause) ->
           Optional.of(
               failure(
                   type,
                   findings,
-                  type == Failure.Type.DEFECT ? "failed verification: " + cause : cause));
+                  type == Failure.Type.DEFECT ? "failed verification: " + cause : cause,
+                  Optional.empty()));
       default -> Optional.empty();
     };
   }
 
-  private Failure failure(Failure.Type type, Findings findings, String cause) {
+  private Failure failure(
+      Failure.Type type, Findings findings, String cause, Optional<Progress.Milestone> stalledAt) {
     Check check =
         type == Failure.Type.CHECK_MISSING
             ? new ClientChecks(node, change, policy).findMissing().firstKey()
             : findings.check();
-    return new Failure(type, check, cause, process.orElse(PlatformStatus.UNKNOWN_SINCE));
+    return new Failure(type, check, cause, process.orElse(PlatformStatus.UNKNOWN_SINCE), stalledAt);
   }
 
   private Optional<Progress.Watch> watch() {
@@ -572,7 +616,7 @@ public final class ChangeVerifier {
 
   private boolean hasNotBegun() {
     return observed instanceof NodeState.NotRunning
-        ? history.forNode(node.id()).isReplacing(process)
+        ? history.forNode(node.id()).isReplacing(process) && !change.isSuperseded()
         : observed instanceof NodeState.Ready;
   }
 

@@ -109,7 +109,8 @@ final class NodeConfigComparer {
                     votersChange && desired.voterIds().isEmpty()
                         ? Optional.of(Set.of())
                         : desired.voterIds(),
-                    ConfigDiff.destructiveOnPeers(desired, peers, catalog)))
+                    ConfigDiff.destructiveOnPeers(desired, peers, catalog),
+                    digest(desired)))
         .orElse(StartupConfig.UNCHANGED);
   }
 
@@ -150,6 +151,13 @@ final class NodeConfigComparer {
             .filter(time -> !time.isAfter(clock.instant()))
             .map(time -> time.plus(nodeClockLead)),
         history.restartedAt(nodeId, process.since()));
+  }
+
+  /** Hashes each secret slowly first, so that the result helps no guess at a secret. */
+  private String digest(DesiredConfig desired) {
+    var digests = new StringBuilder();
+    desired.values().forEach((key, value) -> digests.append(digest(key, value.strip())));
+    return pbkdf2(clusterId + digests, clusterId, 1);
   }
 
   /**

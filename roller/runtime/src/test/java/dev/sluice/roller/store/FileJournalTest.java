@@ -14,6 +14,7 @@ import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.change.Steps;
+import dev.sluice.planner.change.Target;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
@@ -78,7 +79,12 @@ class FileJournalTest {
           true,
           List.of(MaintenanceStep.values()));
   private static final Failure FAILURE =
-      new Failure(Failure.Type.STORAGE_LOST, Check.STORAGE, "lost its storage", NOW);
+      new Failure(
+          Failure.Type.STORAGE_LOST,
+          Check.STORAGE,
+          "lost its storage",
+          NOW,
+          Optional.of(Progress.Milestone.STARTING));
   private static final Change CHANGE =
       new Change(
           Optional.of(RESTART),
@@ -96,6 +102,7 @@ class FileJournalTest {
                   Map.of("log.retention.hours", "168")),
               new TreeMap<>(Map.of("app.properties", new CanaryStatus.Counts(5, 1, true))),
               true),
+          new Target("b", "digest", true),
           Optional.of(new ShutdownReport(false, "it was killed")),
           Optional.of(FAILURE),
           true);

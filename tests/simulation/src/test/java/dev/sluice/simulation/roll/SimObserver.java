@@ -262,8 +262,8 @@ final class SimObserver {
             : Observed.missing("no response"),
         responsive ? serverInfo(node, now) : ServerInfo.UNKNOWN,
         cluster.faults.missingVoters()
-            ? new StartupConfig(Optional.of(desiredVoters()), List.of())
-            : StartupConfig.UNCHANGED,
+            ? new StartupConfig(Optional.of(desiredVoters()), List.of(), cluster.desiredUpdate)
+            : new StartupConfig(Optional.empty(), List.of(), cluster.desiredUpdate),
         new NodeChecks(
             clientChecks.listeners(),
             clientChecks.canaries(),

@@ -1,0 +1,139 @@
+package dev.sluice.planner;
+
+import static dev.sluice.planner.MockCluster.replicas;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.policy.RollPolicy;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that correcting the desired state is enough to repair the node that a change broke. */
+class CorrectionTest {
+
+  private final MockCluster cluster =
+      MockCluster.create().brokers(1, 2, 3).topic("a", 2, replicas(1, 2, 3), 1, 2, 3).allOutdated();
+  private final RollTestDriver roll =
+      new RollTestDriver(
+          cluster,
+          RollPolicy.DEFAULT,
+          RollHistory.EMPTY.withSteps(List.of(MaintenanceStep.REPLACE_POD)));
+
+  @ParameterizedTest(name = "after the halt: {0}")
+  @ValueSource(booleans = {false, true})
+  void shouldReplaceCrashingPodAtFirstObservationOfCorrection(boolean halted) {
+    crashFirstNode();
+    if (halted) {
+      assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+    }
+
+    cluster.desiredRevision("1");
+
+    assertRepairsFirstNodeAtOnce();
+  }
+
+  @Test
+  void shouldReplacePodAfterAnyNumberOfWrongCorrections() {
+    crashFirstNode();
+
+    for (int revision = 3; revision < 3 + 2 * RollPolicy.MAX_ATTEMPTS; revision++) {
+      cluster.desiredRevision("" + revision);
+      assertRepairsFirstNodeAtOnce();
+      roll.runFor(Duration.ofMinutes(1));
+    }
+  }
+
+  @Test
+  void shouldReplacePodOnlyOnceForOneCorrection() {
+    crashFirstNode();
+    cluster.desiredRevision("3");
+
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+    assertThat(roll.finish().restartOrder()).containsExactly(1, 1);
+  }
+
+  @Test
+  void shouldReplaceCrashingPodOnRestartRequest() {
+    crashFirstNode();
+
+    cluster.requestRestart("the Secret is fixed", 1);
+
+    assertRepairsFirstNodeAtOnce();
+  }
+
+  @Test
+  void shouldRestartNodeThatFailedCheckAtFirstObservationOfCorrection() {
+    roll.step();
+    cluster.brokenListeners(1, "CLIENT");
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+
+    cluster.desiredRevision("1");
+
+    assertRepairsFirstNodeAtOnce();
+  }
+
+  /** Kafka unfences a broker only after log recovery, so no probe is needed to rule that out. */
+  @Test
+  void shouldReplacePodWhoseReadinessProbeIsWrong() {
+    cluster.neverReadyAgain(1).agentUnavailable(1);
+    roll.runFor(Duration.ofMinutes(1));
+
+    cluster.desiredRevision("1");
+
+    assertRepairsFirstNodeAtOnce();
+  }
+
+  @Test
+  void shouldLeaveNodeInLogRecoveryAlone() {
+    roll.step();
+    cluster.recovering(1, 3, 9).unresponsive(1).fenced(true, 1).shrinkIsr("a", 1);
+    roll.runFor(Duration.ofMinutes(1));
+
+    cluster.desiredRevision("1");
+
+    assertThat(roll.finish().restartOrder()).containsExactly(1);
+  }
+
+  @Test
+  void shouldNotRestartNodeThatLostItsStorage() {
+    roll.step();
+    cluster.storage(1, MockCluster.storageReport("new"));
+    roll.finish();
+
+    cluster.desiredRevision("1");
+
+    assertThat(roll.finish().lastMessage()).contains("node 1 lost its storage");
+    assertThat(roll.restartOrder()).containsExactly(1);
+  }
+
+  @Test
+  void shouldContinueWithoutRetryOnceSlowNodeMakesProgress() {
+    roll.step();
+    cluster.shrinkIsr("a", 1);
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+
+    cluster.expandIsr("a", 1);
+
+    assertThat(roll.finish().isDone()).isTrue();
+    assertThat(roll.restartOrder()).containsExactly(1, 2, 3);
+  }
+
+  private void crashFirstNode() {
+    cluster.staysDown(1);
+    roll.step();
+    cluster.unresponsive(1).shrinkIsr("a", 1);
+    roll.runFor(Duration.ofMinutes(1));
+  }
+
+  private void assertRepairsFirstNodeAtOnce() {
+    assertThat(roll.step())
+        .isInstanceOfSatisfying(
+            RollDecision.Execute.class, batch -> assertThat(batch.targets()).containsOnlyKeys(1));
+  }
+}
