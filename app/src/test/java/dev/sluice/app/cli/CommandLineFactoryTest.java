@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -436,7 +435,8 @@ class CommandLineFactoryTest {
     Files.writeString(
         Files.createDirectory(directory.resolve(clusterId)).resolve("journal.jsonl"),
         JournalCodec.encode(
-                new JournalEntry.Request(Instant.EPOCH, Optional.of(clusterId), Set.of(), Map.of()))
+                new JournalEntry.Request(
+                    Instant.EPOCH, Optional.of(clusterId), Set.of(), Optional.empty()))
             + "\n");
   }
 }

@@ -126,7 +126,8 @@ class DashboardRollTest {
 
       var halt = awaitDecision(RollDecision.Halt.class::isInstance);
       var logTails = new TreeMap<>(Map.of(1, List.of("ERROR <b>Disk error</b> in /var/lib/kafka")));
-      tracker.onRollEnded(new RollOutcome.Halted((RollDecision.Halt) halt, logTails, List.of()));
+      tracker.onRollEnded(
+          new RollOutcome.Halted((RollDecision.Halt) halt, logTails, List.of(), ""));
       browser.awaitText(".roll-log", "ERROR <b>Disk error</b>");
       assertThat(browser.text("[data-roll]")).isEqualTo("halted");
       assertThat(browser.text(".roll-problem .notice"))
@@ -198,7 +199,7 @@ class DashboardRollTest {
       verifyLayout(browser, "roll-failing-check");
 
       var failed = (RollDecision.Halt) awaitDecision(RollDecision.Halt.class::isInstance);
-      var cause = ((HaltReason.RestartFailed) failed.reason()).problem();
+      var cause = ((HaltReason.RestartFailed) failed.reason()).message();
       deadListenerIds.clear();
       var halt =
           new RollDecision.Halt(
@@ -206,7 +207,7 @@ class DashboardRollTest {
               Planner.assess(observe(Set.of()).snapshot(), RollHistory.EMPTY, policy),
               new HaltReason.RolledBack(new TreeMap<>(Map.of(nodeId, cause)), false, List.of()));
       tracker.onDecision(observe(Set.of()), halt);
-      tracker.onRollEnded(new RollOutcome.Halted(halt, new TreeMap<>(), List.of()));
+      tracker.onRollEnded(new RollOutcome.Halted(halt, new TreeMap<>(), List.of(), ""));
       browser.awaitText("[data-roll]", "rolled back");
       assertThat(browser.text(".roll-problem"))
           .startsWith("Node " + nodeId + " failed verification");
@@ -292,7 +293,7 @@ class DashboardRollTest {
   /** Advances until the running batch is verified, without starting the next one. */
   private void completeBatch() {
     var next = awaitDecision(decision -> !(decision instanceof RollDecision.Wait));
-    history = history.after(new RollDecision.Done(now, next.nodes(), List.of()));
+    history = history.after(new RollDecision.Done(now, next.nodes(), List.of(), List.of()));
   }
 
   private RollDecision awaitDecision(Predicate<RollDecision> expected) {
@@ -390,7 +391,7 @@ class DashboardRollTest {
         base.maintenanceWindows(),
         base.configApprovals(),
         base.expectedVersion(),
-        new VerifyPolicy(soak, Set.of(), false, Set.of()));
+        new VerifyPolicy(soak, Set.of(), false));
   }
 
   private PartitionTable partitions(Set<Integer> downNodeIds) {

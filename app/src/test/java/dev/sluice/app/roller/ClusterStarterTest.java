@@ -175,7 +175,8 @@ class ClusterStarterTest {
   private void journalUnfinished(MaintenanceStep step) throws IOException {
     try (var journal = store.openJournal()) {
       journal.append(
-          new JournalEntry.Request(Instant.EPOCH, Optional.of("patch"), Set.of(), Map.of()));
+          new JournalEntry.Request(
+              Instant.EPOCH, Optional.of("patch"), Set.of(), Optional.empty()));
       var steps = new Steps(List.of(step), Steps.Status.FAILED, Instant.EPOCH, "a test");
       var node = NodeHistory.EMPTY.with(new NodeChange.Preparing(steps, Optional.empty()));
       journal.checkpoint(

@@ -11,12 +11,14 @@ import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
+import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.kubernetes.observe.KubernetesDesiredConfigSource;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.observe.PodWatcher;
 import dev.sluice.kubernetes.restart.RestartApprover;
 import dev.sluice.kubernetes.restart.RollEventPublisher;
 import dev.sluice.roller.Platform;
+import dev.sluice.roller.RemedyFormat;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.DesiredConfigSource;
@@ -27,6 +29,7 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -171,6 +174,17 @@ public final class KubernetesRollContext implements AutoCloseable {
 
   public ConfigMapJournal openJournal(String clusterId) throws IOException {
     return ConfigMapJournal.open(api, clusterId);
+  }
+
+  /** Returns the remedies of a halt as commands for this namespace and its present pods. */
+  RemedyFormat remedies(String clusterId) throws IOException, InterruptedException {
+    PodSetSnapshot pods = reader.read();
+    Map<Integer, String> names = new HashMap<>();
+    for (RollNode node : pods.nodes()) {
+      pods.podNameOf(node.id()).ifPresent(name -> names.put(node.id(), name));
+    }
+    return new KubectlRemedies(
+        api.namespace(), ResourceNames.forCluster(clusterId), id -> names.getOrDefault(id, "POD"));
   }
 
   /** Returns the values of address placeholders other than {@code {id}}. */

@@ -195,7 +195,8 @@ class KubernetesRollContextTest {
   }
 
   private static RollOutcome finished() {
-    return new RollOutcome.Finished(new RollDecision.Done(Instant.now(), List.of(), List.of()));
+    return new RollOutcome.Finished(
+        new RollDecision.Done(Instant.now(), List.of(), List.of(), List.of()));
   }
 
   private static RollDecision.Execute restartBatch(String desired) {

@@ -8,8 +8,7 @@ import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.kubernetes.restart.RollEventPublisher;
 import dev.sluice.planner.journal.JournalEntry;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.journal.UnfinishedRoll;
+import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
@@ -21,7 +20,6 @@ import dev.sluice.roller.RollOutcome;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -117,9 +115,9 @@ final class PodRollHarness {
       var unfinished = journal.unfinishedRoll();
       if (unfinished.isEmpty()) {
         journal.append(
-            new JournalEntry.Request(Instant.now(), Optional.empty(), Set.of(), Map.of()));
+            new JournalEntry.Request(Instant.now(), Optional.empty(), Set.of(), Optional.empty()));
       }
-      return loop.run(unfinished.map(UnfinishedRoll::history).orElse(RollHistory.EMPTY), POLICY);
+      return loop.run(journal.replay().historyFor(true, Resolution.RETRY, Set.of()), POLICY);
     }
   }
 

@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
@@ -136,12 +135,14 @@ class RealPodRollTest {
     }
     other.tryAcquire(lossReasons::add).orElseThrow().close();
 
-    var request = new JournalEntry.Request(Instant.EPOCH, Optional.empty(), Set.of(), Map.of());
+    var request =
+        new JournalEntry.Request(Instant.EPOCH, Optional.empty(), Set.of(), Optional.empty());
     ConfigMapJournal.open(cluster.api(), "c").append(request);
     var firstJournal = ConfigMapJournal.open(cluster.api(), "c");
     var secondJournal = ConfigMapJournal.open(cluster.api(), "c");
     firstJournal.append(
-        new JournalEntry.Request(Instant.EPOCH, Optional.of("another"), Set.of(), Map.of()));
+        new JournalEntry.Request(
+            Instant.EPOCH, Optional.of("another"), Set.of(), Optional.empty()));
     assertThatThrownBy(() -> secondJournal.append(request))
         .isInstanceOf(UncheckedIOException.class);
   }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.kubernetes.model.Annotations;
+import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
@@ -13,7 +15,7 @@ import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.journal.JournalEntry;
-import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
@@ -32,6 +34,7 @@ import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.Reassignments;
 import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.planner.observe.StartupConfig;
+import dev.sluice.planner.observe.StorageReport;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollActionExecutor;
@@ -43,6 +46,7 @@ import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.status.RollStatusTracker;
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,6 +58,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -91,6 +96,10 @@ class RollControllerHaltTest {
   private final Map<Integer, String> limits = new HashMap<>();
 
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+  private final Reconciler reconciler =
+      new Reconciler(tracker, new RollControllerHealth(() -> now));
+  private String storageId = "disk";
+  private int runs;
   private String desiredRevision = "b";
   private String desiredLimit = DEFAULT_LIMIT;
   private boolean canaryDenied;
@@ -191,12 +200,64 @@ class RollControllerHaltTest {
 
     assertThat(restartedIds).isEmpty();
     assertThat(decision().message()).startsWith("halted: the canary ");
-    assertThat(openJournal().entries()).filteredOn(JournalEntry.Halt.class::isInstance).hasSize(1);
 
     canaryDenied = false;
     reconcileRepeatedly();
 
     assertThat(restartedIds).containsExactly(0, 1, 2);
+  }
+
+  @Test
+  void shouldReportHaltOnceAndRetryOnceForEachAnnotation() throws Exception {
+    defectOfNewPods = Optional.of(Defect.DEAD_LISTENER);
+    reconcileRepeatedly();
+    assertThat(runs).isOne();
+
+    runRemedy(Annotations.RETRY);
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).containsExactly(0, 0);
+    assertThat(decision()).isInstanceOf(RollDecision.Halt.class);
+  }
+
+  @Test
+  void shouldAcceptLostStorageOnlyByAnnotationThatHaltNames() throws Exception {
+    storageId = "empty";
+    reconcileRepeatedly();
+    assertThat(haltMessage())
+        .contains("node 0 lost its storage", "kubectl delete pod kafka-0 -n ns");
+    annotateJournal(Annotations.RETRY, "true");
+    reconcileRepeatedly();
+    annotateJournal(Annotations.WAIVE, "storage-0-000000");
+    reconcileRepeatedly();
+    assertThat(restartedIds).containsExactly(0);
+
+    runRemedy(Annotations.WAIVE);
+    reconcileRepeatedly();
+
+    assertThat(restartedIds).containsExactly(0, 1, 2);
+    assertThat(openJournal().entries().getLast().toString())
+        .contains("waiver: node 0 lost its storage");
+  }
+
+  private String haltMessage() throws Exception {
+    return openJournal().unfinishedRoll().flatMap(UnfinishedRoll::halt).orElseThrow();
+  }
+
+  /** Sets an annotation as the command in the halt's message does. */
+  private void runRemedy(String annotation) throws Exception {
+    var command =
+        Pattern.compile(
+                "kubectl annotate configmap journal -n ns --overwrite " + annotation + "=([^']+)'")
+            .matcher(haltMessage());
+    assertThat(command.find()).as(haltMessage()).isTrue();
+    annotateJournal(annotation, command.group(1));
+  }
+
+  private void annotateJournal(String key, String value) throws Exception {
+    var api = new NamespacedApi(client, SimKubelet.NAMESPACE);
+    var journal = api.get(ConfigMap.class, ResourceNames.forCluster("c")).orElseThrow();
+    api.update(journal.edit().editMetadata().addToAnnotations(key, value).endMetadata().build());
   }
 
   private RollDecision decision() {
@@ -210,8 +271,7 @@ class RollControllerHaltTest {
   private void reconcileRepeatedly() throws Exception {
     for (int i = 0; i < 3; i++) {
       var journal = openJournal();
-      RollController.reconcile(
-          journal, new SimRoller(journal), tracker, new RollControllerHealth(() -> now));
+      reconciler.reconcile(journal, new SimRoller(journal));
     }
   }
 
@@ -262,19 +322,32 @@ class RollControllerHaltTest {
             ? Optional.of("rejected")
             : failure(id, Defect.CANARY_ERRORS);
     var since = error.isPresent() ? pod(id).startedAt() : now;
-    return NodeChecks.NONE.withClients(
-        Observed.known(
-            new ListenerReport(List.of(listener), Optional.empty(), Optional.empty()), now),
-        List.of(
-            new CanaryStatus(
-                "client.properties",
-                now,
-                CanaryStatus.Route.OWN_BROKER,
-                new CanaryStatus.Counts(canaryDenied ? 0 : 4 * now.getEpochSecond(), 0, false),
-                error,
-                since)),
-        Optional.of(
-            Observed.known(new NodeChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)));
+    var directory =
+        new StorageReport.Directory(
+            "/data", Optional.of(id == 0 && pods.containsKey(0) ? storageId : "disk"), true);
+    var storage =
+        Observed.known(new StorageReport(List.of(directory), List.of(), 0, Map.of()), now);
+    return new NodeChecks(
+            NodeChecks.NONE.listeners(),
+            List.of(),
+            Optional.empty(),
+            storage,
+            Optional.empty(),
+            Optional.empty(),
+            NodeChecks.NONE.coordinatorsLoaded())
+        .withClients(
+            Observed.known(
+                new ListenerReport(List.of(listener), Optional.empty(), Optional.empty()), now),
+            List.of(
+                new CanaryStatus(
+                    "client.properties",
+                    now,
+                    CanaryStatus.Route.OWN_BROKER,
+                    new CanaryStatus.Counts(canaryDenied ? 0 : 4 * now.getEpochSecond(), 0, false),
+                    error,
+                    since)),
+            Optional.of(
+                Observed.known(new NodeChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)));
   }
 
   private ConfigDiff configDiff(int id) {
@@ -314,7 +387,7 @@ class RollControllerHaltTest {
         new StartupConfig(Optional.empty(), List.of(), desiredLimit));
   }
 
-  private final class SimRoller implements RollController.Roller, RollActionExecutor, StepExecutor {
+  private final class SimRoller implements Reconciler.Roller, RollActionExecutor, StepExecutor {
     private final ConfigMapJournal journal;
 
     SimRoller(ConfigMapJournal journal) {
@@ -322,9 +395,13 @@ class RollControllerHaltTest {
     }
 
     @Override
-    public RollDecision nextDecision(RollListener observer) {
+    public RollDecision nextDecision(RollOptions options, RollListener observer) {
       var observation = observe(false);
-      var decision = Planner.decide(observation.snapshot(), RollHistory.EMPTY, POLICY);
+      var decision =
+          Planner.decide(
+              observation.snapshot(),
+              RollRunner.initialHistory(journal.replay(), options, POLICY),
+              POLICY);
       observer.onDecision(observation, decision);
       return decision;
     }
@@ -332,12 +409,17 @@ class RollControllerHaltTest {
     @Override
     public RollOutcome run(RollOptions options) throws InterruptedException {
       var unfinished = journal.unfinishedRoll();
-      var history = RollRunner.initialHistory(unfinished, options, POLICY);
+      var history = RollRunner.initialHistory(journal.replay(), options, POLICY);
+      runs++;
       if (unfinished.isEmpty()) {
         journal.append(
-            new JournalEntry.Request(now, options.reason(), options.nodeIds(), Map.of()));
+            new JournalEntry.Request(now, options.reason(), options.nodeIds(), Optional.empty()));
       }
-      var config = new RollLoopConfig(Duration.ZERO, Optional.empty());
+      var config =
+          new RollLoopConfig(
+              Duration.ZERO,
+              Optional.empty(),
+              new KubectlRemedies("ns", "journal", id -> "kafka-" + id));
       return new RollLoop((_, _) -> observe(true), this, journal, tracker, config)
           .run(history, POLICY);
     }

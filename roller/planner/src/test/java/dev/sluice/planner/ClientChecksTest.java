@@ -4,6 +4,9 @@ import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
@@ -22,6 +25,7 @@ import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.policy.VerifyPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -37,7 +41,16 @@ class ClientChecksTest {
   private static final Duration BLIP = CHECK_TIMEOUT.minus(RollTestDriver.POLL_INTERVAL);
   private static final Duration SOAK = Duration.ofMinutes(30);
   private static final RollPolicy SOAKING =
-      RollPolicy.DEFAULT.withVerify(new VerifyPolicy(SOAK, Set.of(), false, Set.of()));
+      RollPolicy.DEFAULT.withVerify(new VerifyPolicy(SOAK, Set.of(), false));
+
+  private static final NodeHistory REVERTED =
+      new NodeHistory(
+          new NodeChange.Untouched(),
+          NodeHistory.Attempts.NONE,
+          Progress.NONE,
+          Optional.empty(),
+          true,
+          List.of());
 
   private final MockCluster cluster =
       MockCluster.create()
@@ -121,8 +134,7 @@ class ClientChecksTest {
   @Test
   void shouldIgnoreOnlyNamedListener() {
     var policy =
-        RollPolicy.DEFAULT.withVerify(
-            new VerifyPolicy(Duration.ZERO, Set.of("client"), false, Set.of()));
+        RollPolicy.DEFAULT.withVerify(new VerifyPolicy(Duration.ZERO, Set.of("client"), false));
     var roll = RollTestDriver.begin(cluster, policy);
     cluster.brokenListeners(1, "CLIENT", "INTERNAL");
 
@@ -169,7 +181,7 @@ class ClientChecksTest {
   void shouldHoldRepairToListenersFromBeforeFirstRestart(boolean sameRoll) {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.brokenListeners(1, "CLIENT");
-    RollHistory halted = roll.finish().history.afterHalt();
+    RollHistory halted = roll.finish().history.afterRetry();
 
     var repair =
         new RollTestDriver(cluster, RollPolicy.DEFAULT, sameRoll ? halted : halted.forNextRoll())
@@ -318,7 +330,9 @@ class ClientChecksTest {
   void shouldSoakNextNodeTooIfFirstWasRolledBackInPreviousRoll() {
     var roll =
         new RollTestDriver(
-            cluster.allOutdated(), SOAKING, RollHistory.EMPTY.withReverted(Set.of(1)));
+            cluster.allOutdated(),
+            SOAKING,
+            RollHistory.EMPTY.withNodes(Map.of(1, REVERTED), Optional.empty()));
 
     assertThat(soakedNodes(roll.finish())).containsExactly(1, 2);
   }
@@ -361,7 +375,7 @@ class ClientChecksTest {
 
     assertThat(roll.haltReason()).isInstanceOf(HaltReason.Incidents.class);
     cluster.canaryFails(false, 3);
-    assertThat(soakedNodes(roll.resume().finish())).startsWith(1);
+    assertThat(soakedNodes(roll.resumeWithWaivers().finish())).startsWith(1);
   }
 
   @Test
@@ -419,17 +433,17 @@ class ClientChecksTest {
   void shouldRequireChecksOfEarlierRunUnlessTheyAreWaived(boolean sameRoll) {
     var first = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.canaryFails(true, 1);
-    RollHistory history = first.finish().history.afterHalt();
+    RollHistory history = first.finish().history.afterRetry();
     history = sameRoll ? history : history.forNextRoll();
     cluster.withoutCanaryAndHook();
 
     var unchecked = new RollTestDriver(cluster, RollPolicy.DEFAULT, history).finish();
-    assertThat(unchecked.lastMessage()).contains("--canary client.properties", "--waive canary");
+    assertThat(unchecked.lastMessage()).contains("--canary client.properties");
     assertThat(unchecked.resume().finish().actions).isEmpty();
-    assertThat(new RollTestDriver(cluster, waiving(Check.CANARY), history).finish().lastMessage())
-        .contains("--waive hook");
+    var withoutCanary = unchecked.resumeWithWaivers().finish();
+    assertThat(withoutCanary.lastMessage()).contains("--verify-command");
 
-    var waived = new RollTestDriver(cluster, waiving(Check.CANARY, Check.HOOK), history).finish();
+    var waived = withoutCanary.resumeWithWaivers().finish();
     assertThat(waived.isDone()).isTrue();
     assertThat(UnverifiedChecks.describe(waived.lastDecision().nodes()))
         .containsExactly(
@@ -442,10 +456,10 @@ class ClientChecksTest {
         RollTestDriver.run(cluster, RollPolicy.DEFAULT.withExpectedVersion(Optional.of("4.5")));
 
     assertThat(
-            new RollTestDriver(cluster, RollPolicy.DEFAULT, first.history.afterHalt())
+            new RollTestDriver(cluster, RollPolicy.DEFAULT, first.history.afterRetry())
                 .finish()
                 .lastMessage())
-        .contains("--waive version");
+        .contains("--expect-version");
   }
 
   @Test
@@ -465,11 +479,6 @@ class ClientChecksTest {
     cluster.started(1).expandIsr("a", 1).canaryFails(false, 3);
 
     assertThat(roll.finish().isDone()).isTrue();
-  }
-
-  private static RollPolicy waiving(Check... checks) {
-    return RollPolicy.DEFAULT.withVerify(
-        new VerifyPolicy(Duration.ZERO, Set.of(), false, Set.of(checks)));
   }
 
   private static List<Integer> soakedNodes(RollTestDriver roll) {

@@ -14,9 +14,9 @@ import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.planner.config.DesiredConfig;
-import dev.sluice.planner.journal.HaltSnapshot;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.KnownHalt;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import java.util.List;
@@ -190,10 +190,10 @@ class ConfigApprovalChecksTest {
   void shouldEndHaltOnceChangeIsApproved() {
     file.put(HOURS, "1");
     var halt = (RollDecision.Halt) decide();
-    HaltSnapshot haltSnapshot = HaltSnapshot.of(halt.reason(), halt);
-    assertThat(haltSnapshot.isResolved(decide())).isFalse();
+    var known = new KnownHalt(halt.reason());
+    assertThat(known.follows(decide())).isTrue();
     approve(Set.of(), Set.of(HOURS));
-    assertThat(haltSnapshot.isResolved(decide())).isTrue();
+    assertThat(known.follows(decide())).isFalse();
   }
 
   @ParameterizedTest
@@ -235,7 +235,7 @@ class ConfigApprovalChecksTest {
     fileChanges = new ConfigFileChanges.Undetermined();
     assertThat(decide().message())
         .startsWith("halted")
-        .contains("[1]", "super.users", "--reason", "configuration.ignored");
+        .contains("[1]", "super.users", "restart the nodes once", "configuration.ignored");
     cluster.allOutdated();
     assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
   }

@@ -48,7 +48,7 @@ class FirstBrokerTest {
 
   @Test
   void shouldStartAloneAgainAfterHalt() {
-    RollHistory halted = cluster.passFirstBroker().afterHalt();
+    RollHistory halted = cluster.passFirstBroker().afterRetry();
 
     assertThat(new RollTestDriver(cluster, PARALLEL, halted).finish().batches)
         .containsExactly(List.of(1), List.of(2, 3, 4));

@@ -172,7 +172,8 @@ class HealthTrackerTest {
     regression.accept(cluster);
 
     assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
-    assertThat(roll.resume().finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
+    assertThat(roll.resumeWithWaivers().finish().haltReason())
+        .isInstanceOf(HaltReason.ClusterDegraded.class);
   }
 
   @Test
@@ -223,7 +224,8 @@ class HealthTrackerTest {
         .as("recovered, but not accepted")
         .isTrue();
 
-    RollTestDriver resumed = roll.resume().finish();
+    assertThat(roll.resume().finish().restartOrder()).isEmpty();
+    RollTestDriver resumed = roll.resumeWithWaivers().finish();
     assertThat(resumed.restartOrder()).containsExactly(2);
     assertThat(resumed.isDone()).isTrue();
   }

@@ -3,8 +3,8 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.journal.HaltSnapshot;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.KnownHalt;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.observe.ClusterSnapshot;
@@ -80,9 +80,9 @@ class PartitionVisibilityTest {
   @Test
   void shouldStayHaltedUntilAclsAreGranted() {
     var halt = (RollDecision.Halt) decide(DENIED);
-    var haltSnapshot = HaltSnapshot.of(halt.reason(), halt);
-    assertThat(haltSnapshot.isResolved(decide(DENIED))).isFalse();
-    assertThat(haltSnapshot.isResolved(decide(PartitionVisibility.COMPLETE))).isTrue();
+    var known = new KnownHalt(halt.reason());
+    assertThat(known.follows(decide(DENIED))).isTrue();
+    assertThat(known.follows(decide(PartitionVisibility.COMPLETE))).isFalse();
   }
 
   private RollDecision decide(PartitionVisibility visibility) {

@@ -159,7 +159,7 @@ class RepairTest {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     defect.run();
     assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
-    return roll.history.afterHalt();
+    return roll.history.afterRetry();
   }
 
   private RollTestDriver nextRun(RollHistory history) {

@@ -76,7 +76,15 @@ final class RollTestDriver {
 
   /** Returns the next run of this halted roll. */
   RollTestDriver resume() {
-    return new RollTestDriver(cluster, policy, history.afterHalt());
+    return new RollTestDriver(cluster, policy, history.afterRetry());
+  }
+
+  /**
+   * Returns the next run of this halted roll, with a waiver for everything that it offers one for.
+   */
+  RollTestDriver resumeWithWaivers() {
+    return new RollTestDriver(
+        cluster, policy, history.afterWaivers(history.waivable().keySet()).afterRetry());
   }
 
   /** Continues until the roll completes or halts. */

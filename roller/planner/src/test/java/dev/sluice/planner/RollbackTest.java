@@ -247,7 +247,7 @@ class RollbackTest {
             ZoneOffset.UTC);
     policy =
         TestPolicies.withMaintenanceWindows(policy, List.of(window))
-            .withVerify(new VerifyPolicy(Duration.ofDays(1), Set.of(), false, Set.of()));
+            .withVerify(new VerifyPolicy(Duration.ofDays(1), Set.of(), false));
     breakUntilRollback(cluster -> cluster.brokenListeners(1, "CLIENT"));
 
     rolledBack();
@@ -257,7 +257,7 @@ class RollbackTest {
 
   @Test
   void shouldFinishSoakWhenAfterReadyHookIsRetried() {
-    policy = policy.withVerify(new VerifyPolicy(Duration.ofMinutes(1), Set.of(), false, Set.of()));
+    policy = policy.withVerify(new VerifyPolicy(Duration.ofMinutes(1), Set.of(), false));
     failingCommands.add("AFTER_READY 1");
     assertThat(halt()).isInstanceOf(HaltReason.StepsFailed.class);
     failingCommands.clear();
@@ -395,7 +395,7 @@ class RollbackTest {
   private HaltReason halt() {
     RollDecision decision = run();
     assertThat(decision).isInstanceOf(RollDecision.Halt.class);
-    history = history.afterHalt();
+    history = history.afterRetry();
     return ((RollDecision.Halt) decision).reason();
   }
 

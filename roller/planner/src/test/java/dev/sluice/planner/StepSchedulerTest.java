@@ -81,7 +81,7 @@ class StepSchedulerTest {
     RollDecision halt = decide();
     assertThat(halt).isInstanceOf(RollDecision.Halt.class);
 
-    history = history.after(halt).afterHalt();
+    history = history.after(halt).afterRetry();
     history = history.after(decide());
 
     assertThat(node().remaining()).containsExactly(MaintenanceStep.START);
@@ -121,7 +121,7 @@ class StepSchedulerTest {
   @Test
   void shouldKeepRestartTimeOnResume() {
     var later = cluster.advanceTime(Duration.ofHours(1)).snapshot().now();
-    var resumed = history.afterHalt();
+    var resumed = history.afterRetry();
 
     assertThat(resumed.restartedAt(0, later)).isEqualTo(history.lastActionAt());
   }
@@ -129,7 +129,8 @@ class StepSchedulerTest {
   @Test
   void shouldRefuseRollThatAbandonsHook() {
     var request = new RollRequest(MockCluster.START, Optional.empty(), Set.of());
-    var roll = new UnfinishedRoll(request, history.afterHalt(), MockCluster.START);
+    var roll =
+        new UnfinishedRoll(request, history.afterRetry(), MockCluster.START, Optional.empty());
     var withoutHook = STEPS.stream().filter(step -> !step.isHook()).toList();
 
     assertThat(roll.canBeAbandoned()).isFalse();

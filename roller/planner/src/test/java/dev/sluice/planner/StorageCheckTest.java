@@ -30,7 +30,7 @@ class StorageCheckTest {
   private static final Log ONLY_COPY = new Log("single", "id1", 0, 4, 100, true);
   private static final Log REPLICATED = new Log("a", "id2", 0, 4, 500, false);
   private static final RollPolicy EPHEMERAL =
-      RollPolicy.DEFAULT.withVerify(new VerifyPolicy(Duration.ZERO, Set.of(), true, Set.of()));
+      RollPolicy.DEFAULT.withVerify(new VerifyPolicy(Duration.ZERO, Set.of(), true));
 
   private final MockCluster cluster =
       MockCluster.create()
@@ -77,7 +77,7 @@ class StorageCheckTest {
     var roll = restartWith(RollPolicy.DEFAULT, storageReport("disk", REPLICATED.withEndOffset(7)));
     assertLost(roll, "a-0 lacks offsets 7 to 499");
     cluster.storage(1, storageReport("disk", REPLICATED));
-    RollHistory halted = roll.history.afterHalt();
+    RollHistory halted = roll.history.afterRetry();
 
     var rerun =
         new RollTestDriver(cluster, RollPolicy.DEFAULT, sameRoll ? halted : halted.forNextRoll())
@@ -161,7 +161,7 @@ class StorageCheckTest {
     assertThat(roll.isDone()).as(roll.lastMessage()).isEqualTo(harmless);
     var approved =
         RollPolicy.DEFAULT.withConfigApprovals(new ConfigApprovals(Set.of(), Set.of(key)));
-    assertThat(new RollTestDriver(cluster, approved, roll.history.afterHalt()).finish().isDone())
+    assertThat(new RollTestDriver(cluster, approved, roll.history.afterRetry()).finish().isDone())
         .isTrue();
   }
 

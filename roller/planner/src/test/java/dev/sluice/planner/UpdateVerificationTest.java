@@ -62,8 +62,7 @@ class UpdateVerificationTest {
 
     var roll =
         RollTestDriver.run(
-            cluster,
-            RollPolicy.DEFAULT.withVerify(new VerifyPolicy(soak, Set.of(), false, Set.of())));
+            cluster, RollPolicy.DEFAULT.withVerify(new VerifyPolicy(soak, Set.of(), false)));
 
     assertThat(roll.isDone()).isTrue();
     assertThat(List.of(roll.actions.getLast().time(), cluster.now))
@@ -192,6 +191,6 @@ class UpdateVerificationTest {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     defect.run();
     assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
-    return roll.history.afterHalt();
+    return roll.history.afterRetry();
   }
 }

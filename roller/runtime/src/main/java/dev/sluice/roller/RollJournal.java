@@ -1,13 +1,13 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * A write-ahead log that allows a roll to resume after the roller exits.
@@ -17,12 +17,12 @@ import java.util.Set;
  */
 public interface RollJournal extends Closeable {
 
-  /** Returns the latest roll unless it finished. */
-  Optional<UnfinishedRoll> unfinishedRoll();
+  /** Returns the replay of all entries so far. Only the journal may add to it. */
+  JournalReplay replay();
 
-  /** Returns the nodes that the latest roll rolled back, if it ended that way. */
-  default Set<Integer> revertedNodes() {
-    return Set.of();
+  /** Returns the latest roll unless it finished. */
+  default Optional<UnfinishedRoll> unfinishedRoll() {
+    return replay().unfinishedRoll();
   }
 
   /** Returns the dynamic configs that Sluice set in any roll of this cluster. */

@@ -7,6 +7,7 @@ import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
@@ -100,16 +101,23 @@ public final class RollLoop {
       history = steps.advance(stepResults, observation.snapshot(), history, policy);
       reportRollbacks(beforeSteps, history);
 
-      RollDecision decision =
-          haltIfActionWasDenied(Planner.decide(observation.snapshot(), history, policy), history);
+      RollDecision decision = Planner.decide(observation.snapshot(), history, policy);
+      List<String> deniedAcls = executor.pollMissingAcls();
+      if (!deniedAcls.isEmpty()) {
+        // If a denied update counted as an attempt, the planner would go on to restart the node.
+        history = history.withoutUpdateAttempts();
+        decision = haltForDeniedUpdate(deniedAcls, decision, history);
+      }
       LOG.debug("{}", decision.message());
       publishPlan(observation, history, policy);
       listener.onDecision(observation, decision);
       maybeElectPreferredLeaders(observation, decision);
+      List<Incident> incidents = history.health().incidents();
       if (!(decision instanceof RollDecision.Execute)) {
         history = history.after(decision);
         save(history, decision.time());
       }
+      Instant now = decision.time();
       boolean forward = history.direction().isForward();
       switch (decision) {
         case RollDecision.Done done -> {
@@ -118,14 +126,17 @@ public final class RollLoop {
         case RollDecision.Halt halt -> {
           return complete(
               new RollOutcome.Halted(
-                  halt, collectLogTails(halt.reason().condition()), history.health().incidents()),
+                  halt,
+                  collectLogTails(halt.reason().condition()),
+                  incidents,
+                  config.remedies().describeAll(halt.reason())),
               decision.time());
         }
-        case RollDecision.Wait hold when canStop(hold) && shouldStop(decision.time(), forward) -> {
+        case RollDecision.Wait hold when canStop(hold) && shouldStop(now, forward) -> {
           return complete(stopped(history), decision.time());
         }
         case RollDecision.Wait _ -> awaitNextPoll(startNanos);
-        case RollDecision.Execute _ when shouldStop(decision.time(), forward) -> {
+        case RollDecision.Execute _ when shouldStop(now, forward) -> {
           save(history, decision.time());
           return complete(stopped(history), decision.time());
         }
@@ -159,12 +170,8 @@ public final class RollLoop {
             });
   }
 
-  /** Otherwise the planner would retry a denied config update and then restart the node. */
-  private RollDecision haltIfActionWasDenied(RollDecision decision, RollHistory history) {
-    List<String> acls = executor.pollMissingAcls();
-    if (acls.isEmpty()) {
-      return decision;
-    }
+  private static RollDecision haltForDeniedUpdate(
+      List<String> acls, RollDecision decision, RollHistory history) {
     var denial =
         new HaltReason.ConfigRejected(
             "cannot update dynamic configs because the Kafka principal lacks these ACLs: "

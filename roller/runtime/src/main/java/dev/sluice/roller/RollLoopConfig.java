@@ -5,17 +5,27 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Timing settings of the roll loop.
+ * Settings of the roll loop.
  *
  * @param pollInterval the minimum delay between observations; a slower observation is followed by
  *     an equally long delay, to limit the load on large clusters
  * @param deadline the time after which no batch starts
  */
-public record RollLoopConfig(Duration pollInterval, Optional<Instant> deadline) {
+public record RollLoopConfig(
+    Duration pollInterval, Optional<Instant> deadline, RemedyFormat remedies) {
   public static final RollLoopConfig DEFAULT =
       new RollLoopConfig(Duration.ofSeconds(1), Optional.empty());
 
+  /** Creates the settings of a roll that is run from the command line. */
+  public RollLoopConfig(Duration pollInterval, Optional<Instant> deadline) {
+    this(pollInterval, deadline, RemedyFormat.COMMAND_LINE);
+  }
+
+  public RollLoopConfig withRemedies(RemedyFormat format) {
+    return new RollLoopConfig(pollInterval, deadline, format);
+  }
+
   public RollLoopConfig withDeadline(Optional<Instant> instant) {
-    return new RollLoopConfig(pollInterval, instant);
+    return new RollLoopConfig(pollInterval, instant, remedies);
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.roller;
 
+import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.journal.RollRequest;
 import java.time.Instant;
 import java.util.Optional;
@@ -21,7 +22,8 @@ public record RollOptions(
     Optional<Instant> until,
     Resume resume,
     boolean noLock,
-    boolean controllersIntact) {
+    boolean controllersIntact,
+    Resolution resolution) {
   /** What to do if an unfinished roll has the same reason and nodes. */
   public enum Resume {
     /** Resume it, unless it is so old that the operator may mean a new one. */
@@ -31,7 +33,7 @@ public record RollOptions(
     NEVER
   }
 
-  /** Creates options that confirm nothing about the controllers. */
+  /** Creates options that ask for a retry, and confirm and waive nothing. */
   public RollOptions(
       Optional<String> reason,
       Set<Integer> nodeIds,
@@ -39,7 +41,7 @@ public record RollOptions(
       Optional<Instant> until,
       Resume resume,
       boolean noLock) {
-    this(reason, nodeIds, maxParallel, until, resume, noLock, false);
+    this(reason, nodeIds, maxParallel, until, resume, noLock, false, Resolution.RETRY);
   }
 
   public static RollOptions of(Optional<String> reason, Set<Integer> nodeIds) {
@@ -49,11 +51,16 @@ public record RollOptions(
 
   public RollOptions withResume(Resume newResume) {
     return new RollOptions(
-        reason, nodeIds, maxParallel, until, newResume, noLock, controllersIntact);
+        reason, nodeIds, maxParallel, until, newResume, noLock, controllersIntact, resolution);
   }
 
   public RollOptions withControllersIntact(boolean intact) {
-    return new RollOptions(reason, nodeIds, maxParallel, until, resume, noLock, intact);
+    return new RollOptions(reason, nodeIds, maxParallel, until, resume, noLock, intact, resolution);
+  }
+
+  public RollOptions withResolution(Resolution answer) {
+    return new RollOptions(
+        reason, nodeIds, maxParallel, until, resume, noLock, controllersIntact, answer);
   }
 
   public boolean noResume() {

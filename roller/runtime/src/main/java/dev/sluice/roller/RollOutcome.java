@@ -43,23 +43,33 @@ public sealed interface RollOutcome {
    *
    * @param logTails the log tails of the nodes that caused the halt, by node ID
    * @param incidents the harm that the run saw
+   * @param remedy the ways out; see {@link RemedyFormat#describeAll}
    */
   record Halted(
-      RollDecision.Halt halt, SortedMap<Integer, List<String>> logTails, List<Incident> incidents)
+      RollDecision.Halt halt,
+      SortedMap<Integer, List<String>> logTails,
+      List<Incident> incidents,
+      String remedy)
       implements RollOutcome {
 
     public Halted {
       logTails = Collections.unmodifiableSortedMap(new TreeMap<>(logTails));
     }
 
-    @Override
-    public String message() {
+    /** Describes why the roll halted, in whole sentences. */
+    public String problem() {
+      String problem = halt.message() + (halt.message().endsWith(".") ? "" : ".");
       return halt.reason().condition() instanceof HaltReason.Incidents || incidents.isEmpty()
-          ? halt.message()
-          : halt.message()
+          ? problem
+          : problem
               + " Also, "
               + incidents.stream().map(Incident::message).collect(Collectors.joining("; "))
               + ".";
+    }
+
+    @Override
+    public String message() {
+      return (problem() + " " + remedy).strip();
     }
 
     @Override

@@ -33,11 +33,16 @@ public interface RollStore {
   /** Passes all journal entries to the consumer, oldest first. Does not require the lock. */
   void readJournal(Consumer<JournalEntry> consumer) throws IOException;
 
-  /** Returns the latest roll unless it finished. Does not require the lock. */
-  default Optional<UnfinishedRoll> readUnfinishedRoll() throws IOException {
+  /** Replays the journal. Does not require the lock. */
+  default JournalReplay readReplay() throws IOException {
     var replay = new JournalReplay();
     readJournal(replay);
-    return replay.unfinishedRoll();
+    return replay;
+  }
+
+  /** Returns the latest roll unless it finished. Does not require the lock. */
+  default Optional<UnfinishedRoll> readUnfinishedRoll() throws IOException {
+    return readReplay().unfinishedRoll();
   }
 
   /** Returns the dynamic configs that earlier rolls set. Does not require the lock. */

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.fail;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
+import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
@@ -27,6 +27,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,9 +65,7 @@ class RollLoopTest {
         journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
       }
       return loop(journal)
-          .run(
-              unfinished.map(UnfinishedRoll::history).orElse(RollHistory.EMPTY),
-              RollPolicy.DEFAULT);
+          .run(journal.replay().historyFor(true, Resolution.RETRY, Set.of()), RollPolicy.DEFAULT);
     }
   }
 
@@ -171,7 +170,7 @@ class RollLoopTest {
 
     assertThat(roll().message())
         .isEqualTo(
-            "halted: gave up on node 2 after 3 restart attempts; last error: action on node 2 failed: the eviction is forbidden");
+            "halted: gave up on node 2 after 3 restart attempts; last error: action on node 2 failed: the eviction is forbidden. Fix the cause, and run the same command again.");
   }
 
   @Test
@@ -376,8 +375,8 @@ class RollLoopTest {
             }
 
             @Override
-            public Optional<UnfinishedRoll> unfinishedRoll() {
-              return journal.unfinishedRoll();
+            public JournalReplay replay() {
+              return journal.replay();
             }
 
             @Override

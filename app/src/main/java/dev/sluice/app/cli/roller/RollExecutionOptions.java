@@ -5,12 +5,14 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.api.RollJson;
+import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollStatusTracker;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import picocli.CommandLine.Mixin;
@@ -41,8 +43,16 @@ final class RollExecutionOptions {
   @Option(
       names = "--no-resume",
       description =
-          "Discard an unfinished roll and start a new one. Nodes that it changed must still pass their checks.")
+          "Discard an unfinished roll and start a new one. This accepts nothing: nodes that it changed must still pass their checks.")
   private boolean noResume;
+
+  @Option(
+      names = "--waive",
+      split = ",",
+      paramLabel = "ID",
+      description =
+          "Accept the failure that an earlier run halted for, by the ID that it printed. Later failures have other IDs.")
+  private List<String> waivers = List.of();
 
   @Option(
       names = "--no-lock",
@@ -71,7 +81,8 @@ final class RollExecutionOptions {
         noResume
             ? RollOptions.Resume.NEVER
             : resume ? RollOptions.Resume.ALWAYS : RollOptions.Resume.IF_RECENT;
-    return new RollOptions(reason, nodeIds, maxParallel, until, mode, noLock);
+    return new RollOptions(reason, nodeIds, maxParallel, until, mode, noLock)
+        .withResolution(new Resolution(true, Set.copyOf(waivers)));
   }
 
   /**

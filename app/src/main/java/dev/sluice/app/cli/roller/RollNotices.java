@@ -39,22 +39,14 @@ final class RollNotices {
   }
 
   static Optional<String> abandoning(UnfinishedRoll roll) {
-    var nodeIds = roll.preparedNodes();
+    var nodeIds = new TreeSet<>(roll.preparedNodes());
+    nodeIds.removeAll(roll.replaced().history().inMaintenance().keySet());
     if (nodeIds.isEmpty() || !roll.canBeAbandoned()) {
       return Optional.empty();
     }
     return Optional.of(
         "Warning: the earlier roll's afterReady hook will not run on %s. Undo any effects of its beforeStop hook yourself."
             .formatted(describe(nodeIds)));
-  }
-
-  static Optional<String> acceptingLoss(UnfinishedRoll roll) {
-    var nodeIds = roll.history().nodesWithLostStorage();
-    return nodeIds.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "Warning: %s lost storage in the earlier roll. This roll takes what is left as the baseline."
-                .formatted(describe(nodeIds)));
   }
 
   static String reportScope(UnfinishedRoll roll) {

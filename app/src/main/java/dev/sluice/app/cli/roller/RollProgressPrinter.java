@@ -85,7 +85,9 @@ public final class RollProgressPrinter implements RollListener {
     now = decision.time();
     for (var node : decision.nodes()) {
       // An earlier run may have begun the change.
-      if (node.isChanging() && !timings.containsKey(node.nodeId())) {
+      if (node.isChanging()
+          && !timings.containsKey(node.nodeId())
+          && !(decision instanceof RollDecision.Halt)) {
         begin(node.nodeId(), node.change().pending().orElseThrow());
       }
     }

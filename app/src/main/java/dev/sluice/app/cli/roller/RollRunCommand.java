@@ -162,7 +162,6 @@ final class RollRunCommand implements Callable<Integer> {
     var resumed = earlier.filter(roll -> options.resumes(roll.request()));
     if (options.noResume()) {
       earlier.flatMap(RollNotices::abandoning).ifPresent(terminal.err()::println);
-      earlier.flatMap(RollNotices::acceptingLoss).ifPresent(terminal.err()::println);
     }
     if (!yes && ConfirmationPrompt.isAvailable()) {
       confirm(runner, options, starter.hasStartedNodes());

@@ -130,7 +130,7 @@ final class RollStatusCommand implements Callable<Integer> {
           if (entry instanceof JournalEntry.Request) {
             entries.clear();
           }
-          if (!(entry instanceof JournalEntry.Checkpoint || entry instanceof JournalEntry.Halt)) {
+          if (!(entry instanceof JournalEntry.Checkpoint)) {
             entries.add(entry);
           }
         });

@@ -62,14 +62,6 @@ final class RollVerifyOptions {
           "Let nodes come back with empty storage and copy their replicas again. A node that holds the only copy of a partition is not restarted.")
   private boolean ephemeralStorage;
 
-  @Option(
-      names = "--waive",
-      split = ",",
-      paramLabel = "CHECK",
-      description =
-          "Accept a node that an earlier run changed without that run's canary, hook or version check.")
-  private List<String> waived = List.of();
-
   void override(ObjectNode root) {
     ObjectNode verify = root.objectNode();
     for (Path file : canaries) {
@@ -80,7 +72,7 @@ final class RollVerifyOptions {
       verify.withArrayProperty("canaries").add(file.toAbsolutePath().toString());
     }
     ignoredListeners.forEach(name -> verify.withArrayProperty("ignoredListeners").add(name));
-    waived.forEach(name -> verify.withArrayProperty("waive").add(name));
+
     if (ephemeralStorage) {
       verify.put("ephemeralStorage", true);
     }

@@ -7,7 +7,6 @@ import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.app.roller.config.RollConfig.RecoveryConfig;
 import dev.sluice.app.roller.config.RollConfig.VerifyConfig;
-import dev.sluice.planner.change.Check;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.policy.VerifyPolicy;
@@ -27,7 +26,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The top level of a roll configuration file. */
 record RollFile(
@@ -69,11 +67,7 @@ record RollFile(
         policy.toConfig(
             timeouts,
             skipped,
-            new VerifyPolicy(
-                verify.soak(),
-                verify.ignoredListeners(),
-                verify.ephemeralStorage(),
-                verify.waivedChecks())),
+            new VerifyPolicy(verify.soak(), verify.ignoredListeners(), verify.ephemeralStorage())),
         stateDir.orElse(defaultStateDir),
         Optional.empty());
   }
@@ -153,13 +147,7 @@ record RollFile(
       Duration soak,
       Optional<PlatformSection.Hook> hook,
       Set<String> ignoredListeners,
-      boolean ephemeralStorage,
-      Set<String> waive) {
-    Set<Check> waivedChecks() {
-      return Stream.of(Check.values())
-          .filter(check -> waive.contains(check.label()))
-          .collect(Collectors.toSet());
-    }
+      boolean ephemeralStorage) {
 
     VerifyConfig toConfig() {
       canaries.stream()

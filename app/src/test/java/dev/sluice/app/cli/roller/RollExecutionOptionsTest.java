@@ -34,7 +34,8 @@ import picocli.CommandLine.Mixin;
 class RollExecutionOptionsTest {
 
   private static final Instant NOW = Instant.EPOCH;
-  private static final RollDecision.Done DONE = new RollDecision.Done(NOW, List.of(), List.of());
+  private static final RollDecision.Done DONE =
+      new RollDecision.Done(NOW, List.of(), List.of(), List.of());
   private static final RollOutcome HALTED =
       new RollOutcome.Halted(
           new RollDecision.Halt(
@@ -44,9 +45,13 @@ class RollExecutionOptionsTest {
                   4,
                   new NodeState.Faulty("its log directory /data is offline"),
                   Failure.Type.DEFECT,
-                  "failed verification: its log directory /data is offline")),
+                  "failed verification: its log directory /data is offline",
+                  List.of())),
           new TreeMap<>(Map.of(4, List.of("ERROR Disk error"))),
-          List.of(new Incident(Incident.Type.OFFLINE, List.of(4), "orders-0 went offline")));
+          List.of(
+              new Incident(
+                  Incident.Type.OFFLINE, List.of(4), "orders-0 went offline", Instant.EPOCH)),
+          "");
 
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();

@@ -2,13 +2,8 @@ package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.change.Baseline;
-import dev.sluice.planner.change.Change;
-import dev.sluice.planner.change.Check;
-import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
-import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
@@ -56,26 +51,6 @@ class RollNoticesTest {
   }
 
   @Test
-  void shouldWarnThatNewRollAcceptsLostStorage() {
-    var change =
-        Change.of(Optional.empty(), NOW, Baseline.NONE)
-            .withFailure(
-                new Failure(
-                    Failure.Type.STORAGE_LOST,
-                    Check.STORAGE,
-                    "lost its storage",
-                    NOW,
-                    Optional.empty()));
-    var lost = NodeHistory.EMPTY.with(new NodeChange.Verifying(change, Progress.NONE));
-    var history = RollHistory.EMPTY.withNodes(Map.of(2, lost), Optional.empty());
-
-    assertThat(RollNotices.acceptingLoss(new UnfinishedRoll(REQUEST, history, NOW)).orElseThrow())
-        .contains("node 2 lost storage");
-    assertThat(RollNotices.acceptingLoss(roll(Steps.Status.PENDING, MaintenanceStep.START)))
-        .isEmpty();
-  }
-
-  @Test
   void shouldNameDayOfDeadlineInLocalTime() {
     var now = ZonedDateTime.parse("2026-03-01T06:01+01:00[Europe/Berlin]");
 
@@ -96,6 +71,7 @@ class RollNoticesTest {
     return new UnfinishedRoll(
         REQUEST,
         RollHistory.EMPTY.withNodes(Map.of(3, NodeHistory.EMPTY.with(state)), Optional.empty()),
-        NOW);
+        NOW,
+        Optional.empty());
   }
 }

@@ -244,7 +244,7 @@ class RollProgressPrinterTest {
     printer.onDecision(
         UNUSED,
         restarting.isEmpty()
-            ? new RollDecision.Done(time, all, List.of())
+            ? new RollDecision.Done(time, all, List.of(), List.of())
             : new RollDecision.Wait(time, all, new WaitReason.RestartInProgress(restarting)));
   }
 

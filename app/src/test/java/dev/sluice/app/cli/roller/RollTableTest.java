@@ -38,7 +38,9 @@ import org.junit.jupiter.api.Test;
 class RollTableTest {
   @Test
   void shouldExplainEmptyPlanAndMarkUnselectedNodes() {
-    var done = new RollDecision.Done(Instant.EPOCH, List.of(readyNode(1), readyNode(2)), List.of());
+    var done =
+        new RollDecision.Done(
+            Instant.EPOCH, List.of(readyNode(1), readyNode(2)), List.of(), List.of());
 
     assertThat(
             RollTable.format(
@@ -165,7 +167,7 @@ class RollTableTest {
 
   @Test
   void shouldNameOptionThatShortensRoll() {
-    var done = new RollDecision.Done(Instant.EPOCH, List.of(), List.of());
+    var done = new RollDecision.Done(Instant.EPOCH, List.of(), List.of(), List.of());
     var hint = Optional.of(new RollPlan.ParallelismHint(2, 6, 3));
 
     assertThat(

@@ -61,8 +61,7 @@ class RollVerifyOptionsTest {
     assertThat(config.verify().hook().orElseThrow().template().arguments())
         .containsExactly("sh", "-c", "check {id}");
     assertThat(config.policy().verify())
-        .isEqualTo(
-            new VerifyPolicy(Duration.ofMinutes(10), Set.of("OLD", "LEGACY"), false, Set.of()));
+        .isEqualTo(new VerifyPolicy(Duration.ofMinutes(10), Set.of("OLD", "LEGACY"), false));
     assertThat(rollbackHook(config).template().arguments())
         .containsExactly("sh", "-c", "undo {id}");
     assertThat(rollbackHook(config).timeout()).hasHours(1);

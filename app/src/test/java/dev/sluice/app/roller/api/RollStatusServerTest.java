@@ -199,7 +199,7 @@ class RollStatusServerTest {
   void shouldKeepBatchesWhileIdleAndForgetThemWhenNextRollStarts() {
     simulateFailedRestart();
     var observation = Observation.of(snapshot());
-    var done = new RollDecision.Done(NOW, List.of(), List.of());
+    var done = new RollDecision.Done(NOW, List.of(), List.of(), List.of());
     tracker.onDecision(observation, done);
     tracker.onDecision(observation, done);
     assertThat(tracker.status().orElseThrow().report().batches()).hasSize(1);
@@ -220,7 +220,7 @@ class RollStatusServerTest {
       simulateFailedRestart();
       tracker.onCanaryStats(stats);
       tracker.onCanaryStats(new CanaryStats(1, 0, Duration.ofSeconds(2)));
-      tracker.onDecision(observation, new RollDecision.Done(NOW, List.of(), List.of()));
+      tracker.onDecision(observation, new RollDecision.Done(NOW, List.of(), List.of(), List.of()));
 
       var report = tracker.status().orElseThrow().report();
       assertThat(report.canaryBaseline()).hasValue(stats);
@@ -253,7 +253,7 @@ class RollStatusServerTest {
   void shouldClearHaltedOutcomeWhenClusterIsUpToDateOrRollContinues() {
     endRoll(new HaltReason.CheckFailsBeforeChange("denied"));
     metrics.onDecision(
-        Observation.of(snapshot()), new RollDecision.Done(NOW, List.of(), List.of()));
+        Observation.of(snapshot()), new RollDecision.Done(NOW, List.of(), List.of(), List.of()));
     assertThat(registry.scrape()).contains("sluice_roll_outcome{outcome=\"halted\"} 0.0");
 
     endRoll(new HaltReason.CheckFailsBeforeChange("denied"));
@@ -263,7 +263,7 @@ class RollStatusServerTest {
 
   private RollOutcome endRoll(HaltReason reason) {
     var halt = new RollDecision.Halt(NOW, List.of(), reason);
-    var outcome = new RollOutcome.Halted(halt, new TreeMap<>(), List.of());
+    var outcome = new RollOutcome.Halted(halt, new TreeMap<>(), List.of(), "");
     for (var listener : List.of(tracker, metrics)) {
       listener.onDecision(Observation.of(snapshot()), halt);
       listener.onRollEnded(outcome);

@@ -4,12 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.ResourceNames;
-import dev.sluice.planner.journal.HaltSnapshot;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.RollJournal;
@@ -23,8 +24,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,8 +88,8 @@ public final class ConfigMapJournal implements RollJournal {
   }
 
   @Override
-  public Optional<UnfinishedRoll> unfinishedRoll() {
-    return replay.unfinishedRoll();
+  public JournalReplay replay() {
+    return replay;
   }
 
   @Override
@@ -107,29 +109,20 @@ public final class ConfigMapJournal implements RollJournal {
     managedConfigs = configs;
   }
 
-  /** Returns whether the latest roll halted and has not been resumed since. */
-  public boolean isHalted() {
-    return haltMessage().isPresent();
-  }
-
-  /** Returns the message of the outcome if the roll {@linkplain #isHalted is halted}. */
-  public Optional<String> haltMessage() {
-    return entries.reversed().stream()
-        .filter(entry -> !(entry instanceof JournalEntry.Halt))
-        .findFirst()
-        .map(
-            entry ->
-                entry instanceof JournalEntry.Outcome outcome
-                        && outcome.result().equals(JournalEntry.Outcome.HALTED)
-                    ? outcome.message()
-                    : null);
-  }
-
-  /** Returns the state at the time of the halt, if it was recorded. */
-  public Optional<HaltSnapshot> haltSnapshot() {
-    return !entries.isEmpty() && entries.getLast() instanceof JournalEntry.Halt halt
-        ? Optional.of(halt.snapshot())
-        : Optional.empty();
+  /**
+   * Returns what the operator has asked for by annotating the ConfigMap. The next write removes the
+   * annotations, so that each answers one halt.
+   */
+  public Resolution resolution() {
+    Map<String, String> annotations =
+        configMap == null ? Map.of() : configMap.getMetadata().getAnnotations();
+    String waivers = annotations.getOrDefault(Annotations.WAIVE, "");
+    return new Resolution(
+        annotations.containsKey(Annotations.RETRY) || annotations.containsKey(Annotations.WAIVE),
+        Stream.of(waivers.split(",", -1))
+            .map(String::strip)
+            .filter(id -> !id.isEmpty())
+            .collect(Collectors.toSet()));
   }
 
   /** Replaces the earlier checkpoints with a complete one. */
@@ -158,7 +151,8 @@ public final class ConfigMapJournal implements RollJournal {
                       change.baseline().or(journaled.health()::baseline),
                       change.incidents(),
                       change.direction(),
-                      change.actionFailures()));
+                      change.actionFailures(),
+                      change.waivers()));
             });
   }
 
@@ -167,8 +161,7 @@ public final class ConfigMapJournal implements RollJournal {
     if (entry instanceof JournalEntry.Request) {
       entries.clear();
     }
-    // Only a final snapshot is read. Each lists every node, and a halt can repeat indefinitely.
-    entries.removeIf(JournalEntry.Halt.class::isInstance);
+
     entries.add(entry);
     if (entries.size() > MAX_ENTRIES) {
       // Entry 0 holds the request.
@@ -211,7 +204,13 @@ public final class ConfigMapJournal implements RollJournal {
       return api.create(initial);
     }
     ConfigMap updated =
-        new ConfigMapBuilder(requireNonNull(configMap)).addToData(key, text).build();
+        new ConfigMapBuilder(requireNonNull(configMap))
+            .addToData(key, text)
+            .editMetadata()
+            .removeFromAnnotations(Annotations.RETRY)
+            .removeFromAnnotations(Annotations.WAIVE)
+            .endMetadata()
+            .build();
     return api.update(updated);
   }
 

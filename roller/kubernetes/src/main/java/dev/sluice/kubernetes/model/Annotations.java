@@ -9,6 +9,12 @@ public final class Annotations {
   /** Requests a restart. The value is a timestamp or a free-form reason. */
   public static final String RESTART = "sluice.dev/restart";
 
+  /** On the ConfigMap of the journal, asks {@code roll serve} to try once more after a halt. */
+  public static final String RETRY = "sluice.dev/retry";
+
+  /** Like {@link #RETRY}, and also accepts the failures whose IDs it lists, separated by commas. */
+  public static final String WAIVE = "sluice.dev/waive";
+
   /** {@code true} on a pod makes the eviction webhook allow its eviction without any check. */
   public static final String ALLOW_EVICTION = "sluice.dev/allow-eviction";
 

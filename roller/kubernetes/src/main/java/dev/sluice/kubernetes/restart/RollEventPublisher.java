@@ -14,6 +14,7 @@ import dev.sluice.roller.RollOutcome;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.EventBuilder;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -45,6 +46,7 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
   private final ExecutorService executor =
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("roll-events").factory());
   private final AtomicLong sequence = new AtomicLong();
+  private String lastHalt = "";
 
   public RollEventPublisher(NamespacedApi api, PodSnapshotReader reader, Clock clock) {
     this.api = api;
@@ -60,6 +62,7 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
       PodSetSnapshot snapshot = reader.read();
       for (var target : batch.targets().entrySet()) {
         if (target.getValue() instanceof RequiredAction.Restart restart) {
+          lastHalt = "";
           snapshot
               .podOf(target.getKey())
               .ifPresent(
@@ -76,23 +79,34 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
 
   @Override
   public void onRollEnded(RollOutcome outcome) {
-    if (outcome instanceof RollOutcome.Halted halted) {
-      try {
-        PodSetSnapshot snapshot = reader.read();
-        snapshot.pods().stream()
-            .flatMap(pod -> snapshot.ownerOf(pod).stream())
-            .distinct()
-            .forEach(
-                owner ->
-                    publish(newEvent("Warning", "RollHalted", halted.message(), reference(owner))));
-      } catch (IOException e) {
-        logFailure("events", e);
-      } catch (InterruptedException _) {
-        Thread.currentThread().interrupt();
-      }
+    // A halt that ends with its cause is tried again, and needs only one event until then.
+    if (outcome instanceof RollOutcome.Halted halted && !halted.message().equals(lastHalt)) {
+      lastHalt = halted.message();
+      int room = MAX_MESSAGE_BYTES - halted.remedy().getBytes(StandardCharsets.UTF_8).length - 1;
+      String problem =
+          TextExcerpts.truncateUtf8(halted.problem(), Math.max(room, MAX_MESSAGE_BYTES / 4));
+      warnOwners("RollHalted", problem + " " + halted.remedy());
     }
-    if (outcome instanceof RollOutcome.Finished) {
+    if (outcome instanceof RollOutcome.Finished(RollDecision.Done done)) {
+      lastHalt = "";
+      if (!done.waivers().isEmpty()) {
+        warnOwners("RollWaived", done.message());
+      }
       annotationCleaner.removeCompleted();
+    }
+  }
+
+  private void warnOwners(String reason, String message) {
+    try {
+      PodSetSnapshot snapshot = reader.read();
+      snapshot.pods().stream()
+          .flatMap(pod -> snapshot.ownerOf(pod).stream())
+          .distinct()
+          .forEach(owner -> publish(newEvent("Warning", reason, message, reference(owner))));
+    } catch (IOException e) {
+      logFailure("events", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
     }
   }
 

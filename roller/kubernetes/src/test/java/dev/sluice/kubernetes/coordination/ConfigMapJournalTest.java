@@ -13,7 +13,6 @@ import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.journal.ClusterHealth;
-import dev.sluice.planner.journal.HaltSnapshot;
 import dev.sluice.planner.journal.HealthHistory;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
@@ -28,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,7 +36,7 @@ class ConfigMapJournalTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T10:00:00Z");
   private static final JournalEntry.Request REQUEST =
-      new JournalEntry.Request(NOW, Optional.of("new disks"), Set.of(1, 2), Map.of());
+      new JournalEntry.Request(NOW, Optional.of("new disks"), Set.of(1, 2), Optional.empty());
   private static final JournalEntry BATCH =
       new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of());
   private static final ClusterHealth BASELINE =
@@ -73,7 +71,8 @@ class ConfigMapJournalTest {
   @Test
   void shouldNotReviveInheritedRestartWhenCompacting() throws Exception {
     var journal = open();
-    journal.append(new JournalEntry.Request(NOW, Optional.empty(), Set.of(), history(1).nodes()));
+    journal.append(
+        JournalEntry.Request.of(new RollRequest(NOW, Optional.empty(), Set.of()), history(1)));
     journal.checkpoint(history(), NOW);
     journal.checkpoint(history(2), NOW);
 
@@ -120,22 +119,14 @@ class ConfigMapJournalTest {
   }
 
   @Test
-  void shouldKeepHaltAndSnapshotUntilNextRequest() throws Exception {
+  void shouldKeepHaltUntilNextRequest() throws Exception {
     var journal = open();
     journal.append(REQUEST);
     journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.HALTED, "halted: disk"));
-    assertThat(open().haltSnapshot()).isEmpty();
-    var snapshot =
-        new HaltSnapshot(
-            Optional.of(1), Optional.of(NOW), true, new TreeMap<>(Map.of(1, "repair:")));
-    journal.append(new JournalEntry.Halt(NOW, snapshot));
 
-    assertThat(open().haltMessage()).hasValue("halted: disk");
-    assertThat(open().isHalted()).isTrue();
-    assertThat(open().haltSnapshot()).hasValue(snapshot);
+    assertThat(open().unfinishedRoll().orElseThrow().halt()).hasValue("halted: disk");
     open().append(REQUEST);
-    assertThat(open().isHalted()).isFalse();
-    assertThat(open().haltSnapshot()).isEmpty();
+    assertThat(open().unfinishedRoll().orElseThrow().halt()).isEmpty();
   }
 
   @Test

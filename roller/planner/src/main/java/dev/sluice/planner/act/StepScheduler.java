@@ -169,7 +169,7 @@ public final class StepScheduler {
             ? failed
             : (failed || node.needsRepair()) && !history.forNode(node.nodeId()).hasPendingUpdate();
     return needsRollback && !steps.isRunning()
-        ? Optional.of(HaltDetector.restartFailure(node).problem())
+        ? Optional.of(HaltDetector.restartFailure(node).message())
         : Optional.empty();
   }
 

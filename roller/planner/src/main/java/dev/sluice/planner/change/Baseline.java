@@ -71,4 +71,8 @@ public record Baseline(
                 storage.retention());
     return new Baseline(listeners, replicationEndpoint, merged, canaries, hasHook);
   }
+
+  Baseline withoutStorage() {
+    return new Baseline(listeners, replicationEndpoint, StorageReport.EMPTY, canaries, hasHook);
+  }
 }

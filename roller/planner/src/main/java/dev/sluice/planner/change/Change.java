@@ -2,10 +2,11 @@ package dev.sluice.planner.change;
 
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.ShutdownReport;
-import dev.sluice.planner.observe.StorageReport;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * A restart or dynamic config update of one node, toward the desired or the original state.
@@ -15,6 +16,7 @@ import java.util.Optional;
  * @param shutdown how the old process ended, once that is known
  * @param failure how the node failed the last time that it was checked with this change
  * @param retried whether the operator has asked to try again since, which allows a repair
+ * @param waived the checks whose failure the operator has accepted for this change
  */
 public record Change(
     Optional<Restart> restart,
@@ -23,11 +25,19 @@ public record Change(
     Target target,
     Optional<ShutdownReport> shutdown,
     Optional<Failure> failure,
-    boolean retried) {
+    boolean retried,
+    Set<Check> waived) {
 
   public static Change of(Optional<Restart> restart, Instant since, Baseline baseline) {
     return new Change(
-        restart, since, baseline, Target.UNKNOWN, Optional.empty(), Optional.empty(), false);
+        restart,
+        since,
+        baseline,
+        Target.UNKNOWN,
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        Set.of());
   }
 
   /** Returns all steps from the stop on; empty for an update. */
@@ -40,7 +50,7 @@ public record Change(
   }
 
   public Change withSince(Instant time) {
-    return new Change(restart, time, baseline, target, shutdown, failure, retried);
+    return new Change(restart, time, baseline, target, shutdown, failure, retried, waived);
   }
 
   /** Returns whether the desired state has changed since this change applied it. */
@@ -59,41 +69,60 @@ public record Change(
   /** Compares the desired state that an observation shows with the one that was applied. */
   public Change withDesiredStateOf(NodeStatus node) {
     return new Change(
-        restart, since, baseline, target.after(node, this), shutdown, failure, retried);
+        restart, since, baseline, target.after(node, this), shutdown, failure, retried, waived);
   }
 
   /** Keeps the first report, which the journal has. */
   public Change withShutdown(Optional<ShutdownReport> report) {
     return new Change(
-        restart, since, baseline, target, shutdown.or(() -> report), failure, retried);
+        restart, since, baseline, target, shutdown.or(() -> report), failure, retried, waived);
   }
 
   /** Keeps a loss of storage for as long as the same process runs. */
   public Change withFailure(Failure latest) {
     return hasLostStorage() && failure.orElseThrow().process().equals(latest.process())
         ? this
-        : new Change(restart, since, baseline, target, shutdown, Optional.of(latest), retried);
+        : new Change(
+            restart, since, baseline, target, shutdown, Optional.of(latest), retried, waived);
   }
 
-  /** Forgets which commands the restart had, because another roll may have different ones. */
+  /** Forgets the commands up to the start, because another roll may have different ones. */
   Change withoutCommands() {
     return new Change(
-        restart.map(Restart::withoutCommands), since, baseline, target, shutdown, failure, retried);
+        restart.map(Restart::withoutCommands),
+        since,
+        baseline,
+        target,
+        shutdown,
+        failure,
+        retried,
+        waived);
   }
 
   Change withRetry() {
-    return new Change(restart, since, baseline, target, shutdown, failure, true);
+    return new Change(restart, since, baseline, target, shutdown, failure, true, waived);
   }
 
-  Change withLossAccepted() {
-    var rest =
-        new Baseline(
-            baseline.listeners(),
-            baseline.replicationEndpoint(),
-            StorageReport.EMPTY,
-            baseline.canaries(),
-            baseline.hasHook());
-    return new Change(restart, since, rest, target, shutdown, Optional.empty(), false);
+  /**
+   * Returns the ID by which a waiver names the failure. The ID stays the same while the same
+   * process fails the same check, and differs after any restart.
+   */
+  public String failureId(int nodeId) {
+    Failure current = failure.orElseThrow();
+    int hash = (startedAt() + " " + current.process()).hashCode() & 0xffffff;
+    return "%s-%d-%06x".formatted(current.check().label(), nodeId, hash);
+  }
+
+  /**
+   * After a loss of storage, only the lost data is given up: the check still finds other faults.
+   */
+  Change withFailureWaived() {
+    Set<Check> checks = new TreeSet<>(waived);
+    if (!hasLostStorage()) {
+      checks.add(failure.orElseThrow().check());
+    }
+    Baseline rest = hasLostStorage() ? baseline.withoutStorage() : baseline;
+    return new Change(restart, since, rest, target, shutdown, Optional.empty(), true, checks);
   }
 
   public boolean hasLostStorage() {

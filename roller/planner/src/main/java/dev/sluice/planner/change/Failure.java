@@ -29,4 +29,12 @@ public record Failure(
   public boolean isOvercomeAt(Progress.Milestone current) {
     return stalledAt.filter(current::isAheadOf).isPresent();
   }
+
+  /** Returns whether the operator may accept the node as it is. It must at least serve. */
+  public boolean isWaivable() {
+    return switch (check) {
+      case VERSION, LISTENERS, CANARY, HOOK -> true;
+      default -> type == Type.STORAGE_LOST;
+    };
+  }
 }

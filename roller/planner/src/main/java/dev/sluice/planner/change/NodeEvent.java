@@ -55,9 +55,9 @@ public sealed interface NodeEvent {
   /** The operator asks to try again after a halt. */
   record Retried() implements NodeEvent {}
 
-  /** The operator accepts that the node has lost its storage. */
-  record LossAccepted() implements NodeEvent {}
+  /** The operator accepts the node's latest failure. */
+  record Waived() implements NodeEvent {}
 
-  /** A different roll takes over. It runs none of the earlier roll's steps. */
+  /** A different roll takes over. Of the earlier roll's steps, it runs only afterReady. */
   record RollReplaced() implements NodeEvent {}
 }

@@ -12,7 +12,6 @@ import dev.sluice.planner.change.NodeEvent.AccessLost;
 import dev.sluice.planner.change.NodeEvent.CheckFailed;
 import dev.sluice.planner.change.NodeEvent.FoundRunning;
 import dev.sluice.planner.change.NodeEvent.HookBegan;
-import dev.sluice.planner.change.NodeEvent.LossAccepted;
 import dev.sluice.planner.change.NodeEvent.NeverBegan;
 import dev.sluice.planner.change.NodeEvent.Passed;
 import dev.sluice.planner.change.NodeEvent.RepairDue;
@@ -24,6 +23,7 @@ import dev.sluice.planner.change.NodeEvent.StepEnded;
 import dev.sluice.planner.change.NodeEvent.StepStarted;
 import dev.sluice.planner.change.NodeEvent.Unfinished;
 import dev.sluice.planner.change.NodeEvent.UpdateBegan;
+import dev.sluice.planner.change.NodeEvent.Waived;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -59,8 +59,9 @@ import java.util.function.UnaryOperator;
  * Failed          Retried        Verifying
  * Finishing       Retried        Verifying, if the hook has failed
  * any             Retried        the same state, with a failed step pending again
- * any             LossAccepted   Verifying, if it has lost its storage
- * any             RollReplaced   Untouched, unless the node has yet to pass a change
+ * Failed          Waived         Verifying
+ * any             Waived         the same state, without the failure
+ * any             RollReplaced     Untouched, unless the node has yet to pass a change
  * </pre>
  */
 public final class NodeStateMachine {
@@ -173,10 +174,9 @@ public final class NodeStateMachine {
                   change.failure().isPresent() || state instanceof AwaitingRepair
                       ? change.withRetry()
                       : change);
-      case Row(Failed(Change change), LossAccepted _) when change.hasLostStorage() ->
-          new Verifying(change.withLossAccepted(), Progress.NONE);
-      case Row(_, LossAccepted _) ->
-          withChange(state, change -> change.hasLostStorage() ? change.withLossAccepted() : change);
+      case Row(Failed(Change change), Waived _) ->
+          new Verifying(change.withFailureWaived(), Progress.NONE);
+      case Row(_, Waived _) -> withChange(state, Change::withFailureWaived);
       // Steps that are cut short may leave the node down, and only a repair would start it.
       case Row(_, RollReplaced _) when !steps.isEmpty() && state.unaccepted().isPresent() ->
           new Applying(

@@ -60,7 +60,11 @@ public record Restart(
   }
 
   Restart withoutCommands() {
-    var rest = steps.stream().filter(step -> step == MaintenanceStep.REPLACE_POD).toList();
+    var rest =
+        steps.stream()
+            .filter(
+                step -> step == MaintenanceStep.REPLACE_POD || step == MaintenanceStep.AFTER_READY)
+            .toList();
     return new Restart(startedAt, processStartedAt, reasons, wasActive, causesOutage, rest);
   }
 

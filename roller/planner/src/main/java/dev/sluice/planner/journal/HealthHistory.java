@@ -3,13 +3,14 @@ package dev.sluice.planner.journal;
 import dev.sluice.planner.model.Incident;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * What a roll has seen of the cluster's health.
  *
  * @param baseline the health before the first action
  * @param latest the health at the previous observation of this run
- * @param incidents the harm that has not been reported by a halt yet
+ * @param incidents the harm that the operator has yet to waive
  */
 public record HealthHistory(
     Optional<ClusterHealth> baseline, Optional<ClusterHealth> latest, List<Incident> incidents) {
@@ -23,5 +24,10 @@ public record HealthHistory(
   /** Returns the problems that the roll did not cause and need not resolve. */
   public ClusterHealth tolerated() {
     return baseline.orElse(ClusterHealth.PERFECT);
+  }
+
+  HealthHistory without(Predicate<Incident> resolved) {
+    return new HealthHistory(
+        baseline, latest, incidents.stream().filter(resolved.negate()).toList());
   }
 }

@@ -20,17 +20,18 @@ public sealed interface JournalEntry {
    * The start of a roll.
    *
    * @param nodeIds empty for all nodes
-   * @param inherited the nodes whose restart by an earlier roll was never verified
+   * @param inherited what the roll takes over from the earlier ones; see {@link
+   *     RollHistory#forNextRoll}
    */
   record Request(
-      Instant time,
-      Optional<String> reason,
-      Set<Integer> nodeIds,
-      Map<Integer, NodeHistory> inherited)
+      Instant time, Optional<String> reason, Set<Integer> nodeIds, Optional<Checkpoint> inherited)
       implements JournalEntry {
     public static Request of(RollRequest request, RollHistory history) {
       return new Request(
-          request.requestedAt(), request.reason(), request.nodeIds(), history.nodes());
+          request.requestedAt(),
+          request.reason(),
+          request.nodeIds(),
+          Checkpoint.between(RollHistory.EMPTY, history, request.requestedAt()));
     }
   }
 
@@ -76,7 +77,8 @@ public sealed interface JournalEntry {
       Optional<ClusterHealth> baseline,
       List<Incident> incidents,
       RollDirection direction,
-      Map<Integer, String> actionFailures)
+      Map<Integer, String> actionFailures,
+      List<String> waivers)
       implements JournalEntry {
     /** Returns the checkpoint that turns one history into the other, or empty if none is needed. */
     public static Optional<Checkpoint> between(
@@ -96,6 +98,7 @@ public sealed interface JournalEntry {
       return changed.isEmpty()
               && baseline.isEmpty()
               && after.lastActionAt().equals(before.lastActionAt())
+              && after.waivers().equals(before.waivers())
               && after.direction().equals(before.direction())
               && after.actionFailures().equals(before.actionFailures())
               && after.health().incidents().equals(before.health().incidents())
@@ -108,7 +111,8 @@ public sealed interface JournalEntry {
                   baseline,
                   after.health().incidents(),
                   after.direction(),
-                  after.actionFailures()));
+                  after.actionFailures(),
+                  after.waivers()));
     }
 
     RollHistory applyTo(RollHistory before) {
@@ -122,11 +126,9 @@ public sealed interface JournalEntry {
               before.steps(),
               direction,
               actionFailures,
-              health)
+              health,
+              waivers)
           .withNodes(nodes, lastActionAt);
     }
   }
-
-  /** The state after a halt, by which an unattended roller tells when it may continue. */
-  record Halt(Instant time, HaltSnapshot snapshot) implements JournalEntry {}
 }

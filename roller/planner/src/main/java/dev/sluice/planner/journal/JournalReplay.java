@@ -1,63 +1,89 @@
 package dev.sluice.planner.journal;
 
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Rebuilds the latest roll from journal entries, oldest first. Not thread-safe. */
 public final class JournalReplay implements Consumer<JournalEntry> {
+
   private Optional<UnfinishedRoll> roll = Optional.empty();
-  private Set<Integer> revertedNodes = Set.of();
+
+  /** What the latest roll leaves to the next one, if it has ended. */
+  private RollHistory afterEnd = RollHistory.EMPTY;
 
   /** Returns the latest roll unless it finished or was rolled back. */
   public Optional<UnfinishedRoll> unfinishedRoll() {
     return roll;
   }
 
-  /** Returns the nodes that the latest roll rolled back, if it ended that way. */
-  public Set<Integer> revertedNodes() {
-    return revertedNodes;
+  /**
+   * Returns the history that a run begins with.
+   *
+   * @param resumes whether the run continues the unfinished roll, or else begins a different one
+   * @param skippedIds the nodes that the configuration excludes from every roll
+   */
+  public RollHistory historyFor(boolean resumes, Resolution resolution, Set<Integer> skippedIds) {
+    if (roll.isEmpty()) {
+      return afterEnd;
+    }
+    RollHistory history =
+        roll.get().history().afterWaivers(resolution.waivers()).withoutNodes(skippedIds);
+    // A run that was interrupted keeps its attempts, and reports a failure before it is retried.
+    if (resolution.retry() && roll.get().halt().isPresent()) {
+      history = history.afterRetry();
+    }
+    return resumes ? history : history.forNextRoll();
   }
 
   @Override
   public void accept(JournalEntry entry) {
-    revertedNodes =
-        entry instanceof JournalEntry.Outcome outcome
-                && outcome.result().equals(JournalEntry.Outcome.ROLLED_BACK)
-            ? roll.map(ended -> ended.history().direction().rollbackCauses().keySet())
-                .orElse(Set.of())
-            : Set.of();
-    roll =
-        switch (entry) {
-          case JournalEntry.Request(var time, var reason, var nodeIds, var inherited) ->
-              Optional.of(
-                  new UnfinishedRoll(
-                      new RollRequest(time, reason, nodeIds),
-                      RollHistory.EMPTY.withNodes(inherited, Optional.empty()),
-                      time));
-          case JournalEntry.Outcome outcome
-              when outcome.result().equals(JournalEntry.Outcome.FINISHED)
-                  || outcome.result().equals(JournalEntry.Outcome.ROLLED_BACK) ->
-              Optional.empty();
-          default ->
-              roll.map(
-                  before ->
-                      new UnfinishedRoll(
-                          before.request(), apply(entry, before.history()), entry.time()));
-        };
+    if (entry instanceof JournalEntry.Request(var time, var reason, var nodeIds, var inherited)) {
+      RollHistory history =
+          inherited
+              .map(checkpoint -> checkpoint.applyTo(RollHistory.EMPTY))
+              .orElse(RollHistory.EMPTY);
+      roll =
+          Optional.of(
+              new UnfinishedRoll(
+                  new RollRequest(time, reason, nodeIds), history, time, Optional.empty()));
+    } else if (roll.isPresent()
+        && entry instanceof JournalEntry.Outcome(_, String result, _)
+        && (result.equals(JournalEntry.Outcome.FINISHED)
+            || result.equals(JournalEntry.Outcome.ROLLED_BACK))) {
+      afterEnd = revertedNodes(roll.get(), result.equals(JournalEntry.Outcome.FINISHED));
+      roll = Optional.empty();
+    } else {
+      roll = roll.map(before -> apply(entry, before));
+    }
   }
 
-  private static RollHistory apply(JournalEntry entry, RollHistory history) {
-    return switch (entry) {
-      case JournalEntry.Checkpoint checkpoint -> checkpoint.applyTo(history);
-      case JournalEntry.Outcome outcome when outcome.result().equals(JournalEntry.Outcome.HALTED) ->
-          history.afterHalt();
-      case JournalEntry.Request _,
-          JournalEntry.Batch _,
-          JournalEntry.Event _,
-          JournalEntry.Outcome _,
-          JournalEntry.Halt _ ->
-          history;
-    };
+  private static UnfinishedRoll apply(JournalEntry entry, UnfinishedRoll before) {
+    Optional<String> halt =
+        switch (entry) {
+          case JournalEntry.Outcome(_, String result, String message)
+              when result.equals(JournalEntry.Outcome.HALTED) ->
+              Optional.of(message);
+          case JournalEntry.Batch _ -> Optional.empty();
+          default -> before.halt();
+        };
+    RollHistory history =
+        entry instanceof JournalEntry.Checkpoint checkpoint
+            ? checkpoint.applyTo(before.history())
+            : before.history();
+    return new UnfinishedRoll(before.request(), history, entry.time(), halt);
+  }
+
+  /** Once a roll has restarted every node, no node can still hold the change that was reverted. */
+  private static RollHistory revertedNodes(UnfinishedRoll ended, boolean finished) {
+    boolean coveredAll = finished && ended.request().nodeIds().isEmpty();
+    Map<Integer, NodeHistory> reverted = new TreeMap<>(ended.history().nodes());
+    reverted
+        .values()
+        .removeIf(node -> !node.reverted() || (coveredAll && node.lastRestart().isPresent()));
+    reverted.replaceAll((_, _) -> NodeHistory.EMPTY.withReverted(true));
+    return RollHistory.EMPTY.withNodes(reverted, Optional.empty());
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.planner.journal;
 
 import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.NodeStateMachine;
@@ -24,7 +25,9 @@ import java.util.stream.Stream;
  *
  * @param startup how far a node without a change has come since it was last ready; not journaled
  * @param lastRestart the last restart that was accepted
- * @param reverted whether the previous roll rolled it back, so that it may lack this roll's change
+ * @param reverted whether it was rolled back, so that it may lack a change that other nodes still
+ *     have in their files. Such a node proves nothing for them until a roll of all nodes has
+ *     finished.
  * @param originalConfigs the dynamic configs that this roll changed, for a rollback
  */
 public record NodeHistory(
@@ -49,7 +52,7 @@ public record NodeHistory(
   }
 
   /**
-   * The actions on the node since the last halt.
+   * The actions on the node since the last retry.
    *
    * @param restarts the number of restarts by kind of reason
    * @param updates the number of dynamic config updates
@@ -119,6 +122,12 @@ public record NodeHistory(
 
   NodeHistory withUpdates(int updates, Optional<Instant> updatedAt) {
     return with(new Attempts(attempts.restarts(), updates, updatedAt));
+  }
+
+  Optional<Change> waivableChange() {
+    return change
+        .pending()
+        .filter(pending -> pending.failure().filter(Failure::isWaivable).isPresent());
   }
 
   NodeHistory after(NodeEvent event) {

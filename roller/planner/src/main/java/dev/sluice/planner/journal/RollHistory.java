@@ -21,6 +21,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -29,8 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * The immutable state that the planner carries between decisions. Its size depends only on the
@@ -41,6 +40,7 @@ import java.util.stream.Collectors;
  * @param blockedSince when all actions became blocked; empty if the roll can proceed
  * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
  * @param steps the steps of a restart that the platform has; not journaled
+ * @param waivers describes what the operator has accepted, for the summary
  * @param actionFailures the last error of each node that is not up to date yet, by node ID
  */
 public record RollHistory(
@@ -51,7 +51,8 @@ public record RollHistory(
     List<MaintenanceStep> steps,
     RollDirection direction,
     Map<Integer, String> actionFailures,
-    HealthHistory health) {
+    HealthHistory health,
+    List<String> waivers) {
   public static final RollHistory EMPTY =
       new RollHistory(
           new TreeMap<>(),
@@ -61,7 +62,8 @@ public record RollHistory(
           List.of(),
           RollDirection.FORWARD,
           Map.of(),
-          HealthHistory.NONE);
+          HealthHistory.NONE,
+          List.of());
 
   public RollHistory {
     actionFailures = Map.copyOf(actionFailures);
@@ -77,7 +79,8 @@ public record RollHistory(
         steps,
         direction,
         actionFailures,
-        newHealth);
+        newHealth,
+        waivers);
   }
 
   /** Returns a copy in which the given nodes have the given histories. */
@@ -94,12 +97,21 @@ public record RollHistory(
         steps,
         direction,
         actionFailures,
-        health);
+        health,
+        waivers);
   }
 
   public RollHistory withManagedConfigs(ManagedConfigs configs) {
     return new RollHistory(
-        nodes, lastActionAt, blockedSince, configs, steps, direction, actionFailures, health);
+        nodes,
+        lastActionAt,
+        blockedSince,
+        configs,
+        steps,
+        direction,
+        actionFailures,
+        health,
+        waivers);
   }
 
   public RollHistory withSteps(List<MaintenanceStep> newSteps) {
@@ -111,25 +123,34 @@ public record RollHistory(
         newSteps,
         direction,
         actionFailures,
-        health);
+        health,
+        waivers);
   }
 
   public RollHistory withActionFailure(int nodeId, String message) {
     var failures = new HashMap<>(actionFailures);
     failures.put(nodeId, message);
     return new RollHistory(
-        nodes, lastActionAt, blockedSince, managedConfigs, steps, direction, failures, health);
+        nodes,
+        lastActionAt,
+        blockedSince,
+        managedConfigs,
+        steps,
+        direction,
+        failures,
+        health,
+        waivers);
   }
 
   /**
-   * Resets the attempt counts and timeouts, and drops the incidents, because the halt has reported
-   * them and the operator is expected to intervene.
+   * Gives every node new attempts and timeouts, and allows the repair of those that have failed.
    */
-  public RollHistory afterHalt() {
+  public RollHistory afterRetry() {
     var next = new TreeMap<>(nodes);
     next.replaceAll(
         (_, node) ->
             node.withoutProgress().with(NodeHistory.Attempts.NONE).after(new NodeEvent.Retried()));
+    var unwatched = new HealthHistory(health.baseline(), Optional.empty(), health.incidents());
     return new RollHistory(
         next,
         lastActionAt,
@@ -138,61 +159,99 @@ public record RollHistory(
         steps,
         direction,
         actionFailures,
-        new HealthHistory(health.baseline(), Optional.empty(), List.of()));
+        unwatched,
+        waivers);
+  }
+
+  /** Returns a description of each failure and incident that the operator can waive, by its ID. */
+  public SortedMap<String, String> waivable() {
+    SortedMap<String, String> descriptions = new TreeMap<>();
+    nodes.forEach(
+        (id, node) ->
+            node.waivableChange()
+                .ifPresent(
+                    change ->
+                        descriptions.put(
+                            change.failureId(id),
+                            "node " + id + " " + change.failure().orElseThrow().cause())));
+    health.incidents().forEach(incident -> descriptions.put(incident.id(), incident.message()));
+    return descriptions;
+  }
+
+  /** Accepts the failures and incidents that have the given IDs. Other IDs have no effect. */
+  public RollHistory afterWaivers(Set<String> ids) {
+    List<String> accepted = new ArrayList<>(waivers);
+    waivable()
+        .forEach(
+            (id, description) -> {
+              if (ids.contains(id)) {
+                accepted.add(description);
+              }
+            });
+    var next = new TreeMap<>(nodes);
+    next.replaceAll(
+        (id, node) ->
+            node.waivableChange().filter(change -> ids.contains(change.failureId(id))).isPresent()
+                ? node.after(new NodeEvent.Waived())
+                : node);
+    HealthHistory rest = health.without(incident -> ids.contains(incident.id()));
+    return new RollHistory(
+        next,
+        lastActionAt,
+        blockedSince,
+        managedConfigs,
+        steps,
+        direction,
+        actionFailures,
+        rest,
+        accepted);
   }
 
   /**
-   * Returns the history that a different roll starts with. It inherits the changes that were never
-   * verified, so that it stops no other node while one of them is still broken, and the harm that
-   * no halt has reported.
+   * Returns the history that a different roll starts with. Starting anew accepts nothing: the roll
+   * inherits every change that was never accepted, and all harm that was never waived.
    */
   public RollHistory forNextRoll() {
     var inherited = new TreeMap<>(nodes);
     inherited.replaceAll((_, node) -> node.forNextRoll());
-    return EMPTY
-        .withManagedConfigs(managedConfigs)
-        .withNodes(inherited, Optional.empty())
-        .withHealth(new HealthHistory(Optional.empty(), Optional.empty(), health.incidents()));
+    var harm = new HealthHistory(Optional.empty(), Optional.empty(), health.incidents());
+    return new RollHistory(
+            new TreeMap<>(),
+            Optional.empty(),
+            Optional.empty(),
+            managedConfigs,
+            List.of(),
+            RollDirection.FORWARD,
+            Map.of(),
+            harm,
+            waivers)
+        .withNodes(inherited, Optional.empty());
   }
 
-  /** Returns a copy in which the nodes prove nothing for others, because they were rolled back. */
-  public RollHistory withReverted(Set<Integer> nodeIds) {
-    return withNodes(
-        nodeIds.stream().collect(Collectors.toMap(id -> id, id -> forNode(id).withReverted(true))),
-        lastActionAt);
-  }
-
-  /** Returns the nodes whose loss of storage a halt has reported. */
-  public Set<Integer> nodesWithLostStorage() {
-    Set<Integer> nodeIds = new TreeSet<>(nodes.keySet());
-    nodeIds.removeIf(id -> forNode(id).change().pending().filter(Change::hasLostStorage).isEmpty());
-    return nodeIds;
-  }
-
-  /** Returns a copy in which those nodes must still pass every other check. */
-  public RollHistory withLossesAccepted() {
-    var next = new TreeMap<>(nodes);
-    next.replaceAll((_, node) -> node.after(new NodeEvent.LossAccepted()));
-    return withNodes(next, lastActionAt);
-  }
-
-  /** Returns a copy that no longer verifies the restarts of the given nodes. */
+  /**
+   * Returns a copy that no longer verifies the given nodes, unless they have lost their storage.
+   */
   public RollHistory withoutNodes(Set<Integer> nodeIds) {
-    return withNodes(
-        nodeIds.stream().collect(Collectors.toMap(id -> id, _ -> NodeHistory.EMPTY)), lastActionAt);
+    Map<Integer, NodeHistory> forgotten = new TreeMap<>();
+    for (int id : nodeIds) {
+      if (forNode(id).change().pending().filter(Change::hasLostStorage).isEmpty()) {
+        forgotten.put(id, NodeHistory.EMPTY.withReverted(forNode(id).reverted()));
+      }
+    }
+    return withNodes(forgotten, lastActionAt);
   }
 
   /** Returns the history that includes an event of one node. */
   public RollHistory after(int nodeId, NodeEvent event) {
-    var next = new TreeMap<>(nodes);
-    next.put(nodeId, forNode(nodeId).after(event));
+    // Restoring a config gets as many attempts as changing it.
+    boolean turnsBack = event instanceof NodeEvent.RollbackBegan && direction.isForward();
+    var next = new TreeMap<>((turnsBack ? withoutUpdateAttempts() : this).nodes());
+    NodeHistory node = next.getOrDefault(nodeId, NodeHistory.EMPTY).after(event);
+    next.put(nodeId, node);
     RollDirection newDirection = direction;
     if (event instanceof NodeEvent.RollbackBegan rollback) {
       newDirection = direction.rollingBack(nodeId, rollback.cause());
-      if (direction.isForward()) {
-        // Restoring a config gets as many attempts as changing it.
-        next.replaceAll((_, node) -> node.withUpdates(0, Optional.empty()));
-      }
+      next.put(nodeId, node.withReverted(true));
     }
     return new RollHistory(
         next,
@@ -202,7 +261,15 @@ public record RollHistory(
         steps,
         newDirection,
         actionFailures,
-        health);
+        health,
+        waivers);
+  }
+
+  /** Returns a copy in which no dynamic update counts against any node. */
+  public RollHistory withoutUpdateAttempts() {
+    var next = new TreeMap<>(nodes);
+    next.replaceAll((_, node) -> node.withUpdates(0, Optional.empty()));
+    return withNodes(next, lastActionAt);
   }
 
   /** Returns the state of each node that is owed a step, by node ID. */
@@ -314,7 +381,7 @@ public record RollHistory(
         decision instanceof RollDecision.Execute ? Optional.of(decision.time()) : lastActionAt;
     boolean blocked =
         decision instanceof RollDecision.Wait wait && wait.reason().isBlocked() && !progressed;
-    boolean halted = decision instanceof RollDecision.Halt;
+
     // A baseline that is first observed after a serving node was changed could include the damage.
     boolean changesBlindly =
         health.baseline().isEmpty()
@@ -324,7 +391,7 @@ public record RollHistory(
     return new RollHistory(
         next,
         newLastActionAt,
-        blocked || halted ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
+        blocked ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
         managedConfigs.after(decision, direction.isForward()),
         steps,
         direction,
@@ -332,7 +399,20 @@ public record RollHistory(
         changesBlindly
             ? new HealthHistory(
                 Optional.of(ClusterHealth.PERFECT), health.latest(), health.incidents())
-            : health);
+            : health.without(incident -> isExplained(incident, decision)),
+        waivers);
+  }
+
+  /**
+   * Harm during the restart of a node that has failed needs no waiver of its own, because that
+   * failure already keeps the change from spreading. A kill says something about the stop command.
+   */
+  private static boolean isExplained(Incident incident, RollDecision decision) {
+    return decision instanceof RollDecision.Halt(_, _, HaltReason reason)
+        && reason.condition() instanceof HaltReason.RestartFailed failed
+        && (failed.type() == Failure.Type.DEFECT || failed.type() == Failure.Type.STORAGE_LOST)
+        && incident.nodeIds().contains(failed.nodeId())
+        && incident.type() != Incident.Type.UNCLEAN_SHUTDOWN;
   }
 
   /** Progress resets the blocked timeout. */
@@ -394,8 +474,8 @@ public record RollHistory(
   }
 
   /**
-   * Returns whether a node has passed verification after a restart by this roll. A halt voids that
-   * proof, because the operator may then alter the change.
+   * Returns whether a node has passed verification after a restart by this roll. A retry voids that
+   * proof, because the operator may have altered the change.
    */
   public boolean hasProvenRestart(int nodeId) {
     NodeHistory node = forNode(nodeId);

@@ -12,10 +12,11 @@ import java.util.SortedMap;
 /**
  * A roll that can be resumed.
  *
- * @param history the history so far; see {@link RollHistory#afterHalt}
  * @param updatedAt the time of its last entry
+ * @param halt the message of its latest halt, unless a batch has begun since
  */
-public record UnfinishedRoll(RollRequest request, RollHistory history, Instant updatedAt) {
+public record UnfinishedRoll(
+    RollRequest request, RollHistory history, Instant updatedAt, Optional<String> halt) {
 
   /** Returns the nodes that have had their beforeStop hook at most, and were never stopped. */
   public Set<Integer> preparedNodes() {
@@ -40,11 +41,16 @@ public record UnfinishedRoll(RollRequest request, RollHistory history, Instant u
       NodeChange state = node.getValue();
       if (!abandonedIds.contains(node.getKey())
           && (state.steps().isRunning()
-              || state.owedSteps().stream().anyMatch(MaintenanceStep::isHook))) {
+              || state.steps().remaining().stream().anyMatch(MaintenanceStep::isHook))) {
         return Optional.of(describe(node.getKey(), state) + ", so a new roll cannot start");
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns the roll that a different request would continue with. */
+  public UnfinishedRoll replaced() {
+    return new UnfinishedRoll(request, history.forNextRoll(), updatedAt, halt);
   }
 
   /** Returns whether the operator may discard the roll. */

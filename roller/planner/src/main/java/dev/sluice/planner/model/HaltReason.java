@@ -4,15 +4,39 @@ import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.RestartReason;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The reason why a roll halted. */
 public sealed interface HaltReason {
 
+  /** Describes the problem, without the remedies. */
   String message();
+
+  /** Returns the ways out, with the one that accepts nothing first. */
+  default List<Remedy> remedies() {
+    return switch (this) {
+      case Incidents(var incidents) ->
+          List.of(new Remedy.Waive(incidents.stream().map(Incident::id).toList()));
+      case ActionsFailed failed -> failed.condition().remedies();
+      case RollbackIncomplete incomplete ->
+          Stream.concat(incomplete.obstacle().remedies().stream(), Stream.of(new Remedy.NewRoll()))
+              .sorted(Comparator.comparing(remedy -> remedy instanceof Remedy.Waive))
+              .toList();
+      case RolledBack _ -> List.of();
+      case StepsFailed _,
+          NodeDownAfterRestart _,
+          RestartLoop _,
+          TooManyRestarts _,
+          TooManyReconfigurations _ ->
+          List.of(new Remedy.Retry());
+      default -> List.of(new Remedy.EndCause());
+    };
+  }
 
   /** Returns the condition that halted the roll, without the errors that preceded it. */
   default HaltReason condition() {
@@ -41,8 +65,7 @@ public sealed interface HaltReason {
   record Incidents(List<Incident> incidents) implements HaltReason {
     @Override
     public String message() {
-      return incidents.stream().map(Incident::message).collect(Collectors.joining("; "))
-          + ". Find the cause, and run the same command again to continue.";
+      return incidents.stream().map(Incident::message).collect(Collectors.joining("; "));
     }
   }
 
@@ -62,8 +85,7 @@ public sealed interface HaltReason {
 
     @Override
     public String message() {
-      return String.join("; ", failures)
-          + ". Fix the cause and run the same command again to retry.";
+      return String.join("; ", failures);
     }
   }
 
@@ -95,28 +117,16 @@ public sealed interface HaltReason {
    *
    * @param cause see {@link Failure#cause}
    */
-  record RestartFailed(int nodeId, NodeState state, Failure.Type type, String cause)
+  record RestartFailed(
+      int nodeId, NodeState state, Failure.Type type, String cause, List<Remedy> remedies)
       implements HaltReason {
-    /** Describes the failure without a remedy. */
-    public String problem() {
-      return "node " + nodeId + " " + cause;
-    }
-
     @Override
     public String message() {
-      return problem()
-          + switch (type) {
-            case DEFECT ->
-                ". Fix the cause, and run a roll that includes the node to restart it again.";
-            case UNCONFIRMED ->
-                ". The node may be healthy. Run the same command again to check it again.";
-            case STORAGE_LOST ->
-                ". Stop the node, mount its volumes, and run the same command again."
-                    + " Records that only it has received since are in the new directories, so keep those."
-                    + " If the data is gone for good, --no-resume starts a new roll that accepts this loss."
-                    + " Find the cause first, or the next node loses its storage too.";
-            case CHECK_MISSING -> ".";
-          };
+      return "node "
+          + nodeId
+          + " "
+          + cause
+          + (type == Failure.Type.UNCONFIRMED ? ". The node may be healthy" : "");
     }
   }
 
@@ -190,11 +200,11 @@ public sealed interface HaltReason {
           || failure.type() != Failure.Type.DEFECT) {
         return obstacle.message();
       }
-      return "its command succeeded and will not run again, but %s. Fix the cause, and run the same command to restart the node."
+      return "its command succeeded and will not run again, but %s"
           .formatted(
-              failure.problem().equals(causes.get(failure.nodeId()))
+              failure.message().equals(causes.get(failure.nodeId()))
                   ? "the node still fails in the same way"
-                  : failure.problem());
+                  : failure.message());
     }
   }
 
@@ -295,11 +305,13 @@ public sealed interface HaltReason {
     }
   }
 
-  /** An earlier roll halted with this message, and an unattended roller may not continue yet. */
-  record Unresolved(String message) implements HaltReason {}
-
   /** A config change lacks the operator's approval or cannot be applied as requested. */
-  record ConfigRejected(String message) implements HaltReason {}
+  record ConfigRejected(String message, List<Remedy> remedies) implements HaltReason {
+
+    public ConfigRejected(String message) {
+      this(message, List.of(new Remedy.EndCause()));
+    }
+  }
 
   /** All required actions were blocked, and no node made progress within the timeout. */
   record BlockedTimeout(Duration blockedFor, List<BlockedNode> blocked) implements HaltReason {

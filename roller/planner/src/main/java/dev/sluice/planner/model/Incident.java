@@ -1,14 +1,17 @@
 package dev.sluice.planner.model;
 
+import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Harm that occurred during a roll and was not announced. It halts the roll after the current
- * batch, even if it has passed by then.
+ * batch, even if it has passed by then, and until the operator waives it.
  *
  * @param nodeIds the nodes that were restarting
+ * @param time when the roll first saw it
  */
-public record Incident(Type type, List<Integer> nodeIds, String message) {
+public record Incident(Type type, List<Integer> nodeIds, String message, Instant time) {
   /** What happened. */
   public enum Type {
     OFFLINE,
@@ -20,5 +23,11 @@ public record Incident(Type type, List<Integer> nodeIds, String message) {
 
   public Incident {
     nodeIds = List.copyOf(nodeIds);
+  }
+
+  /** Returns the ID by which a waiver names this incident and no later one. */
+  public String id() {
+    String name = type.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return "%s-%06x".formatted(name, (nodeIds + " " + time).hashCode() & 0xffffff);
   }
 }

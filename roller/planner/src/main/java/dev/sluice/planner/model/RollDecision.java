@@ -25,8 +25,13 @@ public sealed interface RollDecision {
    * The roll is complete.
    *
    * @param skippedNodes nodes that require an action but are excluded by the policy
+   * @param waivers what the operator has accepted during the roll
    */
-  record Done(Instant time, List<NodeAssessment> nodes, List<BlockedNode> skippedNodes)
+  record Done(
+      Instant time,
+      List<NodeAssessment> nodes,
+      List<BlockedNode> skippedNodes,
+      List<String> waivers)
       implements RollDecision {
     public Done {
       nodes = List.copyOf(nodes);
@@ -38,6 +43,7 @@ public sealed interface RollDecision {
       List<String> drift = NodeAssessment.configKeys(nodes, ConfigChange.Action.DRIFT);
       return "done"
           + BlockedNode.formatSuffix(skippedNodes)
+          + (waivers.isEmpty() ? "" : "; accepted by a waiver: " + String.join("; ", waivers))
           + (drift.isEmpty()
               ? ""
               : "; dynamic config drift left unchanged: " + String.join(", ", drift));

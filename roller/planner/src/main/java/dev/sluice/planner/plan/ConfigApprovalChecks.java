@@ -7,6 +7,7 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.Remedy;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
@@ -72,7 +73,8 @@ final class ConfigApprovalChecks {
                     + " use the desired value of "
                     + String.join(", ", NodeAssessment.configKeys(selected, Action.UNVERIFIED))
                     + ". Kafka does not report these values, and it is unknown whether they changed after the nodes started."
-                    + " Restart the nodes once with 'sluice roll run --reason TEXT', or add the keys to configuration.ignored."));
+                    + " Add the keys to configuration.ignored, or restart the nodes once.",
+                List.of(new Remedy.RequestRestart(nodeIds))));
   }
 
   private Optional<String> destructiveChange(List<NodeAssessment> candidates) {

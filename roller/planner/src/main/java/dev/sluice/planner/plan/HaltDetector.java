@@ -11,8 +11,10 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.Remedy;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.policy.RollPolicy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,16 +84,32 @@ public final class HaltDetector {
   }
 
   public static HaltReason.RestartFailed restartFailure(NodeAssessment node) {
-    return node.change() instanceof NodeChange.Failed failed
-        ? new HaltReason.RestartFailed(
-            node.nodeId(), node.state(), failed.failure().type(), failed.failure().cause())
-        : new HaltReason.RestartFailed(
-            node.nodeId(),
-            node.state(),
-            Failure.Type.DEFECT,
-            node.state() instanceof NodeState.Faulty(String defect)
-                ? "failed verification: " + defect
-                : "did not become ready after its change; it is " + node.state().message());
+    int id = node.nodeId();
+    if (!(node.change() instanceof NodeChange.Failed failed)) {
+      String cause =
+          node.state() instanceof NodeState.Faulty(String defect)
+              ? "failed verification: " + defect
+              : "did not become ready after its change; it is " + node.state().message();
+      return new HaltReason.RestartFailed(
+          id, node.state(), Failure.Type.DEFECT, cause, List.of(new Remedy.SelectNode(id)));
+    }
+    Failure failure = failed.failure();
+    List<Remedy> remedies =
+        new ArrayList<>(
+            switch (failure.type()) {
+              case DEFECT ->
+                  node.selected()
+                      ? List.of(new Remedy.Correct(), new Remedy.Retry())
+                      : List.of(new Remedy.SelectNode(id));
+              case UNCONFIRMED -> List.of(new Remedy.Retry());
+              case STORAGE_LOST -> List.of(new Remedy.RestoreStorage(id));
+              case CHECK_MISSING -> List.of(new Remedy.EndCause());
+            });
+    if (failure.isWaivable()) {
+      remedies.add(new Remedy.Waive(List.of(failed.change().failureId(id))));
+    }
+    return new HaltReason.RestartFailed(
+        id, node.state(), failure.type(), failure.cause(), remedies);
   }
 
   private Optional<HaltReason> checkRestartLoop(NodeAssessment node) {

@@ -147,19 +147,22 @@ public final class NextStepPlanner {
       return blocked.isEmpty() ? halt(halt.get()) : waitOrHalt();
     }
     List<NodeAssessment> restarting = restartingNodes();
-    // Harm that is already known must not wait for the end of a soak.
-    if (!restarting.isEmpty()
-        && !(hasIncidents()
-            && restarting.stream()
-                .allMatch(node -> node.isSoaking() || node.awaits(Check.IMPACT)))) {
+    if (!restarting.isEmpty()) {
       return obstacles.permanentErrors().isEmpty() || mayBeFailingNode()
           ? waitFor(new WaitReason.RestartInProgress(restarting))
           : halt(findAccessError().orElseThrow());
     }
-    if (hasIncidents()) {
-      return halt(new HaltReason.Incidents(history.health().incidents()));
-    }
     Optional<HaltReason> rejected = configChecks.beforeAction();
+    if (hasIncidents()) {
+      // Harm keeps the roll from healthy nodes, but not from repairing a broken one.
+      Optional<RollDecision> repair =
+          rejected.isEmpty() && obstacles.concurrentRoll().isEmpty()
+              ? nextAction()
+              : Optional.empty();
+      return repair
+          .map(this::applyMaintenanceWindows)
+          .orElseGet(() -> halt(new HaltReason.Incidents(history.blockingIncidents())));
+    }
     if (rejected.isPresent()) {
       return halt(rejected.get());
     }
@@ -259,7 +262,7 @@ public final class NextStepPlanner {
         .unmanagedNodes()
         .keySet()
         .forEach(id -> skipped.add(new BlockedNode(id, new BlockReason.Skipped())));
-    return new RollDecision.Done(snapshot.now(), nodes, skipped);
+    return new RollDecision.Done(snapshot.now(), nodes, skipped, history.waivers());
   }
 
   private HaltReason rolledBack() {
@@ -360,7 +363,7 @@ public final class NextStepPlanner {
     List<BlockedNode> staleTargets = new ArrayList<>();
     boolean rejected =
         configChecks.beforeAction().isPresent()
-            || hasIncidents()
+            || (hasIncidents() && !candidates.stream().allMatch(NextStepPlanner::isBroken))
             || !restartingNodes().isEmpty()
             || new HaltDetector(nodes, history, policy).detect().isPresent();
     for (int id : action.targets().keySet()) {
@@ -389,8 +392,22 @@ public final class NextStepPlanner {
         || node.operations().equals(Optional.of(planned));
   }
 
+  /** Harm that is already known must not wait for the end of a soak. */
   private List<NodeAssessment> restartingNodes() {
-    return nodes.stream().filter(node -> node.isChanging()).toList();
+    return nodes.stream()
+        .filter(NodeAssessment::isChanging)
+        .filter(node -> !(hasIncidents() && (node.isSoaking() || node.awaits(Check.IMPACT))))
+        .toList();
+  }
+
+  private static boolean isBroken(NodeAssessment node) {
+    return node.needsRepair()
+        || node.isConfirmedDown()
+        || node.change()
+            .pending()
+            .filter(Change::isUpdate)
+            .filter(Change::allowsRepair)
+            .isPresent();
   }
 
   /**
@@ -411,7 +428,10 @@ public final class NextStepPlanner {
 
   /** Repairs failed nodes, and finishes begun maintenance, before acting on other healthy nodes. */
   private List<NodeAssessment> nextCandidates(RollStage stage) {
-    List<NodeAssessment> candidates = stages.candidatesFor(stage);
+    List<NodeAssessment> candidates =
+        stages.candidatesFor(stage).stream()
+            .filter(node -> !hasIncidents() || (isBroken(node) && !node.isChanging()))
+            .toList();
     if (nodes.stream().anyMatch(NodeAssessment::needsRepair)) {
       return candidates.stream()
           .filter(node -> node.needsRepair() || node.isConfirmedDown())

@@ -184,8 +184,7 @@ public record RollPolicy(
         List.of(),
         configApprovals,
         expectedVersion,
-        new VerifyPolicy(
-            Duration.ZERO, verify.ignoredListeners(), verify.ephemeralStorage(), verify.waived()));
+        new VerifyPolicy(Duration.ZERO, verify.ignoredListeners(), verify.ephemeralStorage()));
   }
 
   public boolean isExempt(int nodeId, SafetyRule rule) {

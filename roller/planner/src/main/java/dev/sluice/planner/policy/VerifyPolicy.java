@@ -1,6 +1,5 @@
 package dev.sluice.planner.policy;
 
-import dev.sluice.planner.change.Check;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Set;
@@ -13,14 +12,10 @@ import java.util.stream.Collectors;
  * @param ignoredListeners the names, in upper case, of the listeners that need not keep working
  * @param ephemeralStorage whether a node may come back with other storage, as long as no record is
  *     lost
- * @param waived the checks that a node need not pass if its change began with them and this run
- *     lacks them
  */
-public record VerifyPolicy(
-    Duration soak, Set<String> ignoredListeners, boolean ephemeralStorage, Set<Check> waived) {
+public record VerifyPolicy(Duration soak, Set<String> ignoredListeners, boolean ephemeralStorage) {
 
-  public static final VerifyPolicy DEFAULT =
-      new VerifyPolicy(Duration.ZERO, Set.of(), false, Set.of());
+  public static final VerifyPolicy DEFAULT = new VerifyPolicy(Duration.ZERO, Set.of(), false);
 
   public VerifyPolicy {
     ignoredListeners =

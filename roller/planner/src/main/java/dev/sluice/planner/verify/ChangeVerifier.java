@@ -321,8 +321,12 @@ public final class ChangeVerifier {
       return new Findings(Check.STORAGE, storage);
     }
     SortedMap<Check, String> unverified = new TreeMap<>();
-    clients.findMissing().keySet().forEach(check -> unverified.put(check, "it was waived"));
+
     for (Check check : checks) {
+      if (change.waived().contains(check)) {
+        unverified.put(check, "it was waived");
+        continue;
+      }
       CheckResult result =
           switch (check) {
             case REGISTRATION -> sameProcessAndChecks(clients);
@@ -377,13 +381,11 @@ public final class ChangeVerifier {
   }
 
   private CheckResult sameProcessAndChecks(ClientChecks clients) {
-    for (var missing : clients.findMissing().entrySet()) {
-      if (!policy.verify().waived().contains(missing.getKey())) {
-        return new CheckResult.Failed(
-            Failure.Type.CHECK_MISSING,
-            "has yet to pass a check of an earlier run. Run again with %s, or accept the node without that check with --waive %s"
-                .formatted(missing.getValue(), missing.getKey().label()));
-      }
+    var missing = clients.findMissing().firstEntry();
+    if (missing != null) {
+      return new CheckResult.Failed(
+          Failure.Type.CHECK_MISSING,
+          "has yet to pass a check that its change began with, which needs " + missing.getValue());
     }
     return watch().filter(watch -> !process.equals(Optional.of(watch.process()))).isPresent()
         ? CheckResult.defect("it restarted while it was being verified")
@@ -419,7 +421,9 @@ public final class ChangeVerifier {
             : waitUntil(
                 healthySince().plus(policy.timeouts().minReadyTime()),
                 "healthy, and watched for another ");
-    return waited.allowsNextCheck() && !clients.hasCanarySample(canaryStart())
+    return waited.allowsNextCheck()
+            && !change.waived().contains(Check.CANARY)
+            && !clients.hasCanarySample(canaryStart())
         ? new CheckResult.Pending("healthy, and watched until the canary's error rate is known", 0)
         : waited;
   }
@@ -444,7 +448,7 @@ public final class ChangeVerifier {
     return change.shutdown().get().controlled()
         ? CheckResult.passed()
         : new CheckResult.NotVerifiable(
-            "it FAILED, as an earlier halt reported or an exemption allows: "
+            "it FAILED, which a waiver or an exemption accepts: "
                 + change.shutdown().get().evidence());
   }
 

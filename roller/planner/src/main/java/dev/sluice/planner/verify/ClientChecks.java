@@ -182,6 +182,7 @@ public final class ClientChecks {
         && change.failure().filter(failure -> failure.check() == Check.VERSION).isPresent()) {
       missing.put(Check.VERSION, "--expect-version");
     }
+    missing.keySet().removeAll(change.waived());
     return missing;
   }
 

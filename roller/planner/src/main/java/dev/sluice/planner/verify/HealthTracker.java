@@ -180,7 +180,7 @@ public final class HealthTracker {
     nodes.forEach(node -> findCanaryErrors(node, restarting, when).ifPresent(incidents::add));
     if (hasLostQuorum(latest)) {
       incidents.add(
-          new Incident(
+          incident(
               Incident.Type.QUORUM_LOST, restarting, "the metadata quorum had no leader" + when));
     }
     partitions.ifPresent(
@@ -194,13 +194,13 @@ public final class HealthTracker {
                   .minus(latest.underMinIsr());
           if (!offline.isEmpty()) {
             incidents.add(
-                new Incident(
+                incident(
                     Incident.Type.OFFLINE,
                     restarting,
                     offline.describe() + " went offline" + when));
           } else if (!underMinIsr.isEmpty()) {
             incidents.add(
-                new Incident(
+                incident(
                     Incident.Type.UNDER_MIN_ISR,
                     restarting,
                     underMinIsr.describe() + " dropped below min.insync.replicas" + when));
@@ -229,7 +229,7 @@ public final class HealthTracker {
         .findFirst()
         .map(
             canary ->
-                new Incident(
+                incident(
                     Incident.Type.CANARY_ERRORS,
                     restarting,
                     "%s (for %s%s)"
@@ -237,6 +237,10 @@ public final class HealthTracker {
                             ClientChecks.describe(canary, node.nodeId()),
                             PlannerMessageFormat.duration(policy.timeouts().checkTimeout()),
                             when)));
+  }
+
+  private Incident incident(Incident.Type type, List<Integer> nodeIds, String message) {
+    return new Incident(type, nodeIds, message, snapshot.now());
   }
 
   /** A quorum of one or two voters is known to be lost during the restart of a voter. */
@@ -288,7 +292,7 @@ public final class HealthTracker {
       return Optional.empty();
     }
     return Optional.of(
-        new Incident(
+        incident(
             Incident.Type.UNCLEAN_SHUTDOWN,
             List.of(id),
             "node %d was not shut down in a controlled way: %s; stop it with SIGTERM and allow it time to exit"

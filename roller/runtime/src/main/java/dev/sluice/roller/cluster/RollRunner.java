@@ -3,7 +3,7 @@ package dev.sluice.roller.cluster;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.journal.JournalEntry;
-import dev.sluice.planner.journal.ManagedConfigs;
+import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.journal.UnfinishedRoll;
@@ -18,6 +18,7 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
 import dev.sluice.roller.Observation;
+import dev.sluice.roller.RemedyFormat;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.RollListener;
@@ -123,9 +124,10 @@ public final class RollRunner {
   public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
     checkNodeIds(options);
     context.recoveryProbe().checkCredentials(context.nodes());
-    var unfinished = store.readUnfinishedRoll();
+    var journal = store.readReplay();
     var request =
-        unfinished
+        journal
+            .unfinishedRoll()
             .filter(roll -> options.resumes(roll.request()))
             .map(UnfinishedRoll::request)
             .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
@@ -133,8 +135,7 @@ public final class RollRunner {
         var observer = withChecks(cluster, false)) {
       var policy = effectivePolicy(request, options);
       var history =
-          initialHistory(unfinished, options, basePolicy)
-              .afterHalt()
+          initialHistory(journal, options, basePolicy)
               .withSteps(maintenanceSteps())
               .withManagedConfigs(store.readManagedConfigs());
 
@@ -202,14 +203,15 @@ public final class RollRunner {
   /**
    * Runs a roll, resuming an unfinished one if it has the same request.
    *
-   * @param lockNotices receives messages about the lock for the operator, on any thread
+   * @param notices receives messages about the lock and about waivers for the operator, on any
+   *     thread
    * @throws LockHeldException if another roller holds the lock
    * @throws IOException if a node ID is unknown or the journal is unusable
    */
   public RollOutcome run(
       RollOptions options,
       RollListener listener,
-      Consumer<String> lockNotices,
+      Consumer<String> notices,
       StartCallback startCallback)
       throws IOException, InterruptedException {
     checkNodeIds(options);
@@ -217,56 +219,78 @@ public final class RollRunner {
     var cancellation = new RollCancellation();
     try (var _ = store.lock(cancellation::cancel);
         var journal = store.openJournal()) {
-      var owner = store.kafkaLockOwner();
-      if (owner.isEmpty() || options.noLock()) {
-        return runLocked(options, listener, startCallback, journal, cancellation);
-      }
-      try (var lock =
-          new KafkaRollLock(
-              new QuotaLockEntries(context.adminClients(), context.timeout()),
-              owner.get(),
-              System::nanoTime,
-              Thread::sleep,
-              lockNotices)) {
-        lock.start(cancellation::cancel);
-        try {
-          return runLocked(options, listener, startCallback, journal, cancellation, lock::failure);
-        } finally {
-          if (journal.unfinishedRoll().stream()
-              .flatMap(roll -> roll.history().inMaintenance().values().stream())
-              .anyMatch(state -> state.steps().isRunning())) {
-            lock.keepUntilExpiry();
-          }
+      return runLocked(
+          options,
+          listener,
+          notices,
+          startCallback,
+          journal,
+          cancellation,
+          RemedyFormat.COMMAND_LINE);
+    }
+  }
+
+  /** Like {@link #run}, for a caller that already holds the lock of the store. */
+  public RollOutcome runLocked(
+      RollOptions options,
+      RollListener listener,
+      Consumer<String> notices,
+      StartCallback startCallback,
+      RollJournal journal,
+      RollCancellation cancellation,
+      RemedyFormat remedies)
+      throws IOException, InterruptedException {
+    var known =
+        journal.unfinishedRoll().map(roll -> roll.history().waivable().keySet()).orElse(Set.of());
+    options.resolution().waivers().stream()
+        .filter(id -> !known.contains(id))
+        .sorted()
+        .forEach(
+            id ->
+                notices.accept(
+                    "No unresolved failure has the ID %s, so that waiver has no effect."
+                        .formatted(id)));
+    var config = loopConfig.withDeadline(options.until()).withRemedies(remedies);
+    var owner = store.kafkaLockOwner();
+    if (owner.isEmpty() || options.noLock()) {
+      return runLoop(
+          options, listener, startCallback, journal, cancellation, config, Optional::empty);
+    }
+    try (var lock =
+        new KafkaRollLock(
+            new QuotaLockEntries(context.adminClients(), context.timeout()),
+            owner.get(),
+            System::nanoTime,
+            Thread::sleep,
+            notices)) {
+      lock.start(cancellation::cancel);
+      try {
+        return runLoop(
+            options, listener, startCallback, journal, cancellation, config, lock::failure);
+      } finally {
+        if (journal.unfinishedRoll().stream()
+            .flatMap(roll -> roll.history().inMaintenance().values().stream())
+            .anyMatch(state -> state.steps().isRunning())) {
+          lock.keepUntilExpiry();
         }
       }
     }
   }
 
-  /** Runs a roll. The caller must hold the lease or lock. */
-  public RollOutcome runLocked(
-      RollOptions options,
-      RollListener listener,
-      StartCallback startCallback,
-      RollJournal journal,
-      RollCancellation cancellation)
-      throws IOException, InterruptedException {
-    return runLocked(options, listener, startCallback, journal, cancellation, Optional::empty);
-  }
-
-  private RollOutcome runLocked(
+  private RollOutcome runLoop(
       RollOptions options,
       RollListener listener,
       StartCallback startCallback,
       RollJournal journal,
       RollCancellation cancellation,
+      RollLoopConfig config,
       Supplier<Optional<IOException>> lockFailure)
       throws IOException, InterruptedException {
     var newRequest = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
     var unfinished = journal.unfinishedRoll();
     var resumable = unfinished.filter(roll -> options.resumes(roll.request()));
     var request = resumable.map(UnfinishedRoll::request).orElse(newRequest);
-    var history =
-        initialHistory(unfinished, options, basePolicy).withReverted(journal.revertedNodes());
+    var history = initialHistory(journal.replay(), options, basePolicy);
     var refusal = unfinished.flatMap(roll -> findRefusal(roll, options));
     if (refusal.isPresent()) {
       throw new IOException(refusal.get());
@@ -284,12 +308,11 @@ public final class RollRunner {
               executor,
               journal,
               new CompositeRollListener(listeners),
-              loopConfig.withDeadline(options.until()));
+              config);
       cancellation.register(loop);
       startCallback.onStart(request, resumable.isPresent(), loop);
       if (resumable.isEmpty()) {
         journal.append(JournalEntry.Request.of(request, history));
-        journal.checkpoint(history, request.requestedAt());
       }
       return loop.run(history, effectivePolicy(request, options));
     }
@@ -308,20 +331,12 @@ public final class RollRunner {
     return new CheckObserver(cluster, target, context.verify(), changesNodes, clock);
   }
 
-  /**
-   * Returns the history that a roll with these options continues or inherits. A new roll still
-   * verifies the nodes that an earlier one has changed, but may accept a loss that was reported.
-   */
+  /** Returns the history that a roll with these options continues or inherits. */
   public static RollHistory initialHistory(
-      Optional<UnfinishedRoll> unfinished, RollOptions options, RollPolicy policy) {
-    if (unfinished.isEmpty()) {
-      return RollHistory.EMPTY;
-    }
-    RollHistory earlier = unfinished.get().history().withoutNodes(policy.skippedNodes());
-    if (options.resumes(unfinished.get().request())) {
-      return earlier;
-    }
-    return (options.noResume() ? earlier.withLossesAccepted() : earlier).forNextRoll();
+      JournalReplay journal, RollOptions options, RollPolicy policy) {
+    boolean resumes =
+        journal.unfinishedRoll().filter(roll -> options.resumes(roll.request())).isPresent();
+    return journal.historyFor(resumes, options.resolution(), policy.skippedNodes());
   }
 
   /** An observation justifies an action only if no other roller could act while it was made. */
@@ -365,19 +380,32 @@ public final class RollRunner {
     context = contextLoader.load();
   }
 
-  /** Observes the cluster and returns the decision that a new roll would start with. */
-  public RollDecision nextDecision(RollListener listener, ManagedConfigs managedConfigs)
-      throws InterruptedException {
-    var request = new RollRequest(clock.instant(), Optional.empty(), Set.of());
-    try (var observer = new ClusterObserver(context.withRequest(request), clock)) {
-      var observation =
-          observer.observeWhileIdle(
-              RollHistory.EMPTY.withManagedConfigs(managedConfigs), basePolicy);
-      var decision = Planner.decide(observation.snapshot(), RollHistory.EMPTY, basePolicy);
-      listener.onPlan(() -> Planner.plan(observation.snapshot(), RollHistory.EMPTY, basePolicy));
-      listener.onDecision(observation, decision);
-      return decision;
+  /**
+   * Observes the cluster, and returns the decision that a run would begin with. Takes no lock, and
+   * runs neither a canary nor a hook.
+   *
+   * @param options must give no reason and select no nodes
+   */
+  public RollDecision nextDecision(RollOptions options, RollJournal journal, RollListener listener)
+      throws IOException, InterruptedException {
+    var history =
+        initialHistory(journal.replay(), options, basePolicy)
+            .withSteps(maintenanceSteps())
+            .withManagedConfigs(journal.managedConfigs());
+    Observation observation;
+    try (var cluster = new ClusterObserver(context, clock);
+        var checked = withChecks(cluster, false)) {
+      observation =
+          journal.unfinishedRoll().isEmpty()
+              ? cluster.observeWhileIdle(history, basePolicy)
+              : checked.observe(history, basePolicy);
     }
+    var tracked = Planner.track(observation.snapshot(), history, basePolicy);
+    var decision = Planner.decide(observation.snapshot(), tracked, basePolicy);
+    var snapshot = observation.snapshot();
+    listener.onPlan(() -> Planner.plan(snapshot, tracked, basePolicy));
+    listener.onDecision(observation, decision);
+    return decision;
   }
 
   private List<MaintenanceStep> maintenanceSteps() {
@@ -418,7 +446,8 @@ public final class RollRunner {
     Optional<String> found =
         options.resumes(roll.request())
             ? roll.findConflictWithRun(maintenanceSteps(), includedIds)
-            : roll.findConflictWithNewRoll(options.noResume() ? roll.preparedNodes() : Set.of());
+            : roll.findConflictWithNewRoll(options.noResume() ? roll.preparedNodes() : Set.of())
+                .or(() -> roll.replaced().findConflictWithRun(maintenanceSteps(), includedIds));
     return found.map(conflict -> conflict + ". " + advice);
   }
 

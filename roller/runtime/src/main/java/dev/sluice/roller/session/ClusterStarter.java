@@ -6,6 +6,7 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.journal.JournalEntry;
+import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.PlannerMessageFormat;
@@ -252,8 +253,8 @@ public final class ClusterStarter {
       journal.append(
           JournalEntry.Request.of(
               new RollRequest(requestedAt, options.reason(), options.nodeIds()),
-              RollRunner.initialHistory(unfinished, options, config.policy())));
-      options = options.withResume(RollOptions.Resume.ALWAYS);
+              RollRunner.initialHistory(journal.replay(), options, config.policy())));
+      options = options.withResume(RollOptions.Resume.ALWAYS).withResolution(Resolution.RETRY);
     }
     var roll = journal.unfinishedRoll().orElseThrow();
     // A start without the hooks must not fulfill the request, so it is dated before it.

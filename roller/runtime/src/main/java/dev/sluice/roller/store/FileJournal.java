@@ -3,7 +3,6 @@ package dev.sluice.roller.store;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
-import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.RollJournal;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -15,8 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -87,13 +84,8 @@ public final class FileJournal implements RollJournal {
   }
 
   @Override
-  public Optional<UnfinishedRoll> unfinishedRoll() {
-    return replay.unfinishedRoll();
-  }
-
-  @Override
-  public Set<Integer> revertedNodes() {
-    return replay.revertedNodes();
+  public JournalReplay replay() {
+    return replay;
   }
 
   /** Reads the managed configs that are stored next to a journal. Requires no lock. */

@@ -100,8 +100,7 @@ public final class JournalCodec {
     @JsonSubTypes.Type(value = JournalEntry.Batch.class, name = "batch"),
     @JsonSubTypes.Type(value = JournalEntry.Event.class, name = "event"),
     @JsonSubTypes.Type(value = JournalEntry.Outcome.class, name = "outcome"),
-    @JsonSubTypes.Type(value = JournalEntry.Checkpoint.class, name = "checkpoint"),
-    @JsonSubTypes.Type(value = JournalEntry.Halt.class, name = "halt")
+    @JsonSubTypes.Type(value = JournalEntry.Checkpoint.class, name = "checkpoint")
   })
   private interface JournalEntryTypes {}
 

@@ -203,7 +203,9 @@ class NodeConfigComparerTest {
   private void finishRoll() {
     history =
         RollHistory.EMPTY.withManagedConfigs(
-            history.managedConfigs().after(new RollDecision.Done(START, assess(), List.of())));
+            history
+                .managedConfigs()
+                .after(new RollDecision.Done(START, assess(), List.of(), List.of())));
   }
 
   private List<NodeAssessment> assess() {

@@ -47,7 +47,8 @@ class RollRunnerTest {
     var lastEntryAt = Instant.now().minus(Duration.ofHours(hoursSinceLastEntry));
     try (var journal = store.openJournal()) {
       journal.append(
-          new JournalEntry.Request(Instant.EPOCH, Optional.of("patch"), Set.of(), Map.of()));
+          new JournalEntry.Request(
+              Instant.EPOCH, Optional.of("patch"), Set.of(), Optional.empty()));
       journal.append(new JournalEntry.Outcome(lastEntryAt, "halted", "a test"));
     }
     assertStart(store, reason, resume, expected);
@@ -64,7 +65,8 @@ class RollRunnerTest {
     var store = new FileRollStore(dir, "cluster");
     var now = Instant.now();
     try (var journal = store.openJournal()) {
-      journal.append(new JournalEntry.Request(now, Optional.of("patch"), Set.of(), Map.of()));
+      journal.append(
+          new JournalEntry.Request(now, Optional.of("patch"), Set.of(), Optional.empty()));
       journal.checkpoint(
           RollHistory.EMPTY
               .after(1, new NodeEvent.UpdateBegan(now, Baseline.NONE))

@@ -20,13 +20,14 @@ import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.journal.ClusterHealth;
-import dev.sluice.planner.journal.HaltSnapshot;
 import dev.sluice.planner.journal.HealthHistory;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.journal.RollDirection;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.RollStage;
@@ -62,7 +63,7 @@ class FileJournalTest {
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00.123456789Z");
 
   private static final JournalEntry.Request REQUEST =
-      new JournalEntry.Request(NOW, Optional.of("a test"), Set.of(3), Map.of());
+      new JournalEntry.Request(NOW, Optional.of("a test"), Set.of(3), Optional.empty());
   private static final Restart RESTART =
       new Restart(
           NOW,
@@ -105,7 +106,8 @@ class FileJournalTest {
           new Target("b", "digest", true),
           Optional.of(new ShutdownReport(false, "it was killed")),
           Optional.of(FAILURE),
-          true);
+          true,
+          Set.of(Check.CANARY));
   private static final NodeHistory NODE =
       new NodeHistory(
           new NodeChange.Verifying(CHANGE, Progress.NONE),
@@ -128,7 +130,8 @@ class FileJournalTest {
           PartitionSet.EMPTY,
           new PartitionSet(Set.of("orders-0"), 2_000));
   private static final List<Incident> INCIDENTS =
-      List.of(new Incident(Incident.Type.OFFLINE, List.of(1), "orders-0 went offline"));
+      List.of(
+          new Incident(Incident.Type.OFFLINE, List.of(1), "orders-0 went offline", Instant.EPOCH));
 
   @TempDir private Path dir;
 
@@ -165,12 +168,10 @@ class FileJournalTest {
   @Test
   void shouldRoundTripEveryTypeOfEntry() throws IOException {
 
-    var halt =
-        new HaltSnapshot(Optional.of(1), Optional.of(NOW), true, new TreeMap<>(Map.of(1, "a")));
     List<JournalEntry> entries =
         List.of(
             REQUEST,
-            new JournalEntry.Request(NOW, Optional.empty(), Set.of(), Map.of(1, NODE)),
+            inheriting(NODE),
             new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of("min-isr")),
             new JournalEntry.Event(NOW, 1, "two\nlines"),
             new JournalEntry.Checkpoint(
@@ -180,9 +181,9 @@ class FileJournalTest {
                 Optional.of(BASELINE),
                 INCIDENTS,
                 new RollDirection(new TreeMap<>(Map.of(1, "it failed"))),
-                Map.of(1, "rejected")),
-            new JournalEntry.Outcome(NOW, "halted", "a test"),
-            new JournalEntry.Halt(NOW, halt));
+                Map.of(1, "rejected"),
+                List.of()),
+            new JournalEntry.Outcome(NOW, "halted", "a test"));
     try (var journal = FileJournal.open(file())) {
       entries.forEach(journal::append);
     }
@@ -201,7 +202,8 @@ class FileJournalTest {
         RollHistory.EMPTY
             .withNodes(Map.of(1, NODE, 2, NODE, 3, NODE), Optional.of(NOW))
             .withHealth(new HealthHistory(Optional.of(BASELINE), Optional.empty(), INCIDENTS));
-    var second = first.withoutNodes(Set.of(2, 3));
+    var second =
+        first.withNodes(Map.of(2, NodeHistory.EMPTY, 3, NodeHistory.EMPTY), Optional.of(NOW));
     try (var journal = FileJournal.open(file())) {
       journal.append(REQUEST);
       journal.checkpoint(first, NOW);
@@ -220,7 +222,8 @@ class FileJournalTest {
                 Optional.empty(),
                 INCIDENTS,
                 RollDirection.FORWARD,
-                Map.of()));
+                Map.of(),
+                List.of()));
     try (var journal = FileJournal.open(file())) {
       assertThat(journal.unfinishedRoll().orElseThrow().history())
           .isEqualTo(second.withNodes(Map.of(1, NODE.withoutProgress()), Optional.of(NOW)));
@@ -250,7 +253,9 @@ class FileJournalTest {
           NOW);
       journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.ROLLED_BACK, "a test"));
       assertThat(journal.unfinishedRoll()).isEmpty();
-      assertThat(journal.revertedNodes()).containsExactly(1);
+      assertThat(
+              journal.replay().historyFor(false, Resolution.RETRY, Set.of()).forNode(1).reverted())
+          .isTrue();
     }
   }
 
@@ -270,8 +275,7 @@ class FileJournalTest {
             accepted);
     assertThat(states).hasSameSizeAs(NodeChange.class.getPermittedSubclasses());
     for (NodeChange state : states) {
-      var entry =
-          new JournalEntry.Request(NOW, Optional.empty(), Set.of(), Map.of(1, NODE.with(state)));
+      var entry = inheriting(NODE.with(state));
 
       assertThat(JournalCodec.encode(entry)).doesNotContain("progress");
       assertThat(JournalCodec.decode(JournalCodec.encode(entry))).isEqualTo(entry);
@@ -311,6 +315,12 @@ class FileJournalTest {
 
     Files.writeString(file(), valid, StandardOpenOption.APPEND);
     assertThatThrownBy(this::readEntries).hasMessageContaining("move the file away");
+  }
+
+  private static JournalEntry inheriting(NodeHistory node) {
+    var request = new RollRequest(NOW, Optional.empty(), Set.of());
+    return JournalEntry.Request.of(
+        request, RollHistory.EMPTY.withNodes(Map.of(1, node), Optional.empty()));
   }
 
   private List<JournalEntry> readEntries() throws IOException {

@@ -52,7 +52,7 @@ class RollGuaranteesIT {
 
   @BeforeAll
   void startCluster(@TempDir Path clusterDir) throws Exception {
-    cluster = new WatchedCluster(LocalClusterConfig.combined(3), clusterDir);
+    cluster = new WatchedCluster(LocalClusterConfig.combined(3).withStaticQuorum(), clusterDir);
   }
 
   @BeforeEach

@@ -55,7 +55,7 @@ class RollGuaranteesOnKafka39IT {
             .withProperty(MIN_ISR, "1")
             .withNodeProperty(2, MIN_ISR, "2")
             .withNodeProperty(1, "log.dirs", clusterDir.resolve("disk1") + "," + secondLogDir);
-    cluster = new WatchedCluster(config, clusterDir);
+    cluster = new WatchedCluster(config.withStaticQuorum(), clusterDir);
   }
 
   @BeforeEach

@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -72,7 +73,6 @@ final class WatchedCluster implements AutoCloseable {
     harness =
         RollTestHarness.start(
             threeCombinedNodes
-                .withStaticQuorum()
                 .withListener(INTER_BROKER_LISTENER, "PLAINTEXT")
                 .withProperty("inter.broker.listener.name", INTER_BROKER_LISTENER)
                 .withProperty("auto.create.topics.enable", "false")
@@ -467,5 +467,12 @@ final class WatchedCluster implements AutoCloseable {
           Path.of(line.getFirst()),
           line.stream().skip(1).toArray(String[]::new));
     }
+  }
+
+  /** Returns the IDs that a halted roll offers to waive. */
+  static String waiverId(SluiceProcess roll) throws IOException {
+    var matcher = Pattern.compile("--waive ([\\w,-]+)").matcher(roll.stdout());
+    assertThat(matcher.find()).as(roll.output()).isTrue();
+    return matcher.group(1);
   }
 }

@@ -322,7 +322,7 @@ final class EvictionSimulation implements Simulation {
         history = history.after(decision);
         if (decision instanceof RollDecision.Halt) {
           trace.append(time.now() + " " + decision.message());
-          history = history.afterHalt();
+          history = history.afterRetry();
         }
       }
       time.schedule(random.durationMs(1_500, 9_000), this::observe);

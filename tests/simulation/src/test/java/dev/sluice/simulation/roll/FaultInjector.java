@@ -25,8 +25,8 @@ final class FaultInjector {
     this.time = cluster.time;
   }
 
-  void start() {
-    if (!faults.restartRequests()) {
+  void start(boolean serves) {
+    if (serves || !faults.restartRequests()) {
       deployRevision();
     }
     if (faults.calm()) {
@@ -246,6 +246,7 @@ final class FaultInjector {
       node.platformDownUntil = now;
       node.stuckRevision = false;
       node.reverted = false;
+      node.hasBadFile = false;
       node.rejectsConfigUpdates = false;
       if (node.staysDown && node.state == State.DOWN) {
         node.staysDown = false;

@@ -14,7 +14,9 @@ import dev.sluice.planner.journal.HealthHistory;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollDirection;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.PartitionSet;
+import dev.sluice.planner.model.Remedy;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
@@ -219,10 +221,7 @@ final class PlannerMutants {
                     policy ->
                         policy.withVerify(
                             new VerifyPolicy(
-                                policy.verify().soak(),
-                                Set.of(SimClients.LISTENER),
-                                false,
-                                Set.of())))),
+                                policy.verify().soak(), Set.of(SimClients.LISTENER), false)))),
         new Mutant<>(
             "ignores the canary",
             Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
@@ -396,7 +395,8 @@ final class PlannerMutants {
                             history.steps(),
                             RollDirection.FORWARD,
                             history.actionFailures(),
-                            history.health()))),
+                            history.health(),
+                            List.of()))),
         new Mutant<>(
             "forgets the original configs",
             Set.of(RollInvariant.ROLLBACK_RESTORES_CONFIGS),
@@ -410,6 +410,50 @@ final class PlannerMutants {
                             node.lastRestart(),
                             node.reverted(),
                             List.of()))),
+        new Mutant<>(
+            "notices no correction for a node that is down",
+            Set.of(RollInvariant.CORRECTION_IS_ENOUGH),
+            () ->
+                mutateNodes(
+                    node ->
+                        withDesiredRevision(
+                            node,
+                            status ->
+                                status.isStopped()
+                                    ? status.runningRevision()
+                                    : status.desiredRevision()))),
+        new Mutant<>(
+            "takes a node that was rolled back for a proof",
+            Set.of(RollInvariant.BAD_CHANGE_IS_SOAKED),
+            () ->
+                mutateHistory(
+                    node ->
+                        new NodeHistory(
+                            node.change(),
+                            node.attempts(),
+                            node.startup(),
+                            node.lastRestart(),
+                            false,
+                            node.originalConfigs()))),
+        new Mutant<>(
+            "accepts a loss when the command is repeated",
+            Set.of(RollInvariant.SUCCESS_MEANS_NO_LOST_RECORDS),
+            () -> recover(history -> history.afterWaivers(history.waivable().keySet()))),
+        new Mutant<>(
+            "names a retry as the remedy for everything",
+            Set.of(RollInvariant.ROLL_CONVERGES),
+            () ->
+                new PlannerUnderTest() {
+                  @Override
+                  public Input mutate(Input input) {
+                    return input;
+                  }
+
+                  @Override
+                  public List<Remedy> remedies(HaltReason reason) {
+                    return List.of(new Remedy.Retry());
+                  }
+                }),
         new Mutant<>(
             "sees no reason to restart",
             Set.of(RollInvariant.ROLL_CONVERGES),

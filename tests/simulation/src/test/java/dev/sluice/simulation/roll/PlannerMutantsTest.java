@@ -17,7 +17,9 @@ class PlannerMutantsTest {
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.roll.PlannerMutants#all")
   void shouldDetectMutantWithExpectedInvariant(Mutant<Supplier<PlannerUnderTest>> mutant) {
-    mutant.assertDetected(SEED_COUNT, seed -> new RollSimulation(seed, mutant.logic().get()).run());
+    mutant.assertDetected(
+        SEED_COUNT,
+        seed -> new RollSimulation(seed, RollSimulation.Command.RUN, mutant.logic().get()).run());
   }
 
   @Test

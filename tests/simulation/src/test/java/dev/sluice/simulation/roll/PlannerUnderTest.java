@@ -2,10 +2,13 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Remedy;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.StepDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
+import java.util.List;
 import java.util.Optional;
 
 /** The real planner, or a mutant of it that alters the input of every call. */
@@ -34,6 +37,10 @@ public interface PlannerUnderTest {
   default Optional<StepDecision> nextStep(Input actual) {
     Input input = mutate(actual);
     return Planner.nextStep(input.snapshot(), input.history(), input.policy());
+  }
+
+  default List<Remedy> remedies(HaltReason reason) {
+    return reason.remedies();
   }
 
   /** Returns the history that a run continues with. */

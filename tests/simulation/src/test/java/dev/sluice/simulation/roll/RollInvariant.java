@@ -43,7 +43,7 @@ public enum RollInvariant {
    */
   BAD_CHANGE_REACHES_ONE_NODE,
   /**
-   * Serving brokers stop together only after one has passed, since the request and the last halt.
+   * Serving brokers stop together only after one has passed, since the request and the last retry.
    */
   FIRST_BROKER_GOES_ALONE,
   /**
@@ -52,7 +52,7 @@ public enum RollInvariant {
    */
   UNCONTROLLED_SHUTDOWN_HALTS,
   /**
-   * No roll completes after one of its restarts has lost records, until the operator accepts that.
+   * No roll completes after one of its restarts has lost records, until the operator waives that.
    */
   SUCCESS_MEANS_NO_LOST_RECORDS,
 
@@ -63,7 +63,7 @@ public enum RollInvariant {
   SUCCESS_MEANS_RESTARTED,
   /** A roll that completes leaves the cluster at least as healthy as before its first action. */
   SUCCESS_MEANS_HEALTHY,
-  /** A run does not complete if an unannounced outage was visible when it observed the cluster. */
+  /** No roll completes after an unannounced outage was visible, until the operator waives that. */
   SUCCESS_MEANS_NO_OUTAGE,
   /** No restart is repeated for a reason that the previous restart did not resolve. */
   NO_RESTART_LOOPS,
@@ -81,6 +81,17 @@ public enum RollInvariant {
   PLAN_SHOWS_EVERY_CONFIG_CHANGE,
   /** No node is reconfigured or restarted more often in one roll than the policy allows. */
   RETRIES_ARE_LIMITED,
+  /**
+   * Once the desired revision is corrected, the roller neither waits nor halts for a node that
+   * crashed with the earlier one.
+   */
+  CORRECTION_IS_ENOUGH,
+
+  /**
+   * However often a job repeats its command, no node passes with a fault that the soak would show.
+   */
+  BAD_CHANGE_IS_SOAKED,
+
   /** No command starts on a node while another one runs there, even after a crash. */
   ONE_COMMAND_AT_A_TIME,
 
@@ -104,8 +115,9 @@ public enum RollInvariant {
   /** A roll does not wait while a permanent error hides the cluster. */
   PERMANENT_ERRORS_END_WAITING,
   /**
-   * Once faults stop, the roll completes with every node in its desired state. It repairs the
-   * running nodes that it broke without an exemption, and starts stopped nodes without the lock.
+   * Once faults stop, and the operator takes the remedies that the halts name, the roll completes
+   * with every node in its desired state. It repairs the running nodes that it broke without an
+   * exemption, and starts stopped nodes without the lock.
    */
   ROLL_CONVERGES;
 

@@ -1,7 +1,10 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
@@ -47,6 +50,7 @@ final class RollInvariantChecker {
   /** A rollback restarts nodes that never came back, and restores configs with new attempts. */
   void onRollbackBegan() {
     afterHalt();
+    resetAttempts();
   }
 
   /** A stop is decided again after its hook, or after its command has failed. */
@@ -66,7 +70,6 @@ final class RollInvariantChecker {
   void afterHalt() {
     restarting.clear();
     stoppedByRoller.clear();
-    resetAttempts();
   }
 
   void resetAttempts() {
@@ -76,8 +79,16 @@ final class RollInvariantChecker {
   }
 
   void afterDecision(RollDecision decision) {
+    for (NodeAssessment node : decision.nodes()) {
+      if (!node.isChanging() && outcomeChecker.mayBeSuperseded(node.nodeId())) {
+        attempts.keySet().removeIf(key -> key.startsWith(node.nodeId() + " "));
+      }
+    }
     RollInvariant.HEALTHY_ROLL_NEVER_HALTS.require(
-        !(cluster.faults.calm() && decision instanceof RollDecision.Halt), decision::message);
+        !(cluster.faults.calm()
+            && !cluster.hasLatentFault
+            && decision instanceof RollDecision.Halt),
+        decision::message);
     RollInvariant.UNMANAGED_NODES_ARE_REPORTED.require(
         !(cluster.hasUnmanagedNode && decision instanceof RollDecision.Done), decision::message);
     // The pause after a restart outside the roll ends by itself.
@@ -90,11 +101,47 @@ final class RollInvariantChecker {
         !(cluster.rejectsCredentials && waits), decision::message);
   }
 
+  /** Call this with the history that the decision was made from. */
+  void checkCorrection(RollDecision decision, RollHistory history) {
+    for (NodeAssessment assessed : decision.nodes()) {
+      SimNode node = cluster.nodes.get(assessed.nodeId());
+      NodeChange state = history.forNode(node.id).change();
+      boolean corrected =
+          node.cannotStart
+              && node.processStartedAt
+                  .plus(SimObserver.MAX_TORN_DURATION)
+                  .isBefore(cluster.time.now())
+              && cluster
+                  .desiredSince
+                  .plus(SimObserver.MAX_TORN_DURATION)
+                  .isBefore(cluster.time.now())
+              && !node.runningRevision.equals(cluster.desiredRevision)
+              && state
+                  .pending()
+                  .filter(
+                      change ->
+                          !change.hasLostStorage()
+                              && change.target().revision().equals(node.runningRevision))
+                  .isPresent()
+              && state.steps().isEmpty()
+              && history.direction().isForward()
+              && !(assessed.state() instanceof NodeState.Unknown);
+      RollInvariant.CORRECTION_IS_ENOUGH.require(
+          !corrected || assessed.needsRepair(),
+          () -> node + " is left alone: " + decision.message());
+    }
+  }
+
   void beforeAction(RollDecision.Execute action, boolean forbidOutages, boolean rollingBack) {
     List<SimNode> stopped = new ArrayList<>();
     for (Map.Entry<Integer, RequiredAction> target : action.targets().entrySet()) {
       SimNode node = cluster.nodes.get(target.getKey());
       checkLock(node);
+      if (outcomeChecker.wasCorrected(node.id)) {
+
+        restartCompleted.remove(node.id);
+        restarting.remove(node.id);
+      }
       if (target.getValue() instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
         checkRestart(node, reasons);
         if (node.state != State.DOWN && isBeforeRaceWindow(node.stateChangedAt)) {
@@ -113,7 +160,8 @@ final class RollInvariantChecker {
     }
     checkNoOtherRestartPending(action);
     if (!rollingBack) {
-      cluster.clients.ifPresent(model -> model.beforeAction(action, outcomeChecker::isUnderRepair));
+      cluster.clients.ifPresent(
+          model -> model.beforeAction(action, outcomeChecker::hasUnverifiedRestart));
     }
     stopped.forEach(node -> outcomeChecker.beforeStop(node, action.targets().keySet()));
     checkQuorum(stopped);
@@ -196,6 +244,15 @@ final class RollInvariantChecker {
 
   private void checkNoOtherRestartPending(RollDecision.Execute action) {
     Set<Integer> others = new TreeSet<>(restarting);
+    // The nodes of one batch that a correction finds broken are repaired in turn.
+    others.removeIf(
+        id ->
+            outcomeChecker.mayBeSuperseded(id)
+                && action.targets().keySet().stream()
+                    .allMatch(
+                        target ->
+                            outcomeChecker.isUnderRepair(target)
+                                || !cluster.nodes.get(target).isServing()));
     others.removeAll(action.targets().keySet());
     boolean controllerOverlap =
         others.stream().anyMatch(id -> cluster.nodes.get(id).controller)

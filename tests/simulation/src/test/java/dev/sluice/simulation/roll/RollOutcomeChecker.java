@@ -3,8 +3,12 @@ package dev.sluice.simulation.roll;
 import static dev.sluice.simulation.roll.RollInvariant.RESTARTED_NODES_ARE_VERIFIED;
 import static dev.sluice.simulation.roll.RollInvariantChecker.RACE_WINDOW;
 
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
@@ -13,6 +17,7 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.simulation.roll.SimNode.Defect;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +59,7 @@ final class RollOutcomeChecker {
 
     boolean forThisRequest = true;
     boolean halted;
+    boolean reported;
 
     /** Its stop command did not succeed, so the node counts as healthy until the steps go on. */
     boolean suspended;
@@ -76,6 +82,9 @@ final class RollOutcomeChecker {
   private final Set<Integer> restartedForRequest = new TreeSet<>();
   private final Set<Integer> unverifiedUpdates = new TreeSet<>();
   private final Set<Integer> haltedUpdates = new TreeSet<>();
+  private final Map<Integer, Integer> desiredStateAtAction = new HashMap<>();
+  private final Set<Integer> corrected = new TreeSet<>();
+  private int desiredStateAtDecision;
   private boolean firstBrokerPassed;
   private boolean restartsRequested;
   private boolean acted;
@@ -99,7 +108,6 @@ final class RollOutcomeChecker {
     unverified.values().forEach(restart -> restart.forThisRequest = false);
     acted = false;
     rollingBack = false;
-    journaledHarm = Harm.NONE;
   }
 
   void onRunStarted() {
@@ -138,10 +146,19 @@ final class RollOutcomeChecker {
   /** Call this at the moment of the observation on which the decision is based. */
   void afterDecision(RollDecision decision, RollPolicy policy) {
     servingAtDecision = 0;
+    desiredStateAtDecision =
+        cluster.desiredStateChanges
+            - (cluster.desiredSince.plus(SimObserver.MAX_TORN_DURATION).isAfter(cluster.time.now())
+                ? 1
+                : 0);
     cluster.nodes.forEach(node -> servingAtDecision |= node.isServing() ? node.bit() : 0);
     decision.nodes().forEach(node -> afterAssessment(node, policy));
-    if (!rollingBack
-        && (decision instanceof RollDecision.Done || decision instanceof RollDecision.Execute)) {
+    boolean changesHealthyNode =
+        decision instanceof RollDecision.Execute batch
+            && batch.targets().keySet().stream()
+                .map(batch.nodes()::get)
+                .anyMatch(node -> node.isActive() && node.change().pending().isEmpty());
+    if (!rollingBack && (decision instanceof RollDecision.Done || changesHealthyNode)) {
       RollInvariant.UNCONTROLLED_SHUTDOWN_HALTS.require(
           harm.uncontrolledShutdown().isEmpty(), harm.uncontrolledShutdown()::orElseThrow);
     }
@@ -162,14 +179,36 @@ final class RollOutcomeChecker {
         true;
   }
 
-  void onLossAccepted(int nodeId) {
-    cluster.partitions.forEach(partition -> partition.unreportedLosses &= ~(1 << nodeId));
-    cluster.nodes.get(nodeId).storageLostAt = Instant.MIN;
+  /** Call this with the history that still has the failures. */
+  void onWaivers(RollHistory history, Set<String> ids) {
+    history
+        .nodes()
+        .forEach(
+            (nodeId, node) -> {
+              if (node.change()
+                  .pending()
+                  .filter(
+                      change -> change.hasLostStorage() && ids.contains(change.failureId(nodeId)))
+                  .isPresent()) {
+                cluster.partitions.forEach(
+                    partition -> partition.unreportedLosses &= ~(1 << nodeId));
+                cluster.nodes.get(nodeId).storageLostAt = Instant.MIN;
+              }
+            });
+    if (history.health().incidents().stream().map(Incident::id).anyMatch(ids::contains)) {
+      journaledHarm = Harm.NONE;
+      unverified.values().forEach(restart -> restart.reported = true);
+    }
   }
 
   void afterObservationJournaled(List<NodeAssessment> nodes) {
     journaledHarm = harm;
     for (NodeAssessment node : nodes) {
+      if (node.change().pending().filter(change -> !change.isUpdate()).isPresent()) {
+        // A node whose afterReady hook did not succeed is verified again.
+        unverified.computeIfAbsent(
+            node.nodeId(), _ -> new Restart(Instant.MIN, false, false, List.of()));
+      }
       if (unverified.containsKey(node.nodeId())) {
         unverified.get(node.nodeId()).suspended = node.change() instanceof NodeChange.Preparing;
       }
@@ -197,18 +236,44 @@ final class RollOutcomeChecker {
     afterObservationJournaled(decision.nodes());
     switch (decision) {
       case RollDecision.Execute batch -> onBatch(batch);
-      case RollDecision.Halt _ -> {
-        unverified.values().forEach(restart -> restart.halted = true);
-        haltedUpdates.addAll(unverifiedUpdates);
+      case RollDecision.Halt halt -> {
+        unverified.values().forEach(restart -> restart.reported = true);
+        if (halt.reason().condition() instanceof HaltReason.RestartFailed failed
+            && failed.type() != Failure.Type.UNCONFIRMED) {
+          // The failure explains the outage, and keeps the change from spreading.
+          journaledHarm = new Harm(Optional.empty(), journaledHarm.uncontrolledShutdown());
+        }
       }
       case RollDecision.Done _ -> checkSuccess(policy);
       case RollDecision.Wait _ -> {}
     }
   }
 
-  void onHaltReported() {
+  void onRetry() {
     firstBrokerPassed = false;
+    unverified.values().forEach(restart -> restart.halted = true);
+    haltedUpdates.addAll(unverifiedUpdates);
+  }
+
+  /** The message of a completed rollback reports the harm that led to it. */
+  void onRolledBack() {
     journaledHarm = Harm.NONE;
+  }
+
+  /** Returns whether the desired state has changed since the node's unverified change began. */
+  boolean mayBeSuperseded(int nodeId) {
+    return (unverified.containsKey(nodeId) || unverifiedUpdates.contains(nodeId))
+        && desiredStateAtAction.getOrDefault(nodeId, -1) != cluster.desiredStateChanges;
+  }
+
+  boolean hasUnverifiedRestart(int nodeId) {
+    return unverified.containsKey(nodeId)
+        && (isUnderRepair(nodeId) || wasCorrected(nodeId) || unverified.get(nodeId).halted);
+  }
+
+  /** Returns whether the node's latest action follows a change that was superseded. */
+  boolean wasCorrected(int nodeId) {
+    return corrected.contains(nodeId);
   }
 
   /** Checks that a healthy node stops only after all earlier restarts have been accepted. */
@@ -237,6 +302,14 @@ final class RollOutcomeChecker {
         .targets()
         .forEach(
             (id, action) -> {
+              corrected.remove(id);
+              if (mayBeSuperseded(id)) {
+                corrected.add(id);
+              }
+              // An update leaves a restart that is still unverified as superseded as it was.
+              if (action instanceof RequiredAction.Restart || !unverified.containsKey(id)) {
+                desiredStateAtAction.put(id, desiredStateAtDecision);
+              }
               if (action instanceof RequiredAction.Reconfigure) {
                 unverifiedUpdates.add(id);
               } else if (action instanceof RequiredAction.Restart(var reasons)) {
@@ -250,7 +323,8 @@ final class RollOutcomeChecker {
                         (servingAtDecision & (1 << id)) != 0,
                         (earlier != null
                                 && ((earlier.halted && !earlier.suspended) || earlier.repair))
-                            || (updateHalted && reasons.contains(new RestartReason.Repair())),
+                            || ((updateHalted || corrected.contains(id))
+                                && reasons.contains(new RestartReason.Repair())),
                         cluster.partitions.stream()
                             .filter(partition -> partition.preferredLeader == id)
                             .filter(partition -> partition.replicaCount() > 1)
@@ -279,6 +353,7 @@ final class RollOutcomeChecker {
   }
 
   private void checkVerified(SimNode node, Restart restart, RollPolicy policy) {
+    RollInvariant.BAD_CHANGE_IS_SOAKED.require(!node.loadedBadFile, () -> "accepted " + node);
     Instant now = cluster.time.now();
     if (!node.lastFaultAt.plus(RACE_WINDOW).isBefore(now)) {
       return; // The platform was read before the fault.
@@ -374,7 +449,7 @@ final class RollOutcomeChecker {
               && !node.isAgentDown(start)
               && !node.isPlatformDown(start);
       if (restart.wasServing
-          && !restart.halted
+          && !restart.reported
           && killed
           && (node.stoppedAt.isAfter(runStartedAt) || recovers)) {
         return Optional.of("node " + node + " had visibly been killed at " + start);

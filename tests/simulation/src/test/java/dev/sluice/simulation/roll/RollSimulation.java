@@ -32,6 +32,9 @@ public final class RollSimulation implements Simulation {
   /** One in this many seeds has no faults. */
   private static final int CALM_SEED_INTERVAL = 10;
 
+  /** One in this many seeds may have a late fault in every file, and no other. */
+  private static final int LATENT_FAULT_SEED_INTERVAL = 2 * CALM_SEED_INTERVAL;
+
   /** Each condition that needs an operator occurs in one of this many seeds. */
   private static final int HALT_SEED_INTERVAL = 50;
 
@@ -43,12 +46,21 @@ public final class RollSimulation implements Simulation {
   private final FaultInjector faultInjector;
   private final RollInvariantChecker checker;
   private final Duration faultPhaseDuration;
+  private final boolean serves;
 
-  public RollSimulation(long seed, PlannerUnderTest planner) {
-    this(seed, planner, _ -> {});
+  /** The command that rolls the cluster. */
+  public enum Command {
+    RUN,
+    SERVE
   }
 
-  public RollSimulation(long seed, PlannerUnderTest planner, Consumer<RollDecision> onDecision) {
+  public RollSimulation(long seed, Command command, PlannerUnderTest planner) {
+    this(seed, command, planner, _ -> {});
+  }
+
+  public RollSimulation(
+      long seed, Command command, PlannerUnderTest planner, Consumer<RollDecision> onDecision) {
+    serves = command == Command.SERVE;
     SeededRandom random = new SeededRandom(seed);
     FaultSelection faults = FaultSelection.random(random, seed % CALM_SEED_INTERVAL == 3);
     cluster = new SimKafkaCluster(faults, random, time, trace);
@@ -57,11 +69,19 @@ public final class RollSimulation implements Simulation {
     }
     var outcomeChecker = new RollOutcomeChecker(cluster);
     checker = new RollInvariantChecker(cluster, outcomeChecker);
-    commands = new SimCommands(cluster, random.oneIn(2));
-    roller = new SimRoller(cluster, commands, planner, checker, outcomeChecker, onDecision);
+    commands = new SimCommands(cluster, serves || random.oneIn(3));
+    roller = new SimRoller(cluster, commands, planner, checker, outcomeChecker, onDecision, serves);
     if (seed % CLIENT_SEED_INTERVAL == 2 || (faults.calm() && random.oneIn(2))) {
       cluster.clients = Optional.of(new SimClients(cluster));
       roller.soakFor(Duration.ofSeconds(random.oneIn(3) ? 30 : 0));
+    }
+    cluster.hasLatentFault =
+        !serves && faults.restartRequests() && seed % LATENT_FAULT_SEED_INTERVAL == 3;
+    if (cluster.hasLatentFault) {
+      cluster.clients = Optional.of(new SimClients(cluster));
+      cluster.nodes.forEach(node -> node.hasBadFile = node.broker);
+      roller.soakFor(SimClients.LATENT_FAULT_DELAY.multipliedBy(2));
+      roller.repeatOnly();
     }
     switch (Math.floorMod(seed, HALT_SEED_INTERVAL)) {
       case 24 -> cluster.hasUnmanagedNode = true;
@@ -71,7 +91,10 @@ public final class RollSimulation implements Simulation {
       default -> {}
     }
     faultInjector = new FaultInjector(cluster);
-    faultPhaseDuration = MIN_FAULT_PHASE_DURATION.plus(random.durationMs(0, 360_000));
+    faultPhaseDuration =
+        cluster.hasLatentFault
+            ? Duration.ofMinutes(40)
+            : MIN_FAULT_PHASE_DURATION.plus(random.durationMs(0, 360_000));
     trace.append(faults.toString());
   }
 
@@ -83,7 +106,7 @@ public final class RollSimulation implements Simulation {
   /** Runs the fault phase and the convergence phase. */
   @Override
   public void run() {
-    faultInjector.start();
+    faultInjector.start(serves);
     roller.start();
     Instant end = time.now().plus(faultPhaseDuration);
     runUntil(end);

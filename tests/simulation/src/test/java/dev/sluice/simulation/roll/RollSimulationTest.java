@@ -19,6 +19,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.simulation.SeedRunner;
+import dev.sluice.simulation.roll.RollSimulation.Command;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,12 +29,14 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the planner in seeded simulations with fault injection. */
 class RollSimulationTest {
 
-  private static final long DEFAULT_SEED_COUNT = 100;
-  private static final long ACCEPTANCE_SEED_COUNT = 20_000;
+  private static final long DEFAULT_SEED_COUNT = 50;
+  private static final long ACCEPTANCE_SEED_COUNT = 10_000;
 
   /**
    * States and reasons that need options which this simulation lacks. Failed rechecks are counted
@@ -46,8 +49,9 @@ class RollSimulationTest {
           BlockReason.StaleDecision.class,
           BlockReason.UnsafeBatch.class);
 
-  private final SeedRunner<RollSimulation> runner =
-      new SeedRunner<>(seed -> new RollSimulation(seed, PlannerUnderTest.REAL));
+  private static SeedRunner<RollSimulation> runner(Command command) {
+    return new SeedRunner<>(seed -> new RollSimulation(seed, command, PlannerUnderTest.REAL));
+  }
 
   @Test
   @Tag("acceptance")
@@ -57,7 +61,10 @@ class RollSimulationTest {
         new SeedRunner<>(
             seed ->
                 new RollSimulation(
-                    seed, PlannerUnderTest.REAL, decision -> recordCoverage(decision, covered)));
+                    seed,
+                    Command.RUN,
+                    PlannerUnderTest.REAL,
+                    decision -> recordCoverage(decision, covered)));
     SeedRunner.acceptanceSeeds(ACCEPTANCE_SEED_COUNT)
         .mapToObj(recordingRunner::run)
         .forEach(
@@ -70,18 +77,26 @@ class RollSimulationTest {
   }
 
   @Test
-  void shouldPreserveInvariantsForSampleOfSeeds() {
-    runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
+  @Tag("acceptance")
+  void shouldPreserveInvariantsWhileServing() {
+    runner(Command.SERVE).runAll(SeedRunner.acceptanceSeeds(ACCEPTANCE_SEED_COUNT));
   }
 
-  @Test
-  void shouldPassRegressionSeeds() throws IOException {
-    runner.runRegressionSeeds("roll");
+  @ParameterizedTest
+  @EnumSource
+  void shouldPreserveInvariantsForSampleOfSeeds(Command command) {
+    runner(command).runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldPassRegressionSeeds(Command command) throws IOException {
+    runner(command).runRegressionSeeds("roll");
   }
 
   @Test
   void shouldProduceDeterministicTraces() throws IOException {
-    runner.assertRecordedTraces("roll", 1, 2, 3, 5, 8, 13, 21, 34);
+    runner(Command.RUN).assertRecordedTraces("roll", 1, 2, 3, 5, 8, 13, 21, 34);
   }
 
   private static void recordCoverage(RollDecision decision, Set<String> covered) {

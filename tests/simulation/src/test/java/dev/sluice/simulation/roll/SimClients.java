@@ -33,6 +33,9 @@ final class SimClients {
   /** Covers the time that a started broker stays fenced, and the age of an observation. */
   private static final Duration SETTLE_TIME = RollInvariantChecker.RACE_WINDOW.multipliedBy(2);
 
+  /** Longer than a node is watched without a soak. */
+  static final Duration LATENT_FAULT_DELAY = Duration.ofSeconds(60);
+
   private enum Symptom {
     LISTENER_REFUSES,
     CANARY_FAILS,
@@ -85,6 +88,7 @@ final class SimClients {
 
   private void deployUpdate() {
     cluster.desiredUpdate = "u" + ++updates;
+    cluster.desiredStateChanges++;
     cluster.nodes.forEach(node -> node.pendingConfigUpdate |= node.broker);
   }
 
@@ -118,7 +122,13 @@ final class SimClients {
   private boolean has(SimNode node, Symptom symptom) {
     return node.broker
         && (badChanges.get(node.runningRevision) == symptom
-            || badChanges.get(node.appliedUpdate) == symptom);
+            || badChanges.get(node.appliedUpdate) == symptom
+            || (symptom == Symptom.LISTENER_REFUSES && showsLatentFault(node)));
+  }
+
+  private boolean showsLatentFault(SimNode node) {
+    return node.loadedBadFile
+        && node.stateChangedAt.plus(LATENT_FAULT_DELAY).isBefore(cluster.time.now());
   }
 
   void afterEvent() {

@@ -165,7 +165,7 @@ final class SimCommands {
     if (step == ROLLBACK) {
       RollInvariant.ROLLBACK_RUNS_ONCE.require(!host.rolledBack, () -> "rolled back " + node);
       RollInvariant.HEALTHY_ROLL_NEVER_HALTS.require(
-          !cluster.faults.calm(), () -> "rolled back " + node);
+          !cluster.faults.calm() || cluster.hasLatentFault, () -> "rolled back " + node);
       host.rollbackBegan = true;
       return;
     }

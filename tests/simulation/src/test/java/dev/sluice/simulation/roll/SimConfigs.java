@@ -77,12 +77,18 @@ final class SimConfigs {
 
   /** Makes the files agree on the cluster-level setting, and approves everything. */
   RollPolicy finalRequest(RollPolicy policy) {
+    cluster.desiredStateChanges++;
     nodeConfigs.forEach(nodeConfig -> nodeConfig.file.put(MIN_ISR, 2L));
     return policy.withConfigApprovals(
         new ConfigApprovals(Set.copyOf(SETTINGS), Set.copyOf(SETTINGS)));
   }
 
+  String digest(SimNode node) {
+    return nodeConfigs.get(node.id).file.toString();
+  }
+
   void changeAsOperator(SimNode node) {
+    cluster.desiredStateChanges++;
     changedAt = cluster.time.now();
     NodeConfig nodeConfig = nodeConfigs.get(node.id);
     String key = random.oneOf(List.of(RETENTION, BACKOFF));

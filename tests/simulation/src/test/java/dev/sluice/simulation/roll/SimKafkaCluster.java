@@ -42,6 +42,13 @@ final class SimKafkaCluster {
   String desiredUpdate = "u1";
   String desiredRevision = "r0";
   Instant desiredSince;
+
+  /** Counts the changes of the revision, the files and the restart request. */
+  int desiredStateChanges;
+
+  /** Whether the brokers begin with a file whose fault shows only after a while. */
+  boolean hasLatentFault;
+
   String badRevision = "";
   int leader = -1;
   Instant leaderlessSince;
@@ -171,6 +178,7 @@ final class SimKafkaCluster {
 
   void setDesiredRevision(String revision) {
     desiredRevision = revision;
+    desiredStateChanges++;
     desiredSince = time.now();
   }
 
@@ -184,6 +192,7 @@ final class SimKafkaCluster {
     node.losesStorageAtStart = false;
     configs.ifPresent(model -> model.onStart(node));
     node.processStartedAt = time.now();
+    node.loadedBadFile = node.hasBadFile;
     node.stoppedByCommand = false;
     if (!node.stuckRevision) {
       node.runningRevision = node.reverted ? node.previousRevision : desiredRevision;
@@ -222,6 +231,7 @@ final class SimKafkaCluster {
   /** Undoes the change to a node's files, as a rollback hook does. */
   void revertFiles(SimNode node) {
     node.reverted = !healed;
+    node.hasBadFile = false;
     node.defectAtNextStart = Defect.NONE;
   }
 

@@ -76,6 +76,11 @@ final class SimNode {
   /** Whether its next start loads the previous revision. */
   boolean reverted;
 
+  /** Whether its file, and its process, have a fault that no revision or digest shows. */
+  boolean hasBadFile;
+
+  boolean loadedBadFile;
+
   boolean caughtUp = true;
   Instant caughtUpAt;
   Instant agentDownUntil;

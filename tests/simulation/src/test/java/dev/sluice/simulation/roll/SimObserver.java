@@ -6,6 +6,7 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.LogRecoveryStatus;
 import dev.sluice.planner.observe.NodeChecks;
@@ -71,6 +72,7 @@ final class SimObserver {
   private final List<RestartRequest> requests;
   private final Optional<SimClients.Observer> clients;
   private final Instant runStartedAt;
+  private boolean runsCanary = true;
   private final Map<Integer, ReplicationSample> replicationSamples = new HashMap<>();
 
   SimObserver(SimKafkaCluster cluster, List<RestartRequest> requests) {
@@ -80,8 +82,29 @@ final class SimObserver {
     this.clients = cluster.clients.map(model -> model.new Observer());
   }
 
+  /** Like a plan, knows of the canary without running it. */
+  SimObserver withoutCanary() {
+    runsCanary = false;
+    return this;
+  }
+
+  private static CanaryStatus notRun(CanaryStatus canary) {
+    return new CanaryStatus(
+        canary.name(),
+        Instant.EPOCH,
+        CanaryStatus.Route.OTHER_BROKER,
+        CanaryStatus.Counts.ZERO,
+        Optional.empty(),
+        Instant.EPOCH);
+  }
+
   Observation start(RollHistory history, RollPolicy policy) {
-    return new Observation(history, policy);
+    return start(history, policy, true);
+  }
+
+  /** Starts an observation. One that precedes an action is never slow enough to be torn. */
+  Observation start(RollHistory history, RollPolicy policy, boolean mayTear) {
+    return new Observation(history, policy, mayTear);
   }
 
   /** Reads the platform and the probes when it starts, and Kafka when it completes. */
@@ -94,7 +117,7 @@ final class SimObserver {
     private boolean readsPartitions;
     private boolean readsQuorum;
 
-    private Observation(RollHistory history, RollPolicy policy) {
+    private Observation(RollHistory history, RollPolicy policy, boolean mayTear) {
       this.history = history;
       this.policy = policy;
       List<SimNode> changing =
@@ -102,7 +125,8 @@ final class SimObserver {
               .filter(node -> history.forNode(node.id).change().pending().isPresent())
               .toList();
       this.torn =
-          cluster.faults.tornObservations()
+          mayTear
+              && cluster.faults.tornObservations()
               && !changing.isEmpty()
               && changing.stream()
                   .allMatch(
@@ -261,12 +285,15 @@ final class SimObserver {
                 now)
             : Observed.missing("no response"),
         responsive ? serverInfo(node, now) : ServerInfo.UNKNOWN,
-        cluster.faults.missingVoters()
-            ? new StartupConfig(Optional.of(desiredVoters()), List.of(), cluster.desiredUpdate)
-            : new StartupConfig(Optional.empty(), List.of(), cluster.desiredUpdate),
+        new StartupConfig(
+            cluster.faults.missingVoters() ? Optional.of(desiredVoters()) : Optional.empty(),
+            List.of(),
+            cluster.configs.map(model -> model.digest(node)).orElse(cluster.desiredUpdate)),
         new NodeChecks(
             clientChecks.listeners(),
-            clientChecks.canaries(),
+            runsCanary
+                ? clientChecks.canaries()
+                : clientChecks.canaries().stream().map(SimObserver::notRun).toList(),
             clientChecks.hook(),
             node.isServing()
                 ? Observed.known(storage(node, nodeHistory), now)

@@ -11,17 +11,18 @@ import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.journal.UnfinishedRoll;
-import dev.sluice.planner.model.BlockReason;
-import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.KnownHalt;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.Remedy;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.StepDecision;
+import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Obstacles;
@@ -37,17 +38,18 @@ import dev.sluice.simulation.roll.PlannerUnderTest.Input;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Simulates {@code RollRunner} and {@code RollLoop}, and the operator who starts them. A run may
- * crash between any two steps, after which the next one has only the journal.
+ * Simulates {@code RollRunner} and {@code RollLoop} with the real journal replay, as {@code roll
+ * run} or as {@code roll serve}. A run may crash between any two steps, after which the next one
+ * has only the journal.
  */
 final class SimRoller {
 
@@ -69,6 +71,12 @@ final class SimRoller {
   /** Incremented to invalidate the steps that were scheduled for a previous run. */
   private int epoch;
 
+  /** Whether this is {@code roll serve}, which has no options and never retries by itself. */
+  private final boolean serves;
+
+  private final SimOperator operator;
+  private boolean onlyRepeats;
+  private Optional<KnownHalt> knownHalt = Optional.empty();
   private boolean finalRoll;
   private boolean done;
   private int droppedDecisions;
@@ -80,7 +88,11 @@ final class SimRoller {
       PlannerUnderTest planner,
       RollInvariantChecker checker,
       RollOutcomeChecker outcomeChecker,
-      Consumer<RollDecision> onDecision) {
+      Consumer<RollDecision> onDecision,
+      boolean serves) {
+    this.serves = serves;
+    this.operator = new SimOperator(cluster);
+    this.onlyRepeats = cluster.random.oneIn(3);
     this.cluster = cluster;
     this.commands = commands;
     this.planner = planner;
@@ -97,7 +109,11 @@ final class SimRoller {
   }
 
   void soakFor(Duration duration) {
-    policy = policy.withVerify(new VerifyPolicy(duration, Set.of(), false, Set.of()));
+    policy = policy.withVerify(new VerifyPolicy(duration, Set.of(), false));
+  }
+
+  void repeatOnly() {
+    onlyRepeats = true;
   }
 
   void start() {
@@ -117,13 +133,14 @@ final class SimRoller {
 
   /** Kills the roller, and starts one that selects all nodes and no longer crashes. */
   void startFinalRoll() {
-    boolean resumes = !done && policy.skippedNodes().isEmpty() && random.oneIn(2);
+    boolean resumes = !done && policy.skippedNodes().isEmpty() && (serves || random.oneIn(2));
     finalRoll = true;
     done = false;
     epoch++;
     policy = policy.withSkippedNodes(Set.of());
     cluster.configs.ifPresent(model -> policy = model.finalRequest(policy));
     if (!resumes) {
+      resolve(serves ? Resolution.NONE : Resolution.RETRY);
       newRequest(cluster.faults.restartRequests() && random.oneIn(2));
     }
     schedule(1_000, 1_000, this::startRun);
@@ -139,7 +156,8 @@ final class SimRoller {
   }
 
   /** Like {@code RollRunner}, refuses to abandon a node in the middle of its steps. */
-  private void newRequest(boolean withReason) {
+  private void newRequest(boolean wantsReason) {
+    boolean withReason = wantsReason && !serves;
     if (!journal.unfinishedRoll().map(UnfinishedRoll::canBeAbandoned).orElse(true)) {
       return;
     }
@@ -149,7 +167,7 @@ final class SimRoller {
     if (!finalRoll) {
       policy =
           policy.withSkippedNodes(
-              random.oneIn(4) ? Set.of(random.oneOf(cluster.nodes).id) : Set.of());
+              !serves && random.oneIn(4) ? Set.of(random.oneOf(cluster.nodes).id) : Set.of());
       cluster.configs.ifPresent(model -> policy = model.randomApprovals(policy));
     }
     requests =
@@ -157,41 +175,49 @@ final class SimRoller {
             ? List.of(new RestartRequest(RestartTrigger.ROLL, "OS patch", time.now()))
             : List.of();
     cluster.trace.append(time.now() + " new request, skipping " + policy.skippedNodes());
-    RollHistory inherited =
-        journaled()
-            .forNextRoll()
-            .withReverted(journal.revertedNodes())
-            .withManagedConfigs(managedConfigs);
+    RollHistory inherited = journal.historyFor(false, Resolution.NONE, Set.of());
+    Set<Integer> selected = new TreeSet<>();
+    if (!policy.skippedNodes().isEmpty()) {
+      cluster.nodes.forEach(node -> selected.add(node.id));
+      selected.removeAll(policy.skippedNodes());
+    }
     journal.accept(
         JournalEntry.Request.of(
-            new RollRequest(time.now(), Optional.empty(), Set.of()), inherited));
-    save(inherited);
+            new RollRequest(time.now(), Optional.empty(), selected), inherited));
+    cluster.desiredStateChanges += withReason ? 1 : 0;
     checker.resetAttempts();
     outcomeChecker.onRequest(withReason);
   }
 
+  /** Starts {@code roll run}, which always asks for a retry, or {@code roll serve}. */
   private void startRun() {
+    knownHalt = Optional.empty();
+    startRun(serves ? Resolution.NONE : Resolution.RETRY);
+  }
+
+  private void startRun(Resolution resolution) {
+    epoch++;
     if (journal.unfinishedRoll().isEmpty()) {
       newRequest(false);
     }
+    resolve(resolution);
     if (finalRoll) {
-      restartForeignDefects();
+      operator.restartForeignDefects(journaled());
     }
     outcomeChecker.onRunStarted();
     new Run().poll();
   }
 
-  /** A roll repairs only the nodes that it has yet to verify. The operator restarts the others. */
-  private void restartForeignDefects() {
-    for (SimNode node : cluster.nodes) {
-      if (node.defect != SimNode.Defect.NONE
-          && journaled().forNode(node.id).pendingRestart().isEmpty()) {
-        cluster.restartByHand(node);
-      }
-      if (journaled().forNode(node.id).change().pending().isEmpty()) {
-        cluster.clients.ifPresent(model -> model.repairByHand(node));
-      }
+  private void resolve(Resolution resolution) {
+    if (journal.unfinishedRoll().isEmpty()) {
+      return;
     }
+    outcomeChecker.onWaivers(journaled(), resolution.waivers());
+    if (resolution.retry() && journal.unfinishedRoll().get().halt().isPresent()) {
+      checker.resetAttempts();
+      outcomeChecker.onRetry();
+    }
+    save(journal.historyFor(true, resolution, Set.of()).withManagedConfigs(managedConfigs));
   }
 
   private RollHistory journaled() {
@@ -299,7 +325,7 @@ final class SimRoller {
         return;
       }
       boolean heldLock = cluster.isLockAvailable();
-      SimObserver.Observation observation = observer.start(history, policy);
+      SimObserver.Observation observation = observer.start(history, policy, maxDurationMs > 1_000);
       schedule(
           50,
           observation.isTorn() ? (int) SimObserver.MAX_TORN_DURATION.toMillis() : maxDurationMs,
@@ -339,6 +365,7 @@ final class SimRoller {
     private void decide(Input input) {
       RollDecision decision = planner.decide(input);
       checker.afterDecision(decision);
+      checker.checkCorrection(decision, history);
       outcomeChecker.afterDecision(decision, policy);
       electPreferredLeaders(cluster, decision);
       if (decision instanceof RollDecision.Execute batch) {
@@ -373,6 +400,9 @@ final class SimRoller {
     private void apply(RollDecision decision) {
       history = history.after(decision);
       save(history);
+      if (decision instanceof RollDecision.Execute batch) {
+        journal.accept(JournalEntry.Batch.of(batch));
+      }
       onDecision.accept(decision);
       trace(decision);
       outcomeChecker.afterJournaled(decision, policy);
@@ -400,13 +430,18 @@ final class SimRoller {
                   time.now(),
                   rolledBack ? JournalEntry.Outcome.ROLLED_BACK : JournalEntry.Outcome.HALTED,
                   ""));
-          outcomeChecker.onHaltReported();
+
           if (rolledBack) {
             cluster.configs.ifPresent(SimConfigs::checkRestored);
+            outcomeChecker.onRolledBack();
 
             newRequest(!requests.isEmpty());
           }
-          schedule(5_000, 120_000, () -> continueAfterHalt(halt.reason().condition()));
+          schedule(5_000, serves ? 25_000 : 120_000, () -> continueAfterHalt(halt.reason()));
+          if (serves) {
+            knownHalt = Optional.of(new KnownHalt(halt.reason()));
+            schedule(1_000, 30_000, () -> pollWhileHalted(0));
+          }
         }
       }
     }
@@ -454,63 +489,61 @@ final class SimRoller {
   }
 
   /**
-   * Simulates an operator who runs the same command again, or another one. The operator accepts
-   * forbidden outages, removes an unmanaged node and corrects rejected credentials. Only a node
-   * that does not run gets another exemption, so the repair of a running one must need none.
+   * During the faults, a job may only repeat its command, with or without {@code --no-resume}.
+   * Afterward, the operator takes one of the remedies that the halt names, and does nothing else.
    */
   private void continueAfterHalt(HaltReason reason) {
-    Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
-    if (reason instanceof HaltReason.BlockedTimeout(_, List<BlockedNode> blocked)) {
-      blocked.stream()
-          .filter(node -> requiresExemption(node.reason()))
-          .forEach(node -> exemptions.add(new Exemption(node.nodeId(), node.reason().rule())));
-      resolveLogDirDeadlock();
-    }
-    if (reason instanceof HaltReason.OutageForbidden(List<BlockedNode> blocked)) {
-      blocked.forEach(node -> exemptions.add(new Exemption(node.nodeId(), SafetyRule.OUTAGE)));
-    }
-    exemptions.removeIf(
-        exemption ->
-            exemption.rule() != SafetyRule.OUTAGE
-                && cluster.nodes.get(exemption.nodeId()).state == SimNode.State.UP);
-    policy = withRules(policy, policy.forbidOutages(), exemptions);
-    cluster.hasUnmanagedNode &= !(reason instanceof HaltReason.UnmanagedNodes);
-    cluster.rejectsCredentials &= !(reason instanceof HaltReason.PermanentErrors);
-    if (reason instanceof HaltReason.RestartFailed(int nodeId, _, var type, _)
-        && type == Failure.Type.STORAGE_LOST
-        && random.oneIn(2)) {
-      // The operator accepts the loss with --no-resume.
-      journaled().nodesWithLostStorage().forEach(outcomeChecker::onLossAccepted);
-      save(journaled().withLossesAccepted().withManagedConfigs(managedConfigs));
-      cluster.trace.append(time.now() + " accepted the loss of node " + nodeId);
-      startNextRoll();
-    } else if (random.oneIn(3) || (!finalRoll && reason instanceof HaltReason.ConfigRejected)) {
-      startNextRoll();
-    } else {
-      startRun();
-    }
-  }
-
-  /**
-   * Two brokers with a failed disk can each be needed for min ISR where the other is missing. No
-   * restart is safe then, so the operator has to accept the outage.
-   */
-  private void resolveLogDirDeadlock() {
-    List<SimNode> damaged =
-        cluster.nodes.stream()
-            .filter(node -> node.defect == SimNode.Defect.OFFLINE_LOG_DIR)
+    policy = operator.endCause(reason.condition(), policy);
+    List<Remedy> remedies =
+        planner.remedies(reason).stream()
+            .filter(named -> finalRoll || !(onlyRepeats || named instanceof Remedy.Correct))
+            // Waiving a defect is a way out too, but the cluster would then never be healthy.
+            .filter(
+                named ->
+                    !(named instanceof Remedy.Waive)
+                        || !(reason.condition() instanceof HaltReason.RestartFailed failed)
+                        || failed.type() == Failure.Type.STORAGE_LOST)
             .toList();
-    if (damaged.size() > 1) {
-      cluster.restartByHand(damaged.getFirst());
+    Remedy remedy = remedies.isEmpty() ? new Remedy.EndCause() : random.oneOf(remedies);
+    Resolution answer = operator.apply(remedy);
+    if (serves) {
+      if (answer.retry()) {
+        startRun(answer);
+      } else if (finalRoll) {
+        operator.restartForeignDefects(journaled());
+      }
+      return;
     }
+    resolve(new Resolution(true, answer.waivers()));
+    if (remedy instanceof Remedy.NewRoll
+        || (!finalRoll
+            && (random.oneIn(3) || reason.condition() instanceof HaltReason.ConfigRejected))) {
+      newRequest(cluster.faults.restartRequests() && (onlyRepeats || random.oneIn(2)));
+    }
+    startRun();
   }
 
-  private boolean requiresExemption(BlockReason reason) {
-    return reason instanceof BlockReason.EligibleLeaderReplica
-        || reason instanceof BlockReason.MetadataLogUnknown
-        || (cluster.servingMask() == 0
-            && (reason instanceof BlockReason.PartitionsUnknown
-                || reason instanceof BlockReason.ReassignmentInProgress));
+  /** Like {@code Reconciler}, observes a halted roll, and resumes it if the decision is news. */
+  private void pollWhileHalted(int polls) {
+    RollHistory history = journaled().withManagedConfigs(managedConfigs).withSteps(commands.steps);
+    ClusterSnapshot snapshot =
+        new SimObserver(cluster, requests).withoutCanary().start(history, policy).complete();
+    var tracked = planner.track(new Input(snapshot, history, policy));
+    RollDecision preview = planner.decide(new Input(snapshot, tracked, policy));
+    checker.checkCorrection(preview, tracked);
+    if (polls == 19) {
+      cluster.trace.append(time.now() + " still halted: " + preview.message());
+    }
+    if (!knownHalt.orElseThrow().follows(preview)) {
+      startRun(Resolution.NONE);
+      return;
+    }
+    // The status shows what blocks the roll now, which may be more than the halt said.
+    if (polls % 20 == 19
+        && preview instanceof RollDecision.Wait(_, _, WaitReason.AllBlocked(var blocked))) {
+      policy = operator.endCause(new HaltReason.BlockedTimeout(Duration.ZERO, blocked), policy);
+    }
+    schedule(20_000, 40_000, () -> pollWhileHalted(polls + 1));
   }
 
   private void trace(RollDecision decision) {

@@ -1,0 +1,44 @@
+package dev.sluice.roller;
+
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Remedy;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Words the ways out of a halt for the place where the operator sees them. */
+@FunctionalInterface
+public interface RemedyFormat {
+
+  /** For {@code roll run} and {@code roll exec}, where every run asks for a retry. */
+  RemedyFormat COMMAND_LINE =
+      remedy ->
+          switch (remedy) {
+            case Remedy.EndCause _ -> "Once that is resolved, run the same command again.";
+            case Remedy.Correct _, Remedy.Retry _ ->
+                "Fix the cause, and run the same command again.";
+            case Remedy.SelectNode(int id) ->
+                "Fix the cause, and run a roll that includes node %d to restart it again."
+                    .formatted(id);
+            case Remedy.RestoreStorage _ ->
+                "Stop the node, mount its volumes, and run the same command again."
+                    + " Records that only it has received since are in the new directories, so keep those.";
+            case Remedy.RequestRestart _ ->
+                "To restart them, run the same command with --reason TEXT.";
+            case Remedy.NewRoll _ ->
+                "To give up the rollback and apply the desired state instead, add --no-resume.";
+            case Remedy.Waive(List<String> ids) ->
+                "To accept what happened and go on, find the cause, and then add --waive "
+                    + String.join(",", ids);
+          };
+
+  /** Returns whole sentences, of which the last may end in a command instead of a full stop. */
+  String describe(Remedy remedy);
+
+  /** Describes every way out of a halt; empty if it needs none. */
+  default String describeAll(HaltReason reason) {
+    return reason.remedies().stream()
+        .map(this::describe)
+        .distinct()
+        .collect(Collectors.joining(" "));
+  }
+}

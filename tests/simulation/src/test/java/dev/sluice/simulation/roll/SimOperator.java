@@ -1,0 +1,106 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.planner.journal.Resolution;
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Remedy;
+import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.policy.Exemption;
+import dev.sluice.planner.policy.RollPolicy;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Answers a halt: ends its cause where the cause lies outside the roll, and takes a named remedy.
+ */
+final class SimOperator {
+
+  private final SimKafkaCluster cluster;
+
+  SimOperator(SimKafkaCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Takes a remedy, and returns what it asks of the roller. */
+  Resolution apply(Remedy remedy) {
+    cluster.trace.append(cluster.time.now() + " operator: " + remedy);
+    return switch (remedy) {
+      case Remedy.Retry _ -> Resolution.RETRY;
+      case Remedy.Waive(List<String> ids) -> new Resolution(true, Set.copyOf(ids));
+      case Remedy.Correct _ -> {
+        cluster.setDesiredRevision(cluster.desiredRevision + "c");
+        yield Resolution.NONE;
+      }
+      case Remedy.RestoreStorage(int nodeId) -> {
+        cluster.restartByHand(cluster.nodes.get(nodeId)); // What was lost stays lost.
+        yield Resolution.NONE;
+      }
+      case Remedy.EndCause _, Remedy.NewRoll _, Remedy.SelectNode _, Remedy.RequestRestart _ ->
+          Resolution.NONE;
+    };
+  }
+
+  /**
+   * Accepts forbidden outages, removes an unmanaged node and corrects rejected credentials. Only a
+   * node that does not run gets another exemption, so the repair of a running one must need none.
+   *
+   * @return the policy with the exemptions
+   */
+  RollPolicy endCause(HaltReason reason, RollPolicy policy) {
+    Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
+    if (reason instanceof HaltReason.BlockedTimeout(_, List<BlockedNode> blocked)) {
+      blocked.stream()
+          .filter(node -> requiresExemption(node.reason()))
+          .forEach(node -> exemptions.add(new Exemption(node.nodeId(), node.reason().rule())));
+      resolveLogDirDeadlock();
+    }
+    if (reason instanceof HaltReason.OutageForbidden(List<BlockedNode> blocked)) {
+      blocked.forEach(node -> exemptions.add(new Exemption(node.nodeId(), SafetyRule.OUTAGE)));
+    }
+    exemptions.removeIf(
+        exemption ->
+            exemption.rule() != SafetyRule.OUTAGE
+                && cluster.nodes.get(exemption.nodeId()).state == SimNode.State.UP);
+    cluster.hasUnmanagedNode &= !(reason instanceof HaltReason.UnmanagedNodes);
+    cluster.rejectsCredentials &= !(reason instanceof HaltReason.PermanentErrors);
+    return policy.withExemptions(exemptions);
+  }
+
+  /** A roll repairs only the nodes that it has yet to verify. The operator restarts the others. */
+  void restartForeignDefects(RollHistory history) {
+    for (SimNode node : cluster.nodes) {
+      if (node.defect != SimNode.Defect.NONE
+          && history.forNode(node.id).pendingRestart().isEmpty()) {
+        cluster.restartByHand(node);
+      }
+      if (history.forNode(node.id).change().pending().isEmpty()) {
+        cluster.clients.ifPresent(model -> model.repairByHand(node));
+      }
+    }
+  }
+
+  /**
+   * Two brokers with a failed disk can each be needed for min ISR where the other is missing. No
+   * restart is safe then, so the operator has to accept the outage.
+   */
+  private void resolveLogDirDeadlock() {
+    List<SimNode> damaged =
+        cluster.nodes.stream()
+            .filter(node -> node.defect == SimNode.Defect.OFFLINE_LOG_DIR)
+            .toList();
+    if (damaged.size() > 1) {
+      cluster.restartByHand(damaged.getFirst());
+    }
+  }
+
+  private boolean requiresExemption(BlockReason reason) {
+    return reason instanceof BlockReason.EligibleLeaderReplica
+        || reason instanceof BlockReason.MetadataLogUnknown
+        || (cluster.servingMask() == 0
+            && (reason instanceof BlockReason.PartitionsUnknown
+                || reason instanceof BlockReason.ReassignmentInProgress));
+  }
+}
