@@ -165,6 +165,11 @@ final class KubernetesPlatform implements Platform {
     return ids;
   }
 
+  @Override
+  public boolean identifiesOnlyVolumes() {
+    return true;
+  }
+
   private static String absenceReason(RollNode node, PodSetSnapshot snapshot) {
     return snapshot
         .ownerOf(node.id())

@@ -44,7 +44,7 @@ class ChangeVerifierTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"VERSION", "HOOK", "READY_TIME", "SHUTDOWN", "IMPACT", "SOAK"})
+      names = {"VERSION", "SECURITY", "HOOK", "READY_TIME", "SHUTDOWN", "IMPACT", "SOAK"})
   void shouldWaitAndThenHaltWhileConditionIsNotMet(Check check) {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     violate(check);
@@ -71,7 +71,7 @@ class ChangeVerifierTest {
       case REPLICATION -> cluster.replication(1, ReplicationStatus.STALLED);
       case LISTENERS -> cluster.checkedAt(MockCluster.START, 1);
       case CANARY -> cluster.withCanary().leadsCanary(false, 1);
-      case VERSION, HOOK, READY_TIME, SHUTDOWN, IMPACT, SOAK ->
+      case VERSION, SECURITY, HOOK, READY_TIME, SHUTDOWN, IMPACT, SOAK ->
           throw new IllegalArgumentException("Never times out");
     };
   }

@@ -189,12 +189,13 @@ class HealthTrackerTest {
   }
 
   @Test
-  void shouldNotSucceedOnResumeWhileReportedOutageLasts() {
+  void shouldNotSucceedWhileWaivedOutageLasts() {
     var roll = RollTestDriver.begin(cluster.outdated(1), RollPolicy.DEFAULT);
     cluster.leader("b", -1);
 
     assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.Incidents.class);
-    assertThat(roll.resume().finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
+    assertThat(roll.resumeWithWaivers().finish().haltReason())
+        .isInstanceOf(HaltReason.ClusterDegraded.class);
   }
 
   /** Rolls nodes 1 and 2. The harm is visible in one observation during the restart of node 1. */

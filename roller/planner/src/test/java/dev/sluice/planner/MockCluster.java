@@ -94,6 +94,7 @@ public final class MockCluster {
     long canaryErrors;
     boolean canaryNeedsKey;
     Optional<String> replicationEndpoint = Optional.empty();
+    Map<String, String> security = Map.of();
     Observed<StorageReport> storage = Observed.known(storageReport("disk"), START);
     Optional<ShutdownReport> shutdown = Optional.of(new ShutdownReport(true, "it handed over"));
     Optional<ReplicaLag> lag = Optional.of(new ReplicaLag(1, 0, Optional.empty()));
@@ -503,6 +504,11 @@ public final class MockCluster {
     return this;
   }
 
+  MockCluster security(int id, Map<String, String> settings) {
+    node(id).security = settings;
+    return this;
+  }
+
   MockCluster replicationEndpoint(int id, String endpoint) {
     node(id).replicationEndpoint = Optional.of(endpoint);
     return this;
@@ -689,7 +695,9 @@ public final class MockCluster {
         node.listenersUnavailable
             ? Observed.missing("DescribeConfigs timed out")
             : Observed.known(
-                new ListenerReport(checks, Optional.empty(), node.replicationEndpoint), checkedAt),
+                new ListenerReport(
+                    checks, Optional.empty(), node.replicationEndpoint, node.security),
+                checkedAt),
         hasCanary && node.roles.contains(NodeRole.BROKER) ? List.of(canary) : List.of(),
         Optional.of(Observed.known(new NodeChecks.HookResult(node.hookFailure), checkedAt))
             .filter(_ -> hasVerifyHook),

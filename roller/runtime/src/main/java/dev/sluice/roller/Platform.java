@@ -49,6 +49,11 @@ public interface Platform {
     return Map.of();
   }
 
+  /** Returns whether {@link #storageIds} identifies only volumes, and not what they hold. */
+  default boolean identifiesOnlyVolumes() {
+    return false;
+  }
+
   /**
    * Returns how a process has ended, if the platform has seen that. The answer stays available
    * after the next process has started. Does not block.

@@ -191,7 +191,7 @@ public final class RollLoop {
     observation.canary().ifPresent(listener::onCanaryStats);
     return observation.withSnapshot(
         externalRestartDetector.detect(
-            observation.snapshot(), history, policy.timeouts().idleReadyTime()));
+            observation.snapshot(), history, policy.timeouts().externalRestartCooldown()));
   }
 
   /**

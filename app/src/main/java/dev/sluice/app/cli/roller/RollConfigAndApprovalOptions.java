@@ -28,7 +28,7 @@ final class RollConfigAndApprovalOptions {
       split = ",",
       paramLabel = "KEY",
       description =
-          "Allow changes to these keys that can delete data or weaken durability, such as"
+          "Allow changes to these keys that can delete data, or weaken durability or security, such as"
               + " shorter retention.")
   private Set<String> destructiveKeys = Set.of();
 

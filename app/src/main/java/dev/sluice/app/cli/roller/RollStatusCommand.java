@@ -27,7 +27,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -160,7 +162,7 @@ final class RollStatusCommand implements Callable<Integer> {
   private String discoverClusterId(RollConfig config) throws IOException, InterruptedException {
     try (var session = ConfiguredRollEnvironment.openSession(config)) {
       // A watch asks Kafka only once, so it would keep showing a lock that is gone.
-      if (!watch && !(config.platform() instanceof RollConfig.PlatformConfig.Kubernetes)) {
+      if (!watch) {
         readLocks(session);
       }
       return session.runner().clusterId();
@@ -235,7 +237,21 @@ final class RollStatusCommand implements Callable<Integer> {
             .properties()
             .forEach(
                 field -> targets.add("node " + field.getKey() + ": " + field.getValue().asText()));
-        yield String.join("; ", targets);
+        var others = new StringJoiner("; ", " (other nodes: ", ")").setEmptyValue("");
+        entry
+            .path("otherNodes")
+            .properties()
+            .forEach(
+                state ->
+                    others.add(
+                        state
+                                .getValue()
+                                .valueStream()
+                                .map(JsonNode::asText)
+                                .collect(Collectors.joining(", "))
+                            + " "
+                            + state.getKey()));
+        yield String.join("; ", targets) + others;
       }
       case "event" -> entry.path("message").asText();
       case "outcome" -> withState(entry.path("result").asText(), entry.path("message").asText());

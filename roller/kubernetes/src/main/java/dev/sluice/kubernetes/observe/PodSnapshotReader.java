@@ -199,7 +199,8 @@ public final class PodSnapshotReader {
             .ifPresent(node -> notReady.put(name, node));
       } catch (KubernetesApiException e) {
         nodesForbidden = e.statusCode() == KubernetesApiException.FORBIDDEN;
-        LOG.atInfo()
+        // Reading nodes needs a ClusterRole, which is optional.
+        (nodesForbidden ? LOG.atDebug() : LOG.atInfo())
             .addKeyValue("node", name)
             .addKeyValue("reason", e.getMessage())
             .log("Failed to read the Kubernetes node status");

@@ -9,6 +9,7 @@ import dev.sluice.kubernetes.model.TextExcerpts;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import io.fabric8.kubernetes.api.model.Event;
@@ -91,6 +92,13 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
       lastHalt = "";
       if (!done.waivers().isEmpty()) {
         warnOwners("RollWaived", done.message());
+      }
+      List<String> unverified = UnverifiedChecks.describeSkippedChecks(done.nodes());
+      unverified.forEach(clause -> LOG.warn("Not verified: {}", clause));
+      if (!unverified.isEmpty()) {
+        warnOwners(
+            "RollNotVerified",
+            "The roll is done, but these were not verified: " + String.join("; ", unverified));
       }
       annotationCleaner.removeCompleted();
     }

@@ -38,10 +38,15 @@ class ConfigMapJournalTest {
   private static final JournalEntry.Request REQUEST =
       new JournalEntry.Request(NOW, Optional.of("new disks"), Set.of(1, 2), Optional.empty());
   private static final JournalEntry BATCH =
-      new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of());
+      new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of(), Map.of());
   private static final ClusterHealth BASELINE =
       new ClusterHealth(
-          Set.of(1, 2), Set.of(), Map.of(2, 7), PartitionSet.EMPTY, PartitionSet.EMPTY);
+          Set.of(1, 2),
+          Set.of(1),
+          Set.of(),
+          Map.of(2, new PartitionSet(Set.of("orders-0"), 7)),
+          PartitionSet.EMPTY,
+          PartitionSet.EMPTY);
 
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient client = apiServer.client();

@@ -20,18 +20,22 @@ import java.util.TreeMap;
  * @param replicationEndpoint see {@link ListenerReport#replicationEndpoint}
  * @param canaries the round trips of each canary through the node, by the canary's name
  * @param hasHook whether the run had a verify hook
+ * @param security see {@link ListenerReport#security}
+ * @param voter whether it was a voter of the metadata quorum
  */
 public record Baseline(
     List<ListenerProperty> listeners,
     Optional<String> replicationEndpoint,
     StorageReport storage,
     SortedMap<String, CanaryStatus.Counts> canaries,
-    boolean hasHook) {
+    boolean hasHook,
+    Map<String, String> security,
+    boolean voter) {
 
   /** The baseline of a node that did not run. */
-  public static final Baseline NONE = of(NodeChecks.NONE);
+  public static final Baseline NONE = of(NodeChecks.NONE, false);
 
-  public static Baseline of(NodeChecks checks) {
+  public static Baseline of(NodeChecks checks, boolean voter) {
     ListenerReport listeners = checks.listeners().toOptional().orElse(ListenerReport.EMPTY);
     SortedMap<String, CanaryStatus.Counts> canaries = new TreeMap<>();
     checks.canaries().forEach(canary -> canaries.put(canary.name(), canary.counts()));
@@ -40,7 +44,9 @@ public record Baseline(
         listeners.replicationEndpoint(),
         checks.storage().toOptional().orElse(StorageReport.EMPTY),
         Collections.unmodifiableSortedMap(canaries),
-        checks.hook().isPresent());
+        checks.hook().isPresent(),
+        listeners.security(),
+        voter);
   }
 
   /**
@@ -69,10 +75,11 @@ public record Baseline(
                 List.copyOf(logs.values()),
                 storage.omittedLogs(),
                 storage.retention());
-    return new Baseline(listeners, replicationEndpoint, merged, canaries, hasHook);
+    return new Baseline(listeners, replicationEndpoint, merged, canaries, hasHook, security, voter);
   }
 
   Baseline withoutStorage() {
-    return new Baseline(listeners, replicationEndpoint, StorageReport.EMPTY, canaries, hasHook);
+    return new Baseline(
+        listeners, replicationEndpoint, StorageReport.EMPTY, canaries, hasHook, security, voter);
   }
 }

@@ -10,9 +10,12 @@ public enum Check {
   VERSION,
   /** Its listeners work as before. This precedes leadership, which sends clients to them. */
   LISTENERS,
-  /** The same storage is back, with every record. */
+  /** Authorization, authentication and TLS protect no less than before. */
+  SECURITY,
+
+  /** The same storage is back, and its logs end no earlier. */
   STORAGE,
-  /** The controller has caught up with the metadata quorum. */
+  /** The controller has caught up with the metadata quorum, as the voter that it was. */
   QUORUM,
   /** Its replicas are back in the ISR. */
   ISR,

@@ -21,6 +21,9 @@ public record Failure(
     UNCONFIRMED,
     /** It has less data than before. A restart or a rollback would only hide that. */
     STORAGE_LOST,
+    /** It was a voter, and is now only an observer. No restart makes it a voter again. */
+    NOT_A_VOTER,
+
     /** This run lacks a check that the change began with. */
     CHECK_MISSING
   }

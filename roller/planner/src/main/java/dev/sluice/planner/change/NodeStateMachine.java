@@ -155,10 +155,11 @@ public final class NodeStateMachine {
       case Row(_, AccessLost(Failure failure)) ->
           withChange(
               state, change -> change.failure().isPresent() ? change : change.withFailure(failure));
-      // A restart cannot supply a check that the run lacks.
+      // A restart can neither supply a check that the run lacks, nor give a node its vote.
       case Row(Failed failed, Retried _) ->
           new Verifying(
               failed.failure().type() == Failure.Type.CHECK_MISSING
+                      || failed.failure().type() == Failure.Type.NOT_A_VOTER
                   ? failed.change()
                   : failed.change().withRetry(),
               Progress.NONE);

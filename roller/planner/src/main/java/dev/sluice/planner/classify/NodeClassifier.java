@@ -273,7 +273,10 @@ public final class NodeClassifier {
           return new NodeState.Unknown("cannot determine whether it is fenced: " + reason);
         }
         case Known<Boolean>(Boolean fenced, _) when fenced -> {
-          return new NodeState.CatchingUp(Check.REGISTRATION, "still fenced", 0);
+          return new NodeState.CatchingUp(
+              Check.REGISTRATION,
+              platform.reason().isBlank() ? "still fenced" : "still fenced: " + platform.reason(),
+              0);
         }
         case Known<Boolean> _ -> {}
       }

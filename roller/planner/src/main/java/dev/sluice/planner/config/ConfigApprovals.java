@@ -8,7 +8,7 @@ import java.util.Set;
  * The config changes that the operator explicitly allowed. A key also stands for its synonyms.
  *
  * @param overwrite keys whose dynamic value may be replaced even though Sluice did not set it
- * @param destructive keys whose change may delete data or weaken durability
+ * @param destructive keys whose change may delete data, or weaken durability or security
  */
 public record ConfigApprovals(Set<String> overwrite, Set<String> destructive) {
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param current the effective value now
  * @param desired the value that the desired configuration implies
  * @param resulting the effective value after the roll
- * @param destructive whether the change can delete data or weaken durability
+ * @param destructive whether the change can delete data, or weaken durability or security
  * @param unknownKey whether the node restarts to load a key that Kafka does not know
  */
 public record ConfigChange(

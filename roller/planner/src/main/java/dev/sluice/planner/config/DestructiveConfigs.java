@@ -1,11 +1,12 @@
 package dev.sluice.planner.config;
 
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Identifies config changes that can delete data or weaken durability. */
+/** Identifies config changes that can delete data, or weaken durability or security. */
 final class DestructiveConfigs {
 
   /** Configs for which neither another node's value nor the default says what a node uses now. */
@@ -51,6 +52,8 @@ final class DestructiveConfigs {
       case "process.roles" -> to != null && (from == null || !elements(to).equals(elements(from)));
       case "log.dirs" -> from == null || to == null || !elements(to).containsAll(elements(from));
       case "log.cleanup.policy", "log.message.timestamp.type", "metadata.log.dir" -> true;
+      case SecurityConfigs.AUTHORIZER, SecurityConfigs.CLIENT_AUTH ->
+          from != null && SecurityConfigs.weakens(key, from, Objects.toString(to, ""));
       default -> false;
     };
   }

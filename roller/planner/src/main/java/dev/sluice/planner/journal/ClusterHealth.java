@@ -1,46 +1,93 @@
 package dev.sluice.planner.journal;
 
 import dev.sluice.planner.model.PartitionSet;
+import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The health of a cluster at one moment, for comparison with a later one.
  *
  * @param activeNodes the nodes that serve
  * @param laggingVoters the voters that are not caught up
- * @param outOfSyncCounts the number of out-of-sync replicas of each active node that has any
+ * @param outOfSync the partitions whose ISR an active node is missing from, by node ID
  * @param underMinIsr includes the offline partitions
  */
 public record ClusterHealth(
     Set<Integer> activeNodes,
+    Set<Integer> voters,
     Set<Integer> laggingVoters,
-    Map<Integer, Integer> outOfSyncCounts,
+    Map<Integer, PartitionSet> outOfSync,
     PartitionSet offline,
     PartitionSet underMinIsr) {
+
   /** Tolerates no problem. Stands in for a health that was never observed. */
   public static final ClusterHealth PERFECT =
-      new ClusterHealth(Set.of(), Set.of(), Map.of(), PartitionSet.EMPTY, PartitionSet.EMPTY);
+      new ClusterHealth(
+          Set.of(), Set.of(), Set.of(), Map.of(), PartitionSet.EMPTY, PartitionSet.EMPTY);
+
+  /** Keeps the journal within the size of a ConfigMap. Beyond this, only counts are compared. */
+  private static final int MAX_OUT_OF_SYNC_NAMES = 5 * PartitionSet.MAX_NAMES;
 
   public ClusterHealth {
     activeNodes = Collections.unmodifiableSet(new TreeSet<>(activeNodes));
+    voters = Collections.unmodifiableSet(new TreeSet<>(voters));
     laggingVoters = Collections.unmodifiableSet(new TreeSet<>(laggingVoters));
-    outOfSyncCounts = Collections.unmodifiableMap(new TreeMap<>(outOfSyncCounts));
+    outOfSync = Collections.unmodifiableMap(new TreeMap<>(outOfSync));
   }
 
-  public int outOfSyncCount(int nodeId) {
-    return outOfSyncCounts.getOrDefault(nodeId, 0);
+  /**
+   * Returns the partitions that have a leader, pass the filter, and lack one of the nodes in their
+   * ISR.
+   */
+  public static Map<Integer, PartitionSet> findOutOfSync(
+      PartitionTable table, Set<Integer> nodeIds, Predicate<PartitionCursor> filter) {
+    Map<Integer, PartitionSet> sets = new TreeMap<>();
+    int names = 0;
+    for (int id : new TreeSet<>(nodeIds)) {
+      PartitionSet set = findOutOfSync(table, id, filter);
+      names += set.names().size();
+      if (!set.isEmpty()) {
+        sets.put(
+            id, names <= MAX_OUT_OF_SYNC_NAMES ? set : new PartitionSet(Set.of(), set.count()));
+      }
+    }
+    return sets;
+  }
+
+  private static PartitionSet findOutOfSync(
+      PartitionTable table, int nodeId, Predicate<PartitionCursor> filter) {
+    return table.outOfSyncCount(nodeId) == 0
+        ? PartitionSet.EMPTY
+        : PartitionSet.of(table, partition -> partition.lags(nodeId) && filter.test(partition));
+  }
+
+  public PartitionSet outOfSync(int nodeId) {
+    return outOfSync.getOrDefault(nodeId, PartitionSet.EMPTY);
+  }
+
+  /** Returns on how many partitions a node lags now although it did not then. */
+  public int newlyOutOfSync(PartitionTable table, int nodeId) {
+    PartitionSet before = outOfSync(nodeId);
+    return before.isEmpty() || !before.isComplete()
+        ? table.outOfSyncCount(nodeId) - before.count()
+        : findOutOfSync(table, nodeId, partition -> !before.contains(partition)).count();
   }
 
   /** Returns a copy that no longer tolerates the replicas that have caught up since. */
   public ClusterHealth withCaughtUp(PartitionTable table) {
-    Map<Integer, Integer> counts = new TreeMap<>(outOfSyncCounts);
-    counts.replaceAll((id, count) -> Math.min(count, table.outOfSyncCount(id)));
-    counts.values().removeIf(count -> count == 0);
-    return new ClusterHealth(activeNodes, laggingVoters, counts, offline, underMinIsr);
+    Map<Integer, PartitionSet> sets = new TreeMap<>(outOfSync);
+    sets.replaceAll(
+        (id, set) ->
+            set.isComplete()
+                ? findOutOfSync(table, id, set::contains)
+                : new PartitionSet(Set.of(), Math.min(set.count(), table.outOfSyncCount(id))));
+    sets.values().removeIf(PartitionSet::isEmpty);
+    return new ClusterHealth(activeNodes, voters, laggingVoters, sets, offline, underMinIsr);
   }
 }

@@ -5,6 +5,7 @@ import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,17 +36,36 @@ public sealed interface JournalEntry {
     }
   }
 
-  /** A batch that is about to be executed, with a description of the action on each node. */
-  record Batch(Instant time, RollStage stage, Map<Integer, String> actions, List<String> exemptions)
+  /**
+   * A batch that is about to be executed.
+   *
+   * @param actions a description of the action on each node
+   * @param otherNodes the IDs of the nodes outside the batch, by the label of their state
+   */
+  record Batch(
+      Instant time,
+      RollStage stage,
+      Map<Integer, String> actions,
+      List<String> exemptions,
+      Map<String, List<Integer>> otherNodes)
       implements JournalEntry {
     public static Batch of(RollDecision.Execute batch) {
       Map<Integer, String> actions = new TreeMap<>();
       batch.targets().forEach((id, action) -> actions.put(id, action.message()));
+      Map<String, List<Integer>> otherNodes = new TreeMap<>();
+      batch.nodes().stream()
+          .filter(node -> !actions.containsKey(node.nodeId()))
+          .forEach(
+              node ->
+                  otherNodes
+                      .computeIfAbsent(node.state().label(), _ -> new ArrayList<>())
+                      .add(node.nodeId()));
       return new Batch(
           batch.time(),
           batch.stage(),
           actions,
-          batch.exempted().stream().map(BlockedNode::message).toList());
+          batch.exempted().stream().map(BlockedNode::message).toList(),
+          otherNodes);
     }
   }
 

@@ -425,7 +425,9 @@ public record RollHistory(
 
   private NodeHistory afterAction(
       NodeHistory before, NodeAssessment node, RollDecision.Execute batch) {
-    Baseline baseline = Baseline.of(node.checks());
+    boolean voter =
+        health.latest().filter(latest -> latest.voters().contains(node.nodeId())).isPresent();
+    Baseline baseline = Baseline.of(node.checks(), voter);
     return switch (batch.actionFor(node.nodeId())) {
       case RequiredAction.Restart(List<RestartReason> reasons) ->
           before.afterRestart(

@@ -36,6 +36,16 @@ public record PartitionSet(Set<String> names, int count) {
     return count[0] == 0 ? EMPTY : new PartitionSet(names, count[0]);
   }
 
+  /** Returns whether the set knows the name of each of its partitions. */
+  public boolean isComplete() {
+    return count == names.size();
+  }
+
+  /** Returns whether the partition is among those whose names the set knows. */
+  public boolean contains(PartitionCursor partition) {
+    return !names.isEmpty() && names.contains(partition.name());
+  }
+
   public boolean isEmpty() {
     return count == 0;
   }

@@ -1,6 +1,7 @@
 package dev.sluice.planner.model;
 
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.config.SecurityConfigs;
 import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.Observed;
@@ -12,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Names what a roll cannot verify, or could not verify of the nodes that it has accepted. */
 public final class UnverifiedChecks {
@@ -28,10 +30,26 @@ public final class UnverifiedChecks {
 
   /** Returns one clause for each finding about the selected nodes. Nodes share equal findings. */
   public static List<String> describe(List<NodeAssessment> nodes) {
+    return describe(nodes, UnverifiedChecks::findings);
+  }
+
+  /** Like {@link #describe}, for the limits that a node has before any change, in every roll. */
+  public static List<String> describeLimits(List<NodeAssessment> nodes) {
+    return describe(nodes, node -> findings(node.checks().listeners()));
+  }
+
+  /** Like {@link #describe}, for the checks that accepted nodes passed without evidence. */
+  public static List<String> describeSkippedChecks(List<NodeAssessment> nodes) {
+    return describe(nodes, UnverifiedChecks::skippedChecks);
+  }
+
+  private static List<String> describe(
+      List<NodeAssessment> nodes, Function<NodeAssessment, Map<Finding, String>> findings) {
     Map<Finding, List<Integer>> nodeIds = new LinkedHashMap<>();
     Map<Finding, String> examples = new HashMap<>();
     for (NodeAssessment node : nodes.stream().filter(NodeAssessment::selected).toList()) {
-      findings(node)
+      findings
+          .apply(node)
           .forEach(
               (finding, detail) -> {
                 nodeIds.computeIfAbsent(finding, _ -> new ArrayList<>()).add(node.nodeId());
@@ -53,13 +71,21 @@ public final class UnverifiedChecks {
 
   private static Map<Finding, String> findings(NodeAssessment node) {
     Map<Finding, String> findings = findings(node.checks().listeners());
+    findings.putAll(skippedChecks(node));
+    if (!(node.change() instanceof NodeChange.Accepted)
+        && node.checks().storage() instanceof Observed.Known<StorageReport>(var storage, _)
+        && !node.checks().equals(NodeChecks.NONE)) {
+      storage.findGap().ifPresent(gap -> findings.put(new Finding("the storage check", gap), ""));
+    }
+    return findings;
+  }
+
+  private static Map<Finding, String> skippedChecks(NodeAssessment node) {
+    Map<Finding, String> findings = new LinkedHashMap<>();
     if (node.change() instanceof NodeChange.Accepted(var unverified)) {
       unverified.forEach(
           (check, reason) ->
               findings.put(new Finding("the " + check.label() + " check", reason), ""));
-    } else if (node.checks().storage() instanceof Observed.Known<StorageReport>(var storage, _)
-        && !node.checks().equals(NodeChecks.NONE)) {
-      storage.findGap().ifPresent(gap -> findings.put(new Finding("the storage check", gap), ""));
     }
     return findings;
   }
@@ -72,7 +98,17 @@ public final class UnverifiedChecks {
           case Observed.Missing<ListenerReport>(String reason) -> ListenerReport.unlisted(reason);
         };
     Map<Finding, String> findings = new LinkedHashMap<>();
-    report.obstacle().ifPresent(reason -> findings.put(new Finding("the listeners", reason), ""));
+    report
+        .obstacle()
+        .ifPresent(
+            reason -> findings.put(new Finding("the listeners and security settings", reason), ""));
+    List<String> hidden = SecurityConfigs.findHidden(report.security());
+    if (!hidden.isEmpty()) {
+      findings.put(
+          new Finding(
+              "the security check", "Kafka hides the value of " + String.join(", ", hidden)),
+          "");
+    }
     Set<String> named = new HashSet<>();
     for (ListenerReport.Check check : report.checks()) {
       String listener = check.property().listener();

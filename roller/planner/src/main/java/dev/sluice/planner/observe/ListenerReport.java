@@ -1,7 +1,10 @@
 package dev.sluice.planner.observe;
 
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The result of connecting to each listener that a node advertises.
@@ -11,15 +14,26 @@ import java.util.Optional;
  * @param obstacle why the listeners cannot be listed, if trying again will not help
  * @param replicationEndpoint describes the inter-broker listener if Sluice reached the right node
  *     through it, and followers need no certificate, login or ACL that Sluice could not test
+ * @param security the settings that {@link SecurityConfigs} compares; empty if they cannot be read
  */
 public record ListenerReport(
-    List<Check> checks, Optional<String> obstacle, Optional<String> replicationEndpoint) {
+    List<Check> checks,
+    Optional<String> obstacle,
+    Optional<String> replicationEndpoint,
+    Map<String, String> security) {
 
   public static final ListenerReport EMPTY =
       new ListenerReport(List.of(), Optional.empty(), Optional.empty());
 
   public ListenerReport {
     checks = List.copyOf(checks);
+    security = Collections.unmodifiableMap(new TreeMap<>(security));
+  }
+
+  /** Creates a report without security settings. */
+  public ListenerReport(
+      List<Check> checks, Optional<String> obstacle, Optional<String> replicationEndpoint) {
+    this(checks, obstacle, replicationEndpoint, Map.of());
   }
 
   public static ListenerReport unlisted(String obstacle) {

@@ -161,4 +161,14 @@ public final class PartitionCursor {
     }
     return copy;
   }
+
+  /** Returns whether the partition has a leader, and a replica on the node that is not in sync. */
+  public boolean lags(int nodeId) {
+    for (int i = 0; i < replicaCount(); i++) {
+      if (replica(i) == nodeId) {
+        return !isInSync(i) && !isOffline();
+      }
+    }
+    return false;
+  }
 }

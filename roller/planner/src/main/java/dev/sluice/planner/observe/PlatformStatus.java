@@ -101,6 +101,19 @@ public record PlatformStatus(
   }
 
   /** Returns a copy in which the platform rejects a restart for the given reason. */
+  public PlatformStatus withReason(String newReason) {
+    return new PlatformStatus(
+        processState,
+        since,
+        ready,
+        newReason,
+        runningRevision,
+        desiredRevision,
+        restartRequests,
+        forbiddenReason,
+        localSince);
+  }
+
   public PlatformStatus withForbiddenReason(String forbidden) {
     return new PlatformStatus(
         processState,

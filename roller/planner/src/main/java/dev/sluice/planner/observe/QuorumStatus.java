@@ -1,8 +1,11 @@
 package dev.sluice.planner.observe;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -34,31 +37,58 @@ public record QuorumStatus(
     }
   }
 
-  /** Returns whether a node's process, which has the given uptime, is caught up with the leader. */
-  public boolean isCaughtUp(int nodeId, Duration uptime) {
+  /**
+   * Returns whether a node's process, which has the given uptime, fetches as a voter or observer.
+   */
+  public boolean isFetching(int nodeId, Duration uptime) {
     // Within a fetch timeout of the start, the last fetch may be that of the previous process.
-    return uptime.compareTo(fetchTimeout) > 0 && isCaughtUp(nodeId);
+    return uptime.compareTo(fetchTimeout) > 0 && replicas(nodeId).anyMatch(this::isCaughtUp);
   }
 
-  /** Returns whether a node was caught up with the leader within the last fetch timeout. */
+  /**
+   * Returns whether a node was caught up with the leader within the last fetch timeout. A voter is
+   * identified by its directory too (KIP-853), so an observer with its node ID does not count.
+   */
   public boolean isCaughtUp(int nodeId) {
-    long leaderTimeMs =
-        leader.isPresent() ? lastCaughtUpTimeMs(leader.getAsInt()) : UNKNOWN_TIMESTAMP;
-    long oldestMs = leaderTimeMs - fetchTimeout.toMillis();
-    return leaderTimeMs != UNKNOWN_TIMESTAMP && lastCaughtUpTimeMs(nodeId) >= oldestMs;
+    return voter(nodeId).map(this::isCaughtUp).orElseGet(() -> hasCaughtUpObserver(nodeId));
+  }
+
+  public Optional<Replica> voter(int nodeId) {
+    return voters.stream().filter(voter -> voter.id() == nodeId).findFirst();
+  }
+
+  /** Returns whether a node keeps up with the leader, from a directory that has no vote. */
+  public boolean hasCaughtUpObserver(int nodeId) {
+    Optional<UUID> voting = voter(nodeId).map(Replica::directoryId);
+    return observers.stream()
+        .anyMatch(
+            observer ->
+                observer.id() == nodeId
+                    && isCaughtUp(observer)
+                    && !voting.equals(Optional.of(observer.directoryId())));
   }
 
   /** Returns whether a node is known to fetch the metadata log, and to have fallen behind. */
   public boolean isLagging(int nodeId) {
-    return lastCaughtUpTimeMs(nodeId) != UNKNOWN_TIMESTAMP && !isCaughtUp(nodeId);
+    return replicas(nodeId).anyMatch(replica -> replica.lastCaughtUpTimeMs() != UNKNOWN_TIMESTAMP)
+        && replicas(nodeId).noneMatch(this::isCaughtUp);
   }
 
-  private long lastCaughtUpTimeMs(int nodeId) {
+  private boolean isCaughtUp(Replica replica) {
+    long leaderTimeMs =
+        leader.isEmpty()
+            ? UNKNOWN_TIMESTAMP
+            : replicas(leader.getAsInt())
+                .mapToLong(Replica::lastCaughtUpTimeMs)
+                .max()
+                .orElse(UNKNOWN_TIMESTAMP);
+    return leaderTimeMs != UNKNOWN_TIMESTAMP
+        && replica.lastCaughtUpTimeMs() >= leaderTimeMs - fetchTimeout.toMillis();
+  }
+
+  private Stream<Replica> replicas(int nodeId) {
     return Stream.concat(voters.stream(), observers.stream())
-        .filter(replica -> replica.id() == nodeId)
-        .mapToLong(Replica::lastCaughtUpTimeMs)
-        .max()
-        .orElse(UNKNOWN_TIMESTAMP);
+        .filter(replica -> replica.id() == nodeId);
   }
 
   /**
@@ -70,6 +100,15 @@ public record QuorumStatus(
   public record Replica(int id, UUID directoryId, long lastCaughtUpTimeMs) {
     public Replica {
       Objects.requireNonNull(directoryId, "directoryId");
+    }
+
+    /** Returns the directory ID as Kafka's tools print it. */
+    public String directoryName() {
+      var bytes =
+          ByteBuffer.allocate(16)
+              .putLong(directoryId.getMostSignificantBits())
+              .putLong(directoryId.getLeastSignificantBits());
+      return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
     }
   }
 }

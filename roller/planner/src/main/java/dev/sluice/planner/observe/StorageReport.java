@@ -44,8 +44,15 @@ public record StorageReport(
    *
    * @param id changes if the storage is replaced; empty if it cannot be identified
    * @param inUse whether it is known to hold a replica
+   * @param volumeOnly whether only its volume is identified, so that emptying it changes no ID
    */
-  public record Directory(String path, Optional<String> id, boolean inUse) {}
+  public record Directory(String path, Optional<String> id, boolean inUse, boolean volumeOnly) {
+
+    /** Creates a directory whose ID, if it has one, is stored in the directory. */
+    public Directory(String path, Optional<String> id, boolean inUse) {
+      this(path, id, inUse, false);
+    }
+  }
 
   /**
    * The committed records of one replica. Neither retention nor compaction lowers an end offset.
@@ -54,6 +61,7 @@ public record StorageReport(
    * @param endOffset before the change, the high watermark. After it, the offset up to which the
    *     node has that log, or {@link #UNKNOWN}.
    * @param onlyCopy whether no other replica was in sync
+   * @param startOffset the first offset of an only copy; otherwise, or if unknown, 0
    */
   public record Log(
       String topic,
@@ -61,12 +69,27 @@ public record StorageReport(
       int partition,
       int leaderEpoch,
       long endOffset,
-      boolean onlyCopy) {
+      boolean onlyCopy,
+      long startOffset) {
 
     public static final long UNKNOWN = -1;
 
+    public Log(
+        String topic,
+        String topicId,
+        int partition,
+        int leaderEpoch,
+        long endOffset,
+        boolean onlyCopy) {
+      this(topic, topicId, partition, leaderEpoch, endOffset, onlyCopy, 0);
+    }
+
     public Log withEndOffset(long offset) {
-      return new Log(topic, topicId, partition, leaderEpoch, offset, onlyCopy);
+      return new Log(topic, topicId, partition, leaderEpoch, offset, onlyCopy, startOffset);
+    }
+
+    public Log withStartOffset(long offset) {
+      return new Log(topic, topicId, partition, leaderEpoch, endOffset, onlyCopy, offset);
     }
 
     public String name() {
@@ -82,6 +105,10 @@ public record StorageReport(
     if (directories.stream().anyMatch(directory -> directory.id().isEmpty())) {
       return Optional.of(
           "the platform does not identify its log directories, so only end offsets are compared");
+    }
+    if (directories.stream().anyMatch(Directory::volumeOnly)) {
+      return Optional.of(
+          "its volume is the same, but that does not show whether the volume was emptied, so only end offsets are compared");
     }
     return omittedLogs == 0
         ? Optional.empty()

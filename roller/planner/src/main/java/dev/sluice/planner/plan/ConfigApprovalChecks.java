@@ -105,7 +105,7 @@ final class ConfigApprovalChecks {
     return keys.isEmpty()
         ? Optional.empty()
         : Optional.of(
-            "Changing %s can delete data or weaken durability. To proceed, pass --allow-destructive-config %s."
+            "Changing %s can delete data, or weaken durability or security. To proceed, pass --allow-destructive-config %s."
                 .formatted(String.join(" and ", examples), String.join(",", keys)));
   }
 

@@ -103,7 +103,7 @@ public final class HaltDetector {
                       : List.of(new Remedy.SelectNode(id));
               case UNCONFIRMED -> List.of(new Remedy.Retry());
               case STORAGE_LOST -> List.of(new Remedy.RestoreStorage(id));
-              case CHECK_MISSING -> List.of(new Remedy.EndCause());
+              case CHECK_MISSING, NOT_A_VOTER -> List.of(new Remedy.EndCause());
             });
     if (failure.isWaivable()) {
       remedies.add(new Remedy.Waive(List.of(failed.change().failureId(id))));

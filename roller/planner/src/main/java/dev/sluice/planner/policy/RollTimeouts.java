@@ -1,6 +1,8 @@
 package dev.sluice.planner.policy;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * The timeouts of a roll. The operator sets these five, and the others follow from them.
@@ -58,6 +60,11 @@ public record RollTimeouts(
   /** Returns how long a restart may have no visible effect before it counts as not started. */
   public Duration actionStartTimeout() {
     return startupTimeout.dividedBy(5);
+  }
+
+  /** Returns how long a roll pauses after someone else has restarted a node. Never zero. */
+  public Duration externalRestartCooldown() {
+    return Collections.max(List.of(idleReadyTime(), checkTimeout()));
   }
 
   /**

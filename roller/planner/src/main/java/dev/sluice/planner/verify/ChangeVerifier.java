@@ -49,7 +49,7 @@ public final class ChangeVerifier {
 
   /** The checks that a part of an incomplete update can already have broken. */
   private static final Set<Check> CLIENT_CHECKS =
-      EnumSet.of(Check.LISTENERS, Check.CANARY, Check.HOOK);
+      EnumSet.of(Check.LISTENERS, Check.SECURITY, Check.CANARY, Check.HOOK);
 
   private final ClusterSnapshot snapshot;
   private final RollHistory history;
@@ -187,7 +187,8 @@ public final class ChangeVerifier {
     }
     return switch (earlier.type()) {
       case STORAGE_LOST -> false;
-      case CHECK_MISSING -> current.filter(failure -> failure.type() == earlier.type()).isEmpty();
+      case CHECK_MISSING, NOT_A_VOTER ->
+          current.filter(failure -> failure.type() == earlier.type()).isEmpty();
       case DEFECT, UNCONFIRMED ->
           earlier.isOvercomeAt(state.milestone())
               || (change.isSuperseded()
@@ -332,6 +333,7 @@ public final class ChangeVerifier {
             case REGISTRATION -> sameProcessAndChecks(clients);
             case VERSION -> version();
             case LISTENERS -> clients.listeners();
+            case SECURITY -> clients.security();
             case STORAGE -> storage;
             case QUORUM -> replication.quorum();
             case ISR -> replication.isr(process.orElseThrow());
@@ -414,13 +416,16 @@ public final class ChangeVerifier {
 
   private CheckResult readyTime(boolean idleLeader, ClientChecks clients) {
     CheckResult waited =
-        idleLeader
-            ? waitUntil(
-                healthySince().plus(policy.timeouts().idleReadyTime()),
-                "no writes show that its followers can fetch, so it is watched for another ")
-            : waitUntil(
-                healthySince().plus(policy.timeouts().minReadyTime()),
-                "healthy, and watched for another ");
+        waitUntil(
+            healthySince().plus(policy.timeouts().minReadyTime()),
+            "healthy, and watched for another ");
+    // Writes often arrive within minReadyTime, so the longer wait is announced only after it.
+    if (idleLeader && waited.allowsNextCheck()) {
+      waited =
+          waitUntil(
+              healthySince().plus(policy.timeouts().idleReadyTime()),
+              "no write has shown yet that its followers can fetch (--canary would), so it is watched for up to another ");
+    }
     return waited.allowsNextCheck()
             && !change.waived().contains(Check.CANARY)
             && !clients.hasCanarySample(canaryStart())
@@ -563,7 +568,7 @@ public final class ChangeVerifier {
                 .flatMap(Progress.Watch::soakingSince)
                 .or(() -> findings.hasReached(Check.SOAK) ? Optional.of(now) : Optional.empty()),
             canaryStart().isEmpty() && servesCanary
-                ? Baseline.of(node.checks()).canaries()
+                ? Baseline.of(node.checks(), false).canaries()
                 : canaryStart()));
   }
 

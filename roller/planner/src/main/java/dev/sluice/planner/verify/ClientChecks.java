@@ -3,6 +3,7 @@ package dev.sluice.planner.verify;
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.config.SecurityConfigs;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
@@ -16,6 +17,7 @@ import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +25,8 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Checks that clients can use a changed node as before. */
 public final class ClientChecks {
@@ -67,6 +71,40 @@ public final class ClientChecks {
       case Known<ListenerReport> _ ->
           new CheckResult.Pending("its listeners are not verified yet", 0);
     };
+  }
+
+  /** Runs after {@link #listeners}, whose report it uses. */
+  CheckResult security() {
+    Map<String, String> before = change.baseline().security();
+    if (before.isEmpty()) {
+      // UnverifiedChecks says so if the settings could not be read.
+      return servedBefore() ? CheckResult.passed() : WAS_DOWN;
+    }
+    if (!(node.checks().listeners() instanceof Known<ListenerReport>(var report, Instant at))
+        || !isFresh(at)
+        || report.security().isEmpty()) {
+      return new CheckResult.Unconfirmed("its security settings have not been read yet");
+    }
+    Map<String, String> now = report.security();
+    List<String> keys = new ArrayList<>(SecurityConfigs.findWeakened(before, now));
+    keys.removeIf(policy.configApprovals()::allowsDestructive);
+    if (keys.isEmpty()) {
+      return CheckResult.passed();
+    }
+    return CheckResult.defect(
+        "it may protect less than before: %s. If you intend that, pass --allow-destructive-config %s"
+            .formatted(
+                keys.stream()
+                    .map(
+                        key ->
+                            "%s changed from %s to %s"
+                                .formatted(key, describe(before.get(key)), describe(now.get(key))))
+                    .collect(Collectors.joining(", ")),
+                String.join(",", keys)));
+  }
+
+  private static String describe(@Nullable String value) {
+    return value == null || value.isBlank() ? "unset" : value;
   }
 
   CheckResult coordinators() {

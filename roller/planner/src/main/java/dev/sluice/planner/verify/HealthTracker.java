@@ -23,7 +23,7 @@ import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,24 +75,26 @@ public final class HealthTracker {
 
   /** Keeps the last known state of a quorum that cannot be described, which precedes every loss. */
   private ClusterHealth latest(PartitionTable table) {
-    ClusterHealth now = health(table, _ -> true);
-    Set<Integer> laggingVoters =
-        snapshot.quorum() instanceof Known<QuorumStatus>
-            ? now.laggingVoters()
-            : history
-                .health()
-                .latest()
-                .map(ClusterHealth::laggingVoters)
-                .orElseGet(() -> snapshot.nodes().keySet());
+    ClusterHealth now = health(table, _ -> true, Map.of());
+    if (snapshot.quorum() instanceof Known<QuorumStatus>) {
+      return now;
+    }
+    Optional<ClusterHealth> earlier = history.health().latest();
     return new ClusterHealth(
-        now.activeNodes(), laggingVoters, now.outOfSyncCounts(), now.offline(), now.underMinIsr());
+        now.activeNodes(),
+        earlier.map(ClusterHealth::voters).orElse(Set.of()),
+        earlier.map(ClusterHealth::laggingVoters).orElseGet(() -> snapshot.nodes().keySet()),
+        now.outOfSync(),
+        now.offline(),
+        now.underMinIsr());
   }
 
   private ClusterHealth baseline(PartitionTable table) {
     Optional<ClusterHealth> fixed =
         history.lastActionAt().isPresent() ? history.health().baseline() : Optional.empty();
     if (fixed.isEmpty()) {
-      return health(table, partition -> !dependsOnUnverifiedNode(partition));
+      Predicate<PartitionCursor> included = partition -> !dependsOnUnverifiedNode(partition);
+      return health(table, included, ClusterHealth.findOutOfSync(table, activeIds(), included));
     }
     return table.visibility().equals(PartitionVisibility.COMPLETE)
         ? fixed.get().withCaughtUp(table)
@@ -116,38 +118,30 @@ public final class HealthTracker {
         || (partition.hasReplica(unverified) && !partition.hasReplica(unverified.or(up).negate()));
   }
 
-  private ClusterHealth health(PartitionTable table, Predicate<PartitionCursor> included) {
-    Set<Integer> activeIds =
-        nodes.stream()
-            .filter(this::isActive)
-            .map(NodeAssessment::nodeId)
-            .collect(Collectors.toSet());
-    Map<Integer, Integer> outOfSyncCounts = new HashMap<>();
-    table.forEach(
-        partition -> {
-          for (int i = 0; i < partition.replicaCount(); i++) {
-            if (!partition.isInSync(i)
-                && !partition.isOffline()
-                && activeIds.contains(partition.replica(i))
-                && included.test(partition)) {
-              outOfSyncCounts.merge(partition.replica(i), 1, Integer::sum);
-            }
-          }
-        });
-    Set<Integer> laggingVoters =
-        snapshot.quorum().toOptional().stream()
-            .flatMap(
-                quorum ->
-                    quorum.voters().stream()
-                        .map(QuorumStatus.Replica::id)
-                        .filter(id -> !quorum.isCaughtUp(id)))
-            .collect(Collectors.toSet());
+  private ClusterHealth health(
+      PartitionTable table,
+      Predicate<PartitionCursor> included,
+      Map<Integer, PartitionSet> outOfSync) {
+    Set<Integer> voters = new HashSet<>();
+    Set<Integer> laggingVoters = new HashSet<>();
+    if (snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _)) {
+      quorum.voters().forEach(voter -> voters.add(voter.id()));
+      voters.stream().filter(id -> !quorum.isCaughtUp(id)).forEach(laggingVoters::add);
+    }
     return new ClusterHealth(
-        activeIds,
+        activeIds(),
+        voters,
         laggingVoters,
-        outOfSyncCounts,
+        outOfSync,
         PartitionSet.of(table, partition -> partition.isOffline() && included.test(partition)),
         PartitionSet.of(table, partition -> partition.isUnderMinIsr() && included.test(partition)));
+  }
+
+  private Set<Integer> activeIds() {
+    return nodes.stream()
+        .filter(this::isActive)
+        .map(NodeAssessment::nodeId)
+        .collect(Collectors.toSet());
   }
 
   /** A node whose platform cannot be read still counts for the health of the cluster. */
@@ -295,7 +289,7 @@ public final class HealthTracker {
         incident(
             Incident.Type.UNCLEAN_SHUTDOWN,
             List.of(id),
-            "node %d was not shut down in a controlled way: %s; stop it with SIGTERM and allow it time to exit"
+            "node %d was not shut down in a controlled way: %s; a controlled shutdown needs controlled.shutdown.enable=true, SIGTERM, and time to exit"
                 .formatted(id, report.get().evidence())));
   }
 
@@ -311,11 +305,11 @@ public final class HealthTracker {
       return List.of("the partitions cannot be described: " + reason);
     }
     ClusterHealth before = history.health().tolerated();
-    ClusterHealth now = health(partitions.orElseThrow(), _ -> true);
+    ClusterHealth now = health(partitions.orElseThrow(), _ -> true, Map.of());
     List<String> problems = new ArrayList<>();
     for (NodeAssessment node : nodes) {
       int id = node.nodeId();
-      int outOfSync = now.outOfSyncCount(id) - before.outOfSyncCount(id);
+      int outOfSync = isActive(node) ? before.newlyOutOfSync(partitions.orElseThrow(), id) : 0;
       boolean wasActive =
           before.activeNodes().contains(id) || history.forNode(id).lastRestart().isPresent();
       if (wasActive && !isActive(node)) {

@@ -1,6 +1,7 @@
 package dev.sluice.planner.verify;
 
 import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.RollHistory;
@@ -72,7 +73,9 @@ final class ReplicationChecks {
     replicated += partition.isrSize() > 1 ? 1 : 0;
     isolated += partition.hasIsolatedLeader(id -> id == node.id() || wasFollowing(id)) ? 1 : 0;
     for (int i = 0; i < partition.replicaCount(); i++) {
-      if (!partition.isInSync(i) && shouldFollow(partition.replica(i))) {
+      if (!partition.isInSync(i)
+          && shouldFollow(partition.replica(i))
+          && !tolerated.outOfSync(partition.replica(i)).contains(partition)) {
         outOfSyncByFollower.merge(partition.replica(i), 1, Integer::sum);
       }
     }
@@ -80,19 +83,40 @@ final class ReplicationChecks {
 
   /** A controller that was down need not restore a lost quorum alone. */
   CheckResult quorum() {
-    if (!node.isController()) {
+    boolean wasVoter = change.baseline().voter();
+    if (!node.isController() && !wasVoter) {
       return CheckResult.passed();
     }
     String condition = "not yet caught up with the metadata quorum";
     if (snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _)
         && quorum.leader().isPresent()) {
-      return quorum.isCaughtUp(node.id())
-          ? CheckResult.passed()
+      Optional<QuorumStatus.Replica> voter = quorum.voter(node.id());
+      if (quorum.isCaughtUp(node.id()) && (voter.isPresent() || !wasVoter)) {
+        return CheckResult.passed();
+      }
+      return quorum.hasCaughtUpObserver(node.id())
+          ? notAVoter(voter)
           : new CheckResult.Pending(condition, 0);
     }
     return change.restart().map(Restart::wasActive).orElse(true)
         ? new CheckResult.Pending(condition, 0)
         : new CheckResult.NotVerifiable("the quorum has no known leader");
+  }
+
+  /** Names the commands of KIP-853 that replace the directory that the quorum knows the node by. */
+  private CheckResult notAVoter(Optional<QuorumStatus.Replica> oldVoter) {
+    String tool = "kafka-metadata-quorum.sh --bootstrap-server HOST:PORT";
+    String remove =
+        oldVoter
+            .map(
+                voter ->
+                    "run '%s remove-controller --controller-id %d --controller-directory-id %s', and then "
+                        .formatted(tool, node.id(), voter.directoryName()))
+            .orElse("");
+    return new CheckResult.Failed(
+        Failure.Type.NOT_A_VOTER,
+        "no longer votes in the metadata quorum, but only observes it. To make it a voter, %srun '%s --command-config server.properties add-controller' with its properties file"
+            .formatted(remove, tool));
   }
 
   CheckResult isr(Instant process) {
@@ -107,6 +131,12 @@ final class ReplicationChecks {
               .formatted(partitions(isolated)));
     }
     int outOfSync = newlyOutOfSync(node.id());
+    if (outOfSync <= 0
+        && table.outOfSyncCount(node.id()) > 0
+        && !tolerated.outOfSync(node.id()).isComplete()) {
+      return new CheckResult.NotVerifiable(
+          "it lagged on too many partitions before the roll to compare them by name");
+    }
     return pendingUnlessZero(
         outOfSync, "not yet in the ISR of " + partitions(outOfSync) + describeLag());
   }
@@ -191,7 +221,7 @@ final class ReplicationChecks {
   }
 
   private int newlyOutOfSync(int nodeId) {
-    return table.outOfSyncCount(nodeId) - tolerated.outOfSyncCount(nodeId);
+    return tolerated.newlyOutOfSync(table, nodeId);
   }
 
   /** A follower's tolerated lag on other partitions must not excuse its lag on these. */

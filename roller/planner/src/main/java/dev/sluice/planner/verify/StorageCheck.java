@@ -104,11 +104,30 @@ final class StorageCheck {
       return new CheckResult.NotVerifiable(
           "it is declared ephemeral, so only unreplicated records are compared");
     }
-    return before
-        .findGap()
+    return findLaterStart(before, now)
+        .or(before::findGap)
         .or(now::findGap)
         .<CheckResult>map(CheckResult.NotVerifiable::new)
         .orElse(CheckResult.passed());
+  }
+
+  /** Nothing tells a lost segment from one that retention has deleted since the baseline. */
+  private static Optional<String> findLaterStart(StorageReport before, StorageReport now) {
+    Map<String, Long> starts = new HashMap<>();
+    now.logs()
+        .forEach(log -> starts.merge(log.topicId() + log.name(), log.startOffset(), Math::max));
+    List<String> gone = new ArrayList<>();
+    for (StorageReport.Log log : before.logs()) {
+      long start = starts.getOrDefault(log.topicId() + log.name(), 0L);
+      if (log.onlyCopy() && start > log.startOffset()) {
+        gone.add("%s lacks offsets %d to %d".formatted(log.name(), log.startOffset(), start - 1));
+      }
+    }
+    return gone.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "the oldest records that no other replica had are gone, which retention may or may not explain: "
+                + describe(gone));
   }
 
   /** Storage may move to another path if its ID shows that it is the same. */

@@ -20,13 +20,13 @@ class QuorumStatusTest {
   @Test
   void shouldRequireFetchWithinFetchTimeout() {
     assertThat(List.of(1, 2, 3, 4))
-        .filteredOn(id -> quorum.isCaughtUp(id, Duration.ofMinutes(1)))
+        .filteredOn(id -> quorum.isFetching(id, Duration.ofMinutes(1)))
         .containsExactly(1, 2);
   }
 
   @Test
   void shouldIgnoreFetchOfPreviousProcess() {
-    assertThat(quorum.isCaughtUp(2, Duration.ofMillis(500))).isFalse();
+    assertThat(quorum.isFetching(2, Duration.ofMillis(500))).isFalse();
   }
 
   private static Replica voter(int id, long caughtUpAtMs) {

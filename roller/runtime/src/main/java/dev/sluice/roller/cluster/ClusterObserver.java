@@ -43,6 +43,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -468,10 +469,13 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
                 .filter(peer -> actualRoles(peer.node(), brokers, quorum).equals(roles))
                 .flatMap(peer -> describedConfig(peer, roles).toOptional().stream())
                 .toList();
+    Optional<String> stranger =
+        brokers.toOptional().flatMap(byId -> describeStranger(node, byId, context.nodes()));
     return new NodeStatus(
         node.id(),
         roles,
-        crossCheck(results.platform(), responsive).map(status -> withRequest(node, status)),
+        crossCheck(results.platform(), responsive)
+            .map(status -> withRequest(node, stranger.map(status::withReason).orElse(status))),
         results.recovery(),
         responsive,
         brokers.map(nodes -> roles.contains(NodeRole.BROKER) && isFenced(nodes, node)),
@@ -502,7 +506,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     }
     if (quorum instanceof Known<QuorumStatus>(QuorumStatus status, Instant at)
         && results.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)
-        && status.isCaughtUp(node.id(), Duration.between(process.localSince(), at))) {
+        && status.isFetching(node.id(), Duration.between(process.localSince(), at))) {
       return Observed.known(true, at);
     }
     return listenerProbe.hasAddress(node)
@@ -552,6 +556,27 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     return broker == null || (broker.isFenced() && !broker.hasRack())
         ? node
         : node.withRack(Optional.ofNullable(broker.rack()));
+  }
+
+  /**
+   * Names the unknown broker that serves at a fenced broker's host, as after a change of node.id.
+   */
+  static Optional<String> describeStranger(
+      RollNode node, Map<Integer, Node> brokers, List<RollNode> nodes) {
+    if (!node.isBroker() || !isFenced(brokers, node)) {
+      return Optional.empty();
+    }
+    Set<String> hosts = new HashSet<>();
+    node.host().ifPresent(hosts::add);
+    Optional.ofNullable(brokers.get(node.id())).map(Node::host).ifPresent(hosts::add);
+    return brokers.values().stream()
+        .filter(broker -> !broker.isFenced() && hosts.contains(broker.host()))
+        .filter(broker -> nodes.stream().noneMatch(known -> known.id() == broker.id()))
+        .findFirst()
+        .map(
+            broker ->
+                "broker %d, which is not part of this roll, serves on its host %s; check node.id"
+                    .formatted(broker.id(), broker.host()));
   }
 
   /** Treats an unregistered broker as fenced, because it serves no partitions either. */

@@ -52,7 +52,10 @@ public record CommandResult(int exitCode, String output) {
   public String outputOrThrow(List<String> command) throws IOException {
     if (exitCode != 0) {
       throw new IOException(
-          quote(command) + " exited with status " + exitCode + ": " + tail(output));
+          quote(command)
+              + " exited with status "
+              + exitCode
+              + (output.isBlank() ? "" : ": " + tail(output)));
     }
     return output;
   }

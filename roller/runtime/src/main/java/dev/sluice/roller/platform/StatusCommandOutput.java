@@ -104,8 +104,7 @@ record StatusCommandOutput(
         processState,
         since.orElse(PlatformStatus.UNKNOWN_SINCE),
         running && !fields.getOrDefault("ready", "true").equals("false"),
-        fields.getOrDefault(
-            "reason", describeResult(fields.getOrDefault("Result", ""), processState)),
+        fields.getOrDefault("reason", describeResult(fields, processState)),
         since.isPresent() ? parseAge(fields, since.get(), running) : Optional.empty(),
         running && hasMainProcess && fields.containsKey(MONOTONIC_START)
             ? Optional.of(fields.get("MainPID") + "@" + fields.get(MONOTONIC_START))
@@ -143,9 +142,16 @@ record StatusCommandOutput(
   }
 
   /** systemd reports {@code success} for any unit that has not failed. */
-  private static String describeResult(String result, ProcessState state) {
+  private static String describeResult(Map<String, String> fields, ProcessState state) {
+    String result = fields.getOrDefault("Result", "");
+    if (result.isEmpty()) {
+      return "";
+    }
     if (!result.equals("success")) {
-      return result;
+      String status = fields.getOrDefault("ExecMainStatus", "0");
+      return result.equals("exit-code") && !status.equals("0")
+          ? "the unit failed with exit status " + status
+          : "the unit failed with result '" + result + "'";
     }
     return switch (state) {
       case ABSENT, CANNOT_START -> "the unit is stopped, and systemd reports no failure";

@@ -1,6 +1,7 @@
 package dev.sluice.roller.verify;
 
 import dev.sluice.planner.change.Change;
+import dev.sluice.planner.config.SecurityConfigs;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.ListenerProperty;
@@ -23,17 +24,21 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
@@ -180,7 +185,10 @@ final class ListenerMonitor implements AutoCloseable {
         Comparator.comparing((Check check) -> check.property().listener())
             .thenComparing(check -> check.property().kind()));
     return new ListenerReport(
-        checks, result.report().obstacle(), result.report().replicationEndpoint());
+        checks,
+        result.report().obstacle(),
+        result.report().replicationEndpoint(),
+        result.report().security());
   }
 
   private Result probe(AdvertisedListenerProbe.Target target, Set<String> ignored)
@@ -190,9 +198,9 @@ final class ListenerMonitor implements AutoCloseable {
     if (admin.isEmpty()) {
       return new Result(ListenerReport.unlisted(AdminClients.NO_CONTROLLER_CLIENT), Map.of());
     }
-    Map<String, String> config;
+    Collection<ConfigEntry> entries;
     try {
-      config = describeConfig(admin.get(), node.id(), timeout);
+      entries = describeEntries(admin.get(), node.id(), timeout);
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof AuthorizationException)) {
         throw e;
@@ -200,6 +208,7 @@ final class ListenerMonitor implements AutoCloseable {
       return new Result(
           ListenerReport.unlisted("Sluice is denied DescribeConfigs on the cluster"), Map.of());
     }
+    Map<String, String> config = valuesOf(entries);
     List<AdvertisedListener> listeners =
         AdvertisedListener.parse(config, node.id(), node.host().orElse(""));
     var executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -213,7 +222,8 @@ final class ListenerMonitor implements AutoCloseable {
         checks.addAll(result.get());
       }
       return new Result(
-          new ListenerReport(checks, Optional.empty(), replicationEndpoint(config, checks)),
+          new ListenerReport(
+              checks, Optional.empty(), replicationEndpoint(config, checks), securityOf(entries)),
           listeners.stream()
               .collect(Collectors.toMap(AdvertisedListener::name, ListenerMonitor::endpoint)));
     } finally {
@@ -243,12 +253,7 @@ final class ListenerMonitor implements AutoCloseable {
    * Elsewhere, a change can lock out the brokers' credentials and leave Sluice's working.
    */
   static Optional<String> replicationEndpoint(Map<String, String> config, List<Check> checks) {
-    String name =
-        config
-            .getOrDefault(
-                "inter.broker.listener.name",
-                config.getOrDefault("security.inter.broker.protocol", "PLAINTEXT"))
-            .toUpperCase(Locale.ROOT);
+    String name = interBrokerListener(config);
     List<Check> passed = checks.stream().filter(check -> check.failure().isEmpty()).toList();
     List<ListenerProperty> properties = passed.stream().map(Check::property).toList();
     if (!config.getOrDefault("authorizer.class.name", "").isBlank()
@@ -261,7 +266,57 @@ final class ListenerMonitor implements AutoCloseable {
         .map(check -> name + "://" + check.address() + " of " + config.get("listeners"));
   }
 
+  /** Returns the settings in the form that {@link SecurityConfigs} compares. */
+  static Map<String, String> securityOf(Collection<ConfigEntry> entries) {
+    Map<String, String> security = new HashMap<>();
+    for (ConfigEntry entry : entries) {
+      // A default that a new Kafka version changes is not the operator's change.
+      if (SecurityConfigs.isCompared(entry.name())
+          && entry.source() != ConfigEntry.ConfigSource.DEFAULT_CONFIG) {
+        security.put(entry.name(), Objects.toString(entry.value(), SecurityConfigs.HIDDEN));
+      }
+    }
+    Map<String, String> config = valuesOf(entries);
+    Map<String, String> protocols = new TreeMap<>();
+    for (String listener : upperCaseList(config, "listeners")) {
+      protocols.put(listener.split(":", 2)[0], "PLAINTEXT");
+    }
+    for (String mapping : upperCaseList(config, SecurityConfigs.PROTOCOLS)) {
+      String[] pair = mapping.split(":", 2);
+      protocols.computeIfPresent(pair[0].strip(), (_, _) -> pair[pair.length - 1].strip());
+    }
+    security.put(
+        SecurityConfigs.PROTOCOLS,
+        protocols.entrySet().stream()
+            .map(listener -> listener.getKey() + ":" + listener.getValue())
+            .collect(Collectors.joining(",")));
+    security.put(
+        SecurityConfigs.INTER_BROKER_LISTENER,
+        protocols.getOrDefault(interBrokerListener(config), ""));
+    return security;
+  }
+
+  private static List<String> upperCaseList(Map<String, String> config, String key) {
+    return Stream.of(config.getOrDefault(key, "").toUpperCase(Locale.ROOT).split(",", -1))
+        .map(String::strip)
+        .filter(element -> !element.isEmpty())
+        .toList();
+  }
+
+  private static String interBrokerListener(Map<String, String> config) {
+    return config
+        .getOrDefault(
+            "inter.broker.listener.name",
+            config.getOrDefault("security.inter.broker.protocol", "PLAINTEXT"))
+        .toUpperCase(Locale.ROOT);
+  }
+
   static Map<String, String> describeConfig(Admin admin, int nodeId, Duration timeout)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    return valuesOf(describeEntries(admin, nodeId, timeout));
+  }
+
+  private static List<ConfigEntry> describeEntries(Admin admin, int nodeId, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
     var resource = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(nodeId));
     var options = new DescribeConfigsOptions().timeoutMs((int) timeout.toMillis());
@@ -269,6 +324,11 @@ final class ListenerMonitor implements AutoCloseable {
         .values()
         .stream()
         .flatMap(config -> config.entries().stream())
+        .toList();
+  }
+
+  private static Map<String, String> valuesOf(Collection<ConfigEntry> entries) {
+    return entries.stream()
         .filter(entry -> entry.value() != null)
         .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
   }

@@ -29,10 +29,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.AuthorizationException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a report on the storage of each selected node. A process is probed once, again just before
@@ -45,6 +47,9 @@ final class StorageMonitor implements AutoCloseable {
   private final Duration timeout;
   private final ParallelProbeRunner runner;
   private final Map<Integer, Entry> entries = new HashMap<>();
+
+  /** By node ID, the directory that holds its metadata log. Written by the probes. */
+  private final Map<Integer, String> metadataPaths = new ConcurrentHashMap<>();
 
   private record Entry(Instant process, Observed<StorageReport> report) {}
 
@@ -101,7 +106,7 @@ final class StorageMonitor implements AutoCloseable {
                             change,
                             samples ? Optional.of(snapshot.partitions()) : Optional.empty())
                         : new StorageReport(
-                            identify(node, controllerDirectories(node), Set.of()),
+                            identify(node, metadataDirectory(node, describeConfig(node)), Set.of()),
                             List.of(),
                             0,
                             Map.of())));
@@ -123,12 +128,28 @@ final class StorageMonitor implements AutoCloseable {
         .map(
             report ->
                 new StorageReport(
-                    Stream.concat(
-                            report.directories().stream(), metadataLog(nodeId, quorum).stream())
-                        .toList(),
+                    withMetadataLog(
+                        report.directories(),
+                        metadataPaths.get(nodeId),
+                        metadataLog(nodeId, quorum)),
                     report.logs(),
                     report.omittedLogs(),
                     report.retention()));
+  }
+
+  /** The ID of the metadata log changes if its directory is emptied, so it vouches for that one. */
+  static List<Directory> withMetadataLog(
+      List<Directory> directories, @Nullable String metadataPath, Optional<Directory> metadataLog) {
+    List<Directory> all = new ArrayList<>(directories);
+    if (metadataLog.isPresent()) {
+      all.replaceAll(
+          dir ->
+              dir.path().equals(metadataPath)
+                  ? new Directory(dir.path(), dir.id(), dir.inUse())
+                  : dir);
+      all.add(metadataLog.get());
+    }
+    return all;
   }
 
   /**
@@ -182,6 +203,7 @@ final class StorageMonitor implements AutoCloseable {
             : new StorageProbe.Sample(Set.of(), List.of(), 0);
     logs.addAll(sample.logs());
     Map<String, String> retention = new HashMap<>(describeConfig(node));
+    var _ = metadataDirectory(node, retention);
     retention.keySet().retainAll(StorageReport.RETENTION_KEYS);
     return new StorageReport(
         identify(node, probe.directories(), sample.usedDirectories()),
@@ -199,22 +221,25 @@ final class StorageMonitor implements AutoCloseable {
                 new Directory(
                     path,
                     Optional.ofNullable(ids.get(path)),
-                    used.contains(path) || !node.isBroker()))
+                    used.contains(path) || !node.isBroker(),
+                    platform.identifiesOnlyVolumes()))
         .toList();
   }
 
   /**
-   * A controller does not describe its log directories, but its configuration names the one it
-   * uses.
+   * Returns and remembers the directory of the metadata log, if the configuration names it. A
+   * controller has no other, and does not describe it.
    */
-  private List<String> controllerDirectories(RollNode node) throws Exception {
-    Map<String, String> config = describeConfig(node);
-    return Stream.of("metadata.log.dir", "log.dirs", "log.dir")
-        .flatMap(key -> Stream.ofNullable(config.get(key)))
-        .limit(1)
-        .map(paths -> paths.split(",", 2)[0].strip())
-        .filter(path -> path.startsWith("/"))
-        .toList();
+  private List<String> metadataDirectory(RollNode node, Map<String, String> config) {
+    List<String> path =
+        Stream.of("metadata.log.dir", "log.dirs", "log.dir")
+            .flatMap(key -> Stream.ofNullable(config.get(key)))
+            .limit(1)
+            .map(paths -> paths.split(",", 2)[0].strip())
+            .filter(first -> first.startsWith("/"))
+            .toList();
+    path.forEach(known -> metadataPaths.put(node.id(), known));
+    return path;
   }
 
   /** Returns nothing without access, which the listener check then lists. */

@@ -89,7 +89,7 @@ record StorageProbe(Brokers brokers, int brokerId) {
       unreplicated.stream().limit(limit).forEach(selected::add);
       replicated.stream().limit(REPLICATED_LOGS_PER_DIRECTORY).forEach(selected::add);
     }
-    return new Sample(used, readCommitted(selected), omitted);
+    return new Sample(used, withStartOffsets(readCommitted(selected)), omitted);
   }
 
   private static List<Replica> largestFirst(DescribeLogDirsResult directory) {
@@ -187,7 +187,19 @@ record StorageProbe(Brokers brokers, int brokerId) {
           logs.add(
               log.withEndOffset(needsEpoch ? epochEnds.getOrDefault(partition, Log.UNKNOWN) : end));
         });
-    return logs;
+    return withStartOffsets(logs);
+  }
+
+  private List<Log> withStartOffsets(List<Log> logs) throws IOException {
+    List<TopicPartition> onlyCopies =
+        logs.stream().filter(Log::onlyCopy).map(StorageProbe::partitionOf).toList();
+    Map<TopicPartition, Long> starts =
+        onlyCopies.isEmpty()
+            ? Map.of()
+            : brokers.ask(brokerId, connection -> EndOffsets.logStarts(connection, onlyCopies));
+    return logs.stream()
+        .map(log -> log.withStartOffset(Math.max(0, starts.getOrDefault(partitionOf(log), 0L))))
+        .toList();
   }
 
   /** Asks the leader where the records up to each log's leader epoch end (KIP-101). */

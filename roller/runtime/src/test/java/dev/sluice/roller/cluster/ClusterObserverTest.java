@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
@@ -46,6 +47,23 @@ class ClusterObserverTest {
   @AfterEach
   void closeBroker() throws IOException {
     broker.close();
+  }
+
+  @Test
+  void shouldNameNewBrokerOnHostOfFencedOne() {
+    var node = new RollNode(1, Set.of(NodeRole.BROKER), Optional.of("kafka-1:9092"));
+    var stranger = new Node(11, "kafka-1", 9092);
+
+    assertThat(ClusterObserver.describeStranger(node, Map.of(11, stranger), List.of(node)))
+        .hasValueSatisfying(reason -> assertThat(reason).contains("broker 11", "kafka-1"));
+    assertThat(
+            ClusterObserver.describeStranger(
+                node, Map.of(11, new Node(11, "kafka-2", 9092)), List.of(node)))
+        .isEmpty();
+    assertThat(
+            ClusterObserver.describeStranger(
+                node, Map.of(1, new Node(1, "kafka-1", 9093), 11, stranger), List.of(node)))
+        .isEmpty();
   }
 
   @Test

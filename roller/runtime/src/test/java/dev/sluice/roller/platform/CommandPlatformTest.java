@@ -146,7 +146,7 @@ class CommandPlatformTest {
 
     assertThat(active.processState()).isEqualTo(ProcessState.RUNNING);
     assertThat(crashing.processState()).isEqualTo(ProcessState.CANNOT_START);
-    assertThat(crashing.reason()).isEqualTo("exit-code");
+    assertThat(crashing.reason()).isEqualTo("the unit failed with result 'exit-code'");
     assertThat(crashing.since()).isEqualTo(Instant.ofEpochSecond(1_700_000_009));
   }
 

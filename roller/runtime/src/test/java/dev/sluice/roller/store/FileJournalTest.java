@@ -102,6 +102,8 @@ class FileJournalTest {
                   4,
                   Map.of("log.retention.hours", "168")),
               new TreeMap<>(Map.of("app.properties", new CanaryStatus.Counts(5, 1, true))),
+              true,
+              Map.of("ssl.client.auth", "required"),
               true),
           new Target("b", "digest", true),
           Optional.of(new ShutdownReport(false, "it was killed")),
@@ -125,8 +127,9 @@ class FileJournalTest {
   private static final ClusterHealth BASELINE =
       new ClusterHealth(
           Set.of(1, 2),
+          Set.of(1, 2, 3),
           Set.of(3),
-          Map.of(2, 7),
+          Map.of(2, new PartitionSet(Set.of("orders-1"), 7)),
           PartitionSet.EMPTY,
           new PartitionSet(Set.of("orders-0"), 2_000));
   private static final List<Incident> INCIDENTS =
@@ -172,7 +175,12 @@ class FileJournalTest {
         List.of(
             REQUEST,
             inheriting(NODE),
-            new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of("min-isr")),
+            new JournalEntry.Batch(
+                NOW,
+                RollStage.BROKER,
+                Map.of(1, "restart"),
+                List.of("min-isr"),
+                Map.of("ready", List.of(2, 3))),
             new JournalEntry.Event(NOW, 1, "two\nlines"),
             new JournalEntry.Checkpoint(
                 NOW,

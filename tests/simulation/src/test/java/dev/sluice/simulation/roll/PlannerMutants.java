@@ -6,6 +6,7 @@ import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.StepResult;
+import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
@@ -454,6 +455,14 @@ final class PlannerMutants {
                     return List.of(new Remedy.Retry());
                   }
                 }),
+        new Mutant<>(
+            "ignores the authorizer",
+            Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),
+            () ->
+                mutatePolicy(
+                    policy ->
+                        policy.withConfigApprovals(
+                            new ConfigApprovals(Set.of(), Set.of(SimClients.AUTHORIZER))))),
         new Mutant<>(
             "sees no reason to restart",
             Set.of(RollInvariant.ROLL_CONVERGES),

@@ -39,7 +39,6 @@ import java.util.TreeSet;
  *   <li>An outage counts if it began after the first action, and between two observations of one
  *       run. One that a run finds when it starts counts only if it lasts to the end. A lost quorum
  *       counts if the run had seen its leader together with the partitions.
- *   <li>Out-of-sync replicas are compared by their number on each node.
  *   <li>If the roller crashes between journaling a restart and executing it, and something else
  *       restarts the node just then, that passes for the roll's restart.
  *   <li>An unreachable leader must be noticed only if it has a partition that nothing else
@@ -207,7 +206,12 @@ final class RollOutcomeChecker {
       if (node.change().pending().filter(change -> !change.isUpdate()).isPresent()) {
         // A node whose afterReady hook did not succeed is verified again.
         unverified.computeIfAbsent(
-            node.nodeId(), _ -> new Restart(Instant.MIN, false, false, List.of()));
+            node.nodeId(),
+            _ -> {
+              var again = new Restart(Instant.MIN, false, false, List.of());
+              again.forThisRequest = false;
+              return again;
+            });
       }
       if (unverified.containsKey(node.nodeId())) {
         unverified.get(node.nodeId()).suspended = node.change() instanceof NodeChange.Preparing;

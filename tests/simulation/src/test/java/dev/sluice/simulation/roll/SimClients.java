@@ -26,6 +26,7 @@ import java.util.function.IntPredicate;
 final class SimClients {
 
   static final String LISTENER = "CLIENT";
+  static final String AUTHORIZER = "authorizer.class.name";
 
   private static final ListenerProperty CONNECTS =
       new ListenerProperty(LISTENER, ListenerProperty.Kind.CONNECTS, "");
@@ -39,7 +40,8 @@ final class SimClients {
   private enum Symptom {
     LISTENER_REFUSES,
     CANARY_FAILS,
-    CANARY_RETRIES
+    CANARY_RETRIES,
+    NO_AUTHORIZER
   }
 
   private final SimKafkaCluster cluster;
@@ -82,7 +84,7 @@ final class SimClients {
           change,
           hasCanary && random.oneIn(2)
               ? random.oneOf(List.of(Symptom.CANARY_FAILS, Symptom.CANARY_RETRIES))
-              : Symptom.LISTENER_REFUSES);
+              : random.oneOf(List.of(Symptom.LISTENER_REFUSES, Symptom.NO_AUTHORIZER)));
     }
   }
 
@@ -115,6 +117,7 @@ final class SimClients {
 
   boolean isBroken(SimNode node) {
     return has(node, Symptom.LISTENER_REFUSES)
+        || has(node, Symptom.NO_AUTHORIZER)
         || has(node, Symptom.CANARY_FAILS)
         || has(node, Symptom.CANARY_RETRIES);
   }
@@ -188,7 +191,13 @@ final class SimClients {
       return NodeChecks.NONE.withClients(
           node.isServing()
               ? Observed.known(
-                  new ListenerReport(List.of(check), Optional.empty(), Optional.empty()),
+                  new ListenerReport(
+                      List.of(check),
+                      Optional.empty(),
+                      Optional.empty(),
+                      Map.of(
+                          AUTHORIZER,
+                          has(node, Symptom.NO_AUTHORIZER) ? "" : "StandardAuthorizer")),
                   cluster.time.now())
               : Observed.missing("the node is not serving"),
           hasCanary && node.broker ? List.of(canary(node)) : List.of(),

@@ -10,13 +10,13 @@ import java.util.Optional;
  *
  * @param servingNodes the bit mask of the nodes that have served for long enough to be observed
  * @param caughtUpVoters a bit mask
- * @param outOfSyncCounts the number of replicas outside the ISR, indexed by node ID
+ * @param outOfSync the partitions whose ISR each node is missing from, indexed by node ID
  * @param underMinIsr the partitions that some broker, as their leader, would refuse writes to
  */
 record SimHealth(
     int servingNodes,
     int caughtUpVoters,
-    List<Integer> outOfSyncCounts,
+    List<List<SimPartition>> outOfSync,
     List<SimPartition> offline,
     List<SimPartition> underMinIsr) {
 
@@ -27,15 +27,14 @@ record SimHealth(
     Instant cutoff = cluster.time.now().minus(RollInvariantChecker.RACE_WINDOW);
     int servingNodes = 0;
     int caughtUpVoters = 0;
-    List<Integer> outOfSyncCounts = new ArrayList<>();
+    List<List<SimPartition>> outOfSync = new ArrayList<>();
     for (SimNode node : cluster.nodes) {
       servingNodes |= node.isServing() && node.stateChangedAt.isBefore(cutoff) ? node.bit() : 0;
       caughtUpVoters |= cluster.isCaughtUp(node) ? node.bit() : 0;
-      int count = 0;
-      for (SimPartition partition : cluster.partitions) {
-        count += (partition.replicas & ~partition.isr & node.bit()) == 0 ? 0 : 1;
-      }
-      outOfSyncCounts.add(count);
+      outOfSync.add(
+          cluster.partitions.stream()
+              .filter(partition -> (partition.replicas & ~partition.isr & node.bit()) != 0)
+              .toList());
     }
     List<SimPartition> offline = new ArrayList<>();
     List<SimPartition> underMinIsr = new ArrayList<>();
@@ -47,7 +46,7 @@ record SimHealth(
         underMinIsr.add(partition);
       }
     }
-    return new SimHealth(servingNodes, caughtUpVoters, outOfSyncCounts, offline, underMinIsr);
+    return new SimHealth(servingNodes, caughtUpVoters, outOfSync, offline, underMinIsr);
   }
 
   /** Returns a health that excuses the same unavailable partitions, and claims nothing else. */
@@ -56,7 +55,7 @@ record SimHealth(
   }
 
   int outOfSyncCount(int nodeId) {
-    return outOfSyncCounts.isEmpty() ? 0 : outOfSyncCounts.get(nodeId);
+    return outOfSync.isEmpty() ? 0 : outOfSync.get(nodeId).size();
   }
 
   /** Returns whether the partition has since lost its leader, or begun to refuse writes. */
@@ -80,15 +79,16 @@ record SimHealth(
             .toList();
     for (SimNode node : cluster.nodes) {
       boolean served = (servingNodes & node.bit()) != 0;
-      long outOfSync =
+      long newlyLagging =
           partitions.stream()
               .filter(partition -> !partition.isOffline())
               .filter(partition -> partition.hasReplica(node.id) && !partition.isInSync(node.id))
+              .filter(partition -> served && !outOfSync.get(node.id).contains(partition))
               .count();
       if (served && !node.isServing()) {
         return Optional.of("node " + node + " no longer serves");
       }
-      if (served && outOfSync > outOfSyncCount(node.id) && !cluster.isReassigning(node)) {
+      if (newlyLagging > 0 && !cluster.isReassigning(node)) {
         return Optional.of("node " + node + " is in fewer ISRs: " + partitions);
       }
       if ((caughtUpVoters & node.bit()) != 0 && !cluster.isCaughtUp(node)) {

@@ -357,7 +357,9 @@ final class SimRoller {
           externalRestartAt = snapshot.now();
         }
       }
-      return externalRestartAt.plus(policy.timeouts().idleReadyTime()).isAfter(snapshot.now())
+      return externalRestartAt
+              .plus(policy.timeouts().externalRestartCooldown())
+              .isAfter(snapshot.now())
           ? Optional.of("a node was restarted outside this roll")
           : Optional.empty();
     }

@@ -23,25 +23,34 @@ public final class EndOffsets {
   /** Returns the log end offsets of the broker's own replicas, whether it leads or follows. */
   public static Map<TopicPartition, Long> logEnds(
       NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
-    return fetchLatest(
-        connection,
-        ListOffsetsRequest.Builder.forReplica(
-            ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID),
-        partitions);
+    return fetch(connection, anyReplica(), ListOffsetsRequest.LATEST_TIMESTAMP, partitions);
+  }
+
+  /** Returns the log start offsets of the broker's own replicas. */
+  public static Map<TopicPartition, Long> logStarts(
+      NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
+    return fetch(connection, anyReplica(), ListOffsetsRequest.EARLIEST_TIMESTAMP, partitions);
+  }
+
+  private static ListOffsetsRequest.Builder anyReplica() {
+    return ListOffsetsRequest.Builder.forReplica(
+        ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID);
   }
 
   /** Returns the high watermarks of partitions that the broker leads, or {@link #WITHHELD}. */
   public static Map<TopicPartition, Long> highWatermarks(
       NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
-    return fetchLatest(
+    return fetch(
         connection,
         ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED),
+        ListOffsetsRequest.LATEST_TIMESTAMP,
         partitions);
   }
 
-  private static Map<TopicPartition, Long> fetchLatest(
+  private static Map<TopicPartition, Long> fetch(
       NodeConnection connection,
       ListOffsetsRequest.Builder request,
+      long timestamp,
       Collection<TopicPartition> partitions)
       throws IOException {
     Map<TopicPartition, ListOffsetsPartition> targets = new HashMap<>();
@@ -51,7 +60,7 @@ public final class EndOffsets {
                 partition,
                 new ListOffsetsPartition()
                     .setPartitionIndex(partition.partition())
-                    .setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP)));
+                    .setTimestamp(timestamp)));
     Map<TopicPartition, Long> offsets = new HashMap<>();
     for (var topic :
         connection

@@ -1,0 +1,142 @@
+package dev.sluice.planner.config;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Compares the settings that decide who may connect to a node, and what they may do there. A change
+ * counts as weakening unless it is known to be harmless.
+ */
+public final class SecurityConfigs {
+
+  /** Stands for a value that Kafka does not report, as for all settings of a plugin. */
+  public static final String HIDDEN = "a hidden value";
+
+  /** The value lists only the listeners that the node has, as {@code NAME:PROTOCOL,...}. */
+  public static final String PROTOCOLS = "listener.security.protocol.map";
+
+  /** The value is the security protocol of that listener. */
+  public static final String INTER_BROKER_LISTENER = "inter.broker.listener.name";
+
+  static final String AUTHORIZER = "authorizer.class.name";
+  static final String CLIENT_AUTH = "ssl.client.auth";
+
+  /** Matches a key, with the listener and the SASL mechanism that it may be limited to. */
+  private static final Pattern KEY =
+      Pattern.compile(
+          "(?:listener\\.name\\.(?<listener>[^.]+)\\.(?:[^.]+\\.(?=sasl\\.))?)?"
+              + "(?<setting>(?:authorizer|principal|sasl|ssl)\\..+|super\\.users|early\\.start\\.listeners|allow\\.everyone\\.if\\.no\\.acl\\.found)");
+
+  /** The node's own credentials, and tuning. */
+  private static final Pattern HARMLESS =
+      Pattern.compile(
+          "ssl\\.(key|keystore|truststore|keymanager|trustmanager|secure)\\..+"
+              + "|sasl\\.(jaas|login|client|mechanism|kerberos\\.(kinit|ticket|min|service))\\..+"
+              + "|.+\\.(ms|size)");
+
+  private static final List<String> CLIENT_AUTH_LEVELS = List.of("none", "requested", "required");
+
+  private SecurityConfigs() {}
+
+  /** Returns whether a broker config belongs in the maps that {@link #findWeakened} compares. */
+  public static boolean isCompared(String key) {
+    Matcher matcher = KEY.matcher(key);
+    return matcher.matches() && !HARMLESS.matcher(matcher.group("setting")).matches();
+  }
+
+  /**
+   * Returns the keys under which a node may protect less than before, in order.
+   *
+   * @param before the compared configs that are set, with {@link #PROTOCOLS} and, for a broker,
+   *     {@link #INTER_BROKER_LISTENER}
+   */
+  public static List<String> findWeakened(Map<String, String> before, Map<String, String> after) {
+    Set<String> keys = new TreeSet<>(before.keySet());
+    keys.addAll(after.keySet());
+    return keys.stream().filter(key -> isWeakened(key, before, after)).toList();
+  }
+
+  private static boolean isWeakened(
+      String key, Map<String, String> before, Map<String, String> after) {
+    Map<String, String> listeners = protocols(before);
+    if (key.equals(PROTOCOLS)) {
+      // A new listener is another way in, so it must be as strict as every earlier one.
+      return protocols(after).entrySet().stream()
+          .anyMatch(
+              listener ->
+                  (listeners.containsKey(listener.getKey())
+                          ? Stream.of(listeners.get(listener.getKey()))
+                          : listeners.values().stream())
+                      .anyMatch(earlier -> losesLayer(earlier, listener.getValue())));
+    }
+    Matcher matcher = KEY.matcher(key);
+    if (!matcher.matches()) {
+      return losesLayer(before.getOrDefault(key, ""), after.getOrDefault(key, ""));
+    }
+    String setting = matcher.group("setting");
+    String listener = matcher.group("listener");
+    Collection<String> affected =
+        listener == null
+            ? listeners.values()
+            : List.of(listeners.getOrDefault(listener.toUpperCase(Locale.ROOT), ""));
+    // A setting cannot weaken a protection that the node did not have.
+    boolean wasInUse =
+        setting.startsWith("ssl.") || setting.startsWith("sasl.")
+            ? affected.stream()
+                .anyMatch(
+                    protocol -> protocol.contains(setting.startsWith("ssl.") ? "SSL" : "SASL"))
+            : !before.getOrDefault(AUTHORIZER, "").isBlank();
+    String from = before.getOrDefault(key, before.getOrDefault(setting, ""));
+    String to = after.getOrDefault(key, after.getOrDefault(setting, ""));
+    return wasInUse && !from.equals(to) && weakens(setting, from, to);
+  }
+
+  /**
+   * Judges two different values of a setting that is in use. An empty value means that it is unset.
+   */
+  static boolean weakens(String setting, String from, String to) {
+    return switch (setting) {
+      case AUTHORIZER -> !from.isBlank();
+      case CLIENT_AUTH -> clientAuthLevel(to) < clientAuthLevel(from);
+      // By default, Kafka accepts an OAuth token without checking who issued it.
+      case "sasl.enabled.mechanisms" -> to.contains("OAUTHBEARER") && !from.contains("OAUTHBEARER");
+      case "super.users", "allow.everyone.if.no.acl.found" -> !to.isEmpty();
+      default -> true;
+    };
+  }
+
+  /**
+   * Returns the keys whose value could have changed unseen, although they are set before and after.
+   */
+  public static List<String> findHidden(Map<String, String> configs) {
+    return configs.getOrDefault(AUTHORIZER, "").isBlank()
+        ? List.of()
+        : configs.keySet().stream()
+            .filter(key -> HIDDEN.equals(configs.get(key)))
+            .sorted()
+            .toList();
+  }
+
+  private static int clientAuthLevel(String value) {
+    return Math.max(0, CLIENT_AUTH_LEVELS.indexOf(value.strip().toLowerCase(Locale.ROOT)));
+  }
+
+  private static boolean losesLayer(String from, String to) {
+    return Stream.of("SASL", "SSL").anyMatch(layer -> from.contains(layer) && !to.contains(layer));
+  }
+
+  private static Map<String, String> protocols(Map<String, String> configs) {
+    return Stream.of(configs.getOrDefault(PROTOCOLS, "").split(",", -1))
+        .map(entry -> entry.split(":", 2))
+        .filter(pair -> pair.length == 2)
+        .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+  }
+}

@@ -1,0 +1,179 @@
+package dev.sluice.integration.roller;
+
+import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static dev.sluice.integration.fixture.RollTestHarness.result;
+import static dev.sluice.integration.roller.WatchedCluster.NODE_IDS;
+import static dev.sluice.integration.roller.WatchedCluster.eventually;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.fixture.SluiceProcess;
+import dev.sluice.localcluster.config.LocalClusterConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests what follows a halt: a repeated command, a waiver, and the remedies that the halt names.
+ * The cluster has a dynamic quorum (KIP-853) and an authorizer.
+ */
+@Tag("acceptance")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(5)
+class RollRetryIT {
+
+  private static final String AUTHORIZER = "authorizer.class.name";
+
+  @TempDir private Path dir;
+  private WatchedCluster cluster;
+
+  @BeforeAll
+  void startCluster(@TempDir Path clusterDir) throws Exception {
+    cluster =
+        new WatchedCluster(
+            LocalClusterConfig.combined(3)
+                .withProperty(AUTHORIZER, "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+                .withProperty("super.users", "User:ANONYMOUS"),
+            clusterDir);
+  }
+
+  @BeforeEach
+  void restoreCluster() throws Exception {
+    cluster.restore();
+  }
+
+  @AfterAll
+  void stopCluster() {
+    cluster.close();
+  }
+
+  /** The fault shows at the third run of the verify command, which only a soak waits for. */
+  @Test
+  void shouldSoakChangeThatEarlierRunsHaveRolledBackOnOtherNodes() throws Exception {
+    int last = cluster.activeController();
+    var followers = NODE_IDS.stream().filter(id -> id != last).toList();
+    for (int id : NODE_IDS) {
+      Files.createFile(dir.resolve("bad" + id));
+    }
+    var roller =
+        cluster
+            .roller(dir)
+            .withPolicy("observationTimeout", "5s")
+            .withRestartScript(
+                "node restart; rm -f loaded$id; test ! -e bad$id || touch loaded$id");
+    var verify =
+        "cd '%s'; test ! -e loaded{id} || { echo >>loaded{id}; test $(wc -l <loaded{id}) -lt 3; }";
+
+    for (var nodeIds :
+        List.of(
+            followers.subList(0, 1),
+            followers.subList(1, 2),
+            List.of(followers.getFirst(), last))) {
+      try (var roll =
+          roller.start(
+              "run",
+              "--reason=a test",
+              "--node=" + nodeIds.stream().map(String::valueOf).collect(Collectors.joining(",")),
+              "--soak=15s",
+              "--verify-command=" + verify.formatted(dir),
+              "--rollback-command=rm '%s/bad{id}'".formatted(dir))) {
+        cluster.assertExit(roll, 3, 3);
+        assertThat(message(roll)).contains("Rolled back node " + nodeIds.getLast());
+      }
+    }
+  }
+
+  @Test
+  void shouldAcceptLostVoterOnlyByWaiverAndOnceItVotesAgain() throws Exception {
+    int leader = cluster.activeController();
+    int id = leader == 1 ? 2 : 1;
+    var admin = cluster.admin();
+    var quorum = getResult(admin.describeMetadataQuorum().quorumInfo());
+    var oldDirectory =
+        quorum.voters().stream()
+            .filter(voter -> voter.replicaId() == id)
+            .findFirst()
+            .orElseThrow()
+            .replicaDirectoryId();
+    var newDirectory = Uuid.randomUuid();
+    var endpoints = Set.copyOf(requireNonNull(quorum.nodes().get(id)).endpoints());
+    var roller =
+        cluster
+            .roller(dir)
+            .withRestartScript(
+                """
+                node stop
+                if mkdir wiped; then
+                  find '%1$s' -mindepth 1 ! -name meta.properties -delete
+                  sed -i 's/^directory.id=.*/directory.id=%2$s/' '%1$s/meta.properties'
+                fi
+                node start"""
+                    .formatted(
+                        cluster.kafka().node(id).properties().getProperty("log.dirs"),
+                        newDirectory));
+    var reason = "--reason=a test";
+    var node = "--node=" + id;
+
+    var waiver = "";
+    for (int run = 0; run < 2; run++) {
+      try (var roll = roller.start("run", reason, node, "--no-resume")) {
+        cluster.assertExit(roll, 3, 1);
+        assertThat(message(roll)).contains("node " + id + " lost its storage");
+        waiver = "--waive=" + WatchedCluster.waiverId(roll);
+      }
+    }
+    try (var roll = roller.start("run", reason, node, waiver)) {
+      cluster.assertExit(roll, 3, 1);
+      assertThat(message(roll))
+          .contains(
+              "remove-controller --controller-id %d --controller-directory-id %s"
+                  .formatted(id, oldDirectory),
+              "add-controller");
+    }
+    getResult(admin.removeRaftVoter(id, oldDirectory).all());
+    try (var roll = roller.start("run", reason, node)) {
+      cluster.assertExit(roll, 3, 1);
+      assertThat(message(roll)).contains("add-controller").doesNotContain("remove-controller");
+    }
+    eventually(() -> getResult(admin.addRaftVoter(id, newDirectory, endpoints).all()));
+    try (var roll = roller.start("run", reason, node)) {
+      cluster.assertExit(roll, 0, 1);
+      assertThat(message(roll)).contains("waiver", "node " + id + " lost its storage");
+    }
+  }
+
+  @Test
+  void shouldHaltAtBrokerThatLostItsAuthorizerUntilFileIsRestored() throws Exception {
+    for (var node : cluster.kafka().nodes()) {
+      node.updateProperties(Map.of(AUTHORIZER, ""));
+    }
+    var roller = cluster.roller(dir);
+
+    try (var roll = roller.start("run", "--reason=a test", "--node=1,2")) {
+      cluster.assertExit(roll, 3, 1);
+      assertThat(message(roll)).contains("--allow-destructive-config " + AUTHORIZER);
+    }
+    cluster.restoreFiles();
+
+    try (var roll = roller.start("run", "--reason=a test", "--node=1,2")) {
+      cluster.assertExit(roll, 0, 2);
+    }
+  }
+
+  private static String message(SluiceProcess roll) throws IOException {
+    return result(roll).at("/result/message").asText();
+  }
+}
