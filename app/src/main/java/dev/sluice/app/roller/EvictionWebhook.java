@@ -91,7 +91,10 @@ public final class EvictionWebhook implements AutoCloseable {
       RetryingClusterConnector connector, RollConfig config, RollControllerHealth health) {
     try (var session = connector.connect()) {
       var runner = session.runner();
-      reviewer.onConnected(runner.clusterId(), runner::observe, config.policy());
+      reviewer.onConnected(
+          runner.clusterId(),
+          () -> runner.observe(kubernetes.kafkaLockOwnerPrefix()),
+          config.policy());
       LOG.atInfo().log("Checking pod evictions for Kafka cluster {}", runner.clusterId());
       while (true) {
         poll(session, health);

@@ -54,6 +54,7 @@ public final class KubernetesRollContext implements AutoCloseable {
   private final PodRollSettings settings;
   private final PodSnapshotReader reader;
   private final AtomicReference<LeaseGuard> leaseGuard = new AtomicReference<>(() -> false);
+  private volatile String leaseUid = "";
   private final KubernetesPlatform platform;
   private final RollEventPublisher eventPublisher;
 
@@ -170,6 +171,17 @@ public final class KubernetesRollContext implements AutoCloseable {
   public void setLease(String clusterId, RollLease lease) {
     platform.setApprover(new RestartApprover(new EvictionApprovalStore(api, clusterId)));
     leaseGuard.set(lease);
+    leaseUid = lease.uid();
+  }
+
+  /** The Lease's UID tells apart namespaces of the same name in different Kubernetes clusters. */
+  String kafkaLockOwner() {
+    return kafkaLockOwnerPrefix() + leaseUid;
+  }
+
+  /** Returns how the name begins under which this namespace's rollers take the lock in Kafka. */
+  public String kafkaLockOwnerPrefix() {
+    return "kubernetes/" + api.namespace() + "/";
   }
 
   public ConfigMapJournal openJournal(String clusterId) throws IOException {

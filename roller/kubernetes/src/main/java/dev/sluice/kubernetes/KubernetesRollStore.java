@@ -10,7 +10,6 @@ import dev.sluice.roller.RollStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -44,8 +43,8 @@ public final class KubernetesRollStore implements RollStore {
   }
 
   @Override
-  public Optional<String> kafkaLockOwner() {
-    return Optional.empty();
+  public String kafkaLockOwner() {
+    return cluster.kafkaLockOwner();
   }
 
   @Override

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.LockHeldException;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOptions;
@@ -32,6 +33,7 @@ public final class RollController {
   private final RollListener listener;
   private final RollControllerHealth health;
   private final Duration pollInterval;
+  private final boolean noLock;
   private final Reconciler reconciler;
   private final Semaphore wakeups = new Semaphore(0);
   private volatile RollCancellation cancellation = new RollCancellation();
@@ -42,18 +44,21 @@ public final class RollController {
    * Creates a controller.
    *
    * @param pollInterval the time between reconciliations when no pod changes
+   * @param noLock whether to roll without the lock in Kafka
    */
   public RollController(
       RollRunner runner,
       KubernetesRollContext kubernetes,
       RollListener listener,
       RollControllerHealth health,
-      Duration pollInterval) {
+      Duration pollInterval,
+      boolean noLock) {
     this.runner = runner;
     this.kubernetes = kubernetes;
     this.listener = listener;
     this.health = health;
     this.pollInterval = pollInterval;
+    this.noLock = noLock;
     this.reconciler = new Reconciler(listener, health);
   }
 
@@ -121,6 +126,9 @@ public final class RollController {
       try {
         runner.refreshNodes();
         reconcile();
+      } catch (LockHeldException e) {
+        LOG.info(e.getMessage());
+        health.reportLeading("waiting: " + e.getMessage());
       } catch (IOException | UncheckedIOException e) {
         handleFailure(e);
       }
@@ -149,7 +157,7 @@ public final class RollController {
           @Override
           public RollOutcome run(RollOptions options) throws IOException, InterruptedException {
             return runner.runLocked(
-                options,
+                options.withNoLock(noLock),
                 listener,
                 LOG::info,
                 (_, _, _) -> {},

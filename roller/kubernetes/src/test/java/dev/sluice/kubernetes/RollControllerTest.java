@@ -39,7 +39,7 @@ class RollControllerTest {
         var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
       var controller =
           new RollController(
-              createRunner(cluster, adminClients), cluster, health, health, POLL_INTERVAL);
+              createRunner(cluster, adminClients), cluster, health, health, POLL_INTERVAL, false);
       var task =
           new FutureTask<>(
               () -> {

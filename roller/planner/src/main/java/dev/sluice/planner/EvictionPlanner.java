@@ -6,6 +6,8 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.StopCheckResult;
+import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
@@ -67,6 +69,7 @@ public final class EvictionPlanner {
 
   /**
    * Applies {@link Planner#checkStop} to a node, counting every node with an approval as down.
+   * While another roller may be acting, only a node that is down may be evicted.
    *
    * @return why the node must not be evicted now, or empty if it may be
    */
@@ -81,8 +84,15 @@ public final class EvictionPlanner {
             .toList();
     Set<Integer> nodeIds = new HashSet<>(Set.of(nodeId));
     others.forEach(approval -> nodeIds.add(approval.nodeId()));
+    StopCheckResult result = Planner.checkStop(nodeIds, snapshot, policy);
+    Optional<String> concurrentRoll = snapshot.obstacles().concurrentRoll();
+    if (concurrentRoll.isPresent()
+        && result.nodes().stream()
+            .anyMatch(node -> node.nodeId() == nodeId && !node.isConfirmedDown())) {
+      return Optional.of(new WaitReason.ConcurrentRoll(concurrentRoll.get()).message());
+    }
     String reasons =
-        Planner.checkStop(nodeIds, snapshot, policy).blocked().stream()
+        result.blocked().stream()
             .filter(node -> node.nodeId() == nodeId)
             .map(node -> new BlockedNode(nodeId, withOneExample(node.reason())).message())
             .collect(Collectors.joining("; "));

@@ -49,6 +49,11 @@ public record RollOptions(
         reason, nodeIds, Optional.empty(), Optional.empty(), Resume.IF_RECENT, false);
   }
 
+  public RollOptions withNoLock(boolean withoutLock) {
+    return new RollOptions(
+        reason, nodeIds, maxParallel, until, resume, withoutLock, controllersIntact, resolution);
+  }
+
   public RollOptions withResume(Resume newResume) {
     return new RollOptions(
         reason, nodeIds, maxParallel, until, newResume, noLock, controllersIntact, resolution);

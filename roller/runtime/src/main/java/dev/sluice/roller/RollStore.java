@@ -22,10 +22,11 @@ public interface RollStore {
   Closeable lock(Consumer<String> onLost) throws IOException, InterruptedException;
 
   /**
-   * Returns the name under which a roller must also take the lock in Kafka, or empty if {@link
-   * #lock} already excludes the rollers on all machines. The caller must hold the store's lock.
+   * Returns the name under which this store's rollers take the lock in Kafka, which excludes the
+   * rollers of other stores. The name is stable, so a successor does not wait for its predecessor's
+   * lock to expire. The caller must hold the store's lock.
    */
-  Optional<String> kafkaLockOwner() throws IOException;
+  String kafkaLockOwner() throws IOException;
 
   /** Opens the journal for writing. The caller must hold the lock. */
   RollJournal openJournal() throws IOException;

@@ -54,11 +54,7 @@ final class RollExecutionOptions {
           "Accept the failure that an earlier run halted for, by the ID that it printed. Later failures have other IDs.")
   private List<String> waivers = List.of();
 
-  @Option(
-      names = "--no-lock",
-      description =
-          "Do not take the lock in Kafka. Nothing then keeps a roller on another machine from stopping a node at the same time.")
-  private boolean noLock;
+  @Mixin private final NoLockOption noLock = new NoLockOption();
 
   OutputOption output() {
     return output;
@@ -81,7 +77,7 @@ final class RollExecutionOptions {
         noResume
             ? RollOptions.Resume.NEVER
             : resume ? RollOptions.Resume.ALWAYS : RollOptions.Resume.IF_RECENT;
-    return new RollOptions(reason, nodeIds, maxParallel, until, mode, noLock)
+    return new RollOptions(reason, nodeIds, maxParallel, until, mode, noLock.isSet())
         .withResolution(new Resolution(true, Set.copyOf(waivers)));
   }
 
@@ -115,7 +111,9 @@ final class RollExecutionOptions {
       lines.addAll(RollTable.formatCanary(status.report()));
     }
     status.planSupplier().get().ifPresent(plan -> lines.addAll(RollTable.formatWarnings(plan)));
-    lines.addAll(RollTable.formatUnverified(UnverifiedChecks.accepted(status.decision().nodes())));
+    lines.addAll(
+        RollTable.formatUnverified(
+            UnverifiedChecks.describeSkippedChecks(status.decision().nodes())));
     notice.ifPresent(lines::add);
     if (table) {
       lines.addAll(RollTable.formatSummary(outcome, status.report()));

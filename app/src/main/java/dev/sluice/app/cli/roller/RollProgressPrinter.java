@@ -16,6 +16,7 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
@@ -51,6 +52,11 @@ public final class RollProgressPrinter implements RollListener {
   /** Keeps the status on one line of a terminal, so that it can be erased. */
   private static final int STATUS_WIDTH = 79;
 
+  /**
+   * A log repeats the status, so it gets a summary. A halt and {@code roll status} give the rest.
+   */
+  private static final int LOGGED_STATUS_WIDTH = 160;
+
   private static final String ERASE_LINE = "\r\u001b[K";
 
   private final Terminal terminal;
@@ -66,6 +72,7 @@ public final class RollProgressPrinter implements RollListener {
   private String waitMessage = "";
   private Instant statusPrintedAt = Instant.MIN;
   private boolean statusShown;
+  private boolean warnedOfUnsafeStop;
 
   /** A change in progress, with the end of each of its phases that was seen. */
   private record Timing(Change change, Instant startedAt, Map<String, Instant> phaseEnds) {}
@@ -204,6 +211,13 @@ public final class RollProgressPrinter implements RollListener {
   }
 
   private void printWait(RollDecision.Wait wait) {
+    if (wait.reason() instanceof WaitReason.MaintenanceInProgress maintenance) {
+      maintenance
+          .warning()
+          .filter(_ -> !warnedOfUnsafeStop)
+          .ifPresent(warning -> println("WARNING: " + warning));
+      warnedOfUnsafeStop = maintenance.warning().isPresent();
+    }
     var changing =
         wait.nodes().stream()
             .filter(node -> node.isChanging() && timings.containsKey(node.nodeId()))
@@ -225,7 +239,7 @@ public final class RollProgressPrinter implements RollListener {
     }
     var node = changing.get();
     var step =
-        wait.reason() instanceof WaitReason.MaintenanceInProgress(var steps)
+        wait.reason() instanceof WaitReason.MaintenanceInProgress(var steps, _)
             ? Optional.ofNullable(steps.get(node.nodeId()))
             : Optional.<MaintenanceStep>empty();
     boolean recovering = node.state() instanceof NodeState.Recovering;
@@ -242,13 +256,17 @@ public final class RollProgressPrinter implements RollListener {
       longWait = node.isSoaking() ? "soak" : "watch";
     }
     if (terminal.interactive()) {
-      var line = RollTable.truncateTimestamps(status);
-      terminal.err().print(ERASE_LINE + line.substring(0, Math.min(line.length(), STATUS_WIDTH)));
+      terminal.err().print(ERASE_LINE + abbreviate(status, STATUS_WIDTH));
       terminal.err().flush();
       statusShown = true;
     } else if (due || (!longWait.isEmpty() && !statusKey.equals(longWait))) {
-      printStatus(longWait, status);
+      printStatus(longWait, abbreviate(status, LOGGED_STATUS_WIDTH));
     }
+  }
+
+  private static String abbreviate(String status, int width) {
+    String line = RollTable.truncateTimestamps(status);
+    return line.length() <= width ? line : line.substring(0, width - 3) + "...";
   }
 
   private void printStatus(String key, String status) {
@@ -275,6 +293,13 @@ public final class RollProgressPrinter implements RollListener {
     RollNotices.configWarnings(batch.nodes()).stream()
         .filter(printedWarnings::add)
         .forEach(this::println);
+    // Later batches may find a node down, which is no limit of the setup.
+    if (begunIds.isEmpty()) {
+      UnverifiedChecks.describeLimits(batch.nodes()).stream()
+          .map(clause -> "Cannot verify " + clause)
+          .filter(printedWarnings::add)
+          .forEach(this::println);
+    }
     onNodeEvent(now, batch.message());
     if (verbose) {
       batch.blocked().forEach(node -> RollTable.format(node).forEach(this::printDetail));

@@ -65,6 +65,7 @@ final class RollServeCommand implements Callable<Integer> {
 
   @Mixin private final RollVerifyOptions verifyOptions = new RollVerifyOptions();
   @Mixin private final TokenFileOption tokenFile = new TokenFileOption();
+  @Mixin private final NoLockOption noLock = new NoLockOption();
 
   @Option(
       names = "--bind-address",
@@ -214,7 +215,8 @@ final class RollServeCommand implements Callable<Integer> {
               ConfiguredRollEnvironment.kubernetesOf(session).orElseThrow(),
               listener,
               health,
-              pollInterval);
+              pollInterval,
+              noLock.isSet());
       Signals.onTermination(name -> controller.stop("received " + name));
       controller.run();
     }

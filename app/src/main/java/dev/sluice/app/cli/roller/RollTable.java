@@ -216,7 +216,7 @@ public final class RollTable {
     var lines = new ArrayList<>(formatNodes(plan.nextDecision().nodes(), clusterNodes));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
     lines.addAll(formatWarnings(plan));
-    lines.addAll(formatUnverified(plan.nextDecision().nodes()));
+    lines.addAll(formatUnverified(UnverifiedChecks.describe(plan.nextDecision().nodes())));
     lines.add("");
     switch (plan.nextDecision()) {
       case RollDecision.Done _ -> lines.add("Next: nothing to do");
@@ -249,10 +249,8 @@ public final class RollTable {
     return lines;
   }
 
-  static List<String> formatUnverified(List<NodeAssessment> nodes) {
-    return UnverifiedChecks.describe(nodes).stream()
-        .map(clause -> "Not verified: " + clause)
-        .toList();
+  static List<String> formatUnverified(List<String> clauses) {
+    return clauses.stream().map(clause -> "Not verified: " + clause).toList();
   }
 
   /** Formats what the canary experienced before the roll and during each batch. */

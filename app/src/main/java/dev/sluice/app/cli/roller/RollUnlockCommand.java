@@ -1,10 +1,8 @@
 package dev.sluice.app.cli.roller;
 
-import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
-import dev.sluice.app.roller.config.RollConfig;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -27,10 +25,7 @@ final class RollUnlockCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var config = clusterOptions.loadConfig(terminal);
-    if (config.platform() instanceof RollConfig.PlatformConfig.Kubernetes) {
-      throw new CommandFailedException(
-          "On Kubernetes, the lock is a Lease, which the next roller takes over once it has expired.");
-    }
+
     try (var session = ConfiguredRollEnvironment.openSession(config)) {
       var owners = session.lockInspector().release(terminal.err()::println);
       terminal

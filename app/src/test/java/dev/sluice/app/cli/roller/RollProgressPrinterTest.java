@@ -7,12 +7,15 @@ import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
@@ -203,6 +206,26 @@ class RollProgressPrinterTest {
             new HaltReason.RolledBack(new TreeMap<>(Map.of(1, "failed")), false, List.of())));
 
     assertThat(err.toString()).contains("node 1  OK in 5s").doesNotContain("FAILED");
+  }
+
+  @Test
+  void shouldWarnOnceIfStopBecomesUnsafe() {
+    startBatch(0, 1);
+    var unsafe = List.of(new BlockedNode(1, new BlockReason.InsufficientVoters(List.of(1, 3), 3)));
+    var reason =
+        new WaitReason.MaintenanceInProgress(
+            new TreeMap<>(Map.of(1, MaintenanceStep.RESTART)), unsafe);
+
+    for (int second = 1; second < 4; second++) {
+      printer.onDecision(
+          UNUSED,
+          new RollDecision.Wait(
+              Instant.ofEpochSecond(second), List.copyOf(nodes.values()), reason));
+    }
+
+    assertThat(err.toString())
+        .containsOnlyOnce("no longer safe")
+        .contains("00:00:01 WARNING", "node 1 is needed by the quorum");
   }
 
   private void restartFirstNode() {

@@ -32,6 +32,7 @@ public final class RollLease implements LeaseGuard, Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(RollLease.class);
 
   private final NamespacedApi api;
+  private final String uid;
   private final String identity;
   private final Duration duration;
   private final Duration renewInterval;
@@ -51,6 +52,7 @@ public final class RollLease implements LeaseGuard, Closeable {
       Consumer<String> onLost) {
     this.api = api;
     this.lease = lease;
+    this.uid = requireNonNullElse(lease.getMetadata().getUid(), "");
     this.identity = identity;
     this.duration = duration;
     this.renewInterval = renewInterval;
@@ -81,6 +83,11 @@ public final class RollLease implements LeaseGuard, Closeable {
   @Override
   public boolean isHeld() {
     return !stopped && System.nanoTime() - renewDeadlineNanos < 0;
+  }
+
+  /** Returns the UID of the Lease object, which stays the same when its holder changes. */
+  public String uid() {
+    return uid;
   }
 
   private long renewDeadline(long requestTimeNanos) {

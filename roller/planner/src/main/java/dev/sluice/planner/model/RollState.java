@@ -32,7 +32,7 @@ public sealed interface RollState {
       case RollDecision.Halt(_, _, HaltReason reason) -> new Halted(reason);
       case RollDecision.Wait(_, _, WaitReason.RestartInProgress(List<NodeAssessment> restarting)) ->
           new Rolling(restarting.stream().map(NodeAssessment::nodeId).toList());
-      case RollDecision.Wait(_, _, WaitReason.MaintenanceInProgress(var steps)) ->
+      case RollDecision.Wait(_, _, WaitReason.MaintenanceInProgress(var steps, _)) ->
           new Rolling(List.copyOf(steps.keySet()));
       case RollDecision.Wait(_, _, WaitReason.OutOfWindow reason) -> new OutOfWindow(reason);
       case RollDecision.Wait(_, _, WaitReason reason) -> new Waiting(reason);

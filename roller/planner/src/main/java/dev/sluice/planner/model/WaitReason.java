@@ -4,6 +4,7 @@ import dev.sluice.planner.change.MaintenanceStep;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -39,17 +40,34 @@ public sealed interface WaitReason {
     }
   }
 
-  /** Nodes are in the given maintenance steps. */
-  record MaintenanceInProgress(SortedMap<Integer, MaintenanceStep> steps) implements WaitReason {
+  /**
+   * Nodes are in the given maintenance steps.
+   *
+   * @param unsafe the nodes that still serve, and that a running command can no longer stop safely
+   */
+  record MaintenanceInProgress(SortedMap<Integer, MaintenanceStep> steps, List<BlockedNode> unsafe)
+      implements WaitReason {
     public MaintenanceInProgress {
       steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
+      unsafe = List.copyOf(unsafe);
+    }
+
+    /** Returns a warning if a running command is about to stop a node unsafely. */
+    public Optional<String> warning() {
+      if (unsafe.isEmpty()) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          "a command that stops a node is already running, but the stop is no longer safe%s. Cancel the command if you can"
+              .formatted(BlockedNode.formatSuffix(unsafe)));
     }
 
     @Override
     public String message() {
       return steps.entrySet().stream()
-          .map(entry -> entry.getValue().description() + " of node " + entry.getKey())
-          .collect(Collectors.joining(", "));
+              .map(entry -> entry.getValue().description() + " of node " + entry.getKey())
+              .collect(Collectors.joining(", "))
+          + warning().map(warning -> "; " + warning).orElse("");
     }
   }
 

@@ -135,7 +135,7 @@ public final class NextStepPlanner {
       }
     }
     if (!activeSteps.isEmpty()) {
-      return waitFor(new WaitReason.MaintenanceInProgress(activeSteps));
+      return waitFor(new WaitReason.MaintenanceInProgress(activeSteps, findUnsafeStops()));
     }
     Optional<HaltReason> halt = new HaltDetector(nodes, history, policy).detect();
     if (halt.isPresent()) {
@@ -181,6 +181,28 @@ public final class NextStepPlanner {
       }
     }
     return nextAction().map(this::applyMaintenanceWindows).orElseGet(this::waitOrHalt);
+  }
+
+  /** An operator's command may take long to stop its node, and the cluster can change meanwhile. */
+  private List<BlockedNode> findUnsafeStops() {
+    List<NodeAssessment> stopping =
+        nodes.stream()
+            .filter(node -> node.state().isServing())
+            .filter(
+                node ->
+                    node.change().steps().isRunning()
+                        && node.change().steps().current().stopsNode())
+            .toList();
+    if (stopping.isEmpty()) {
+      return List.of();
+    }
+    // A shutdown itself makes observations fail, so only evidence of harm counts.
+    return withoutExempt(safety.checkStop(List.of(stopping))).stream()
+        .filter(
+            node ->
+                node.reason() instanceof BlockReason.InsufficientIsr
+                    || node.reason() instanceof BlockReason.InsufficientVoters)
+        .toList();
   }
 
   private List<BlockedNode> votersThatBlockQuorum() {

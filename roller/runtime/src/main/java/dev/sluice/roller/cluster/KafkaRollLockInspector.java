@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -31,6 +32,18 @@ public final class KafkaRollLockInspector {
   /** Returns the expiry of each owner's entry that has not expired. */
   public SortedMap<String, Instant> owners() throws IOException, InterruptedException {
     return unexpired(entries.read());
+  }
+
+  /** Says who holds the lock, or why that is unknown. Returns empty if only ignored owners do. */
+  Optional<String> describeHolder(String ignoredOwnerPrefix) throws InterruptedException {
+    try {
+      return owners().keySet().stream()
+          .filter(owner -> !owner.startsWith(ignoredOwnerPrefix))
+          .findFirst()
+          .map(owner -> owner + " holds the lock in Kafka");
+    } catch (IOException e) {
+      return Optional.of("the lock in Kafka cannot be read: " + e.getMessage());
+    }
   }
 
   /**
@@ -67,8 +80,9 @@ public final class KafkaRollLockInspector {
 
   private SortedMap<String, Instant> unexpired(Map<String, Long> expiries)
       throws IOException, InterruptedException {
-    long now = entries.now();
     SortedMap<String, Instant> owners = new TreeMap<>();
+    // The cluster's time needs a quorum, and brokers list the entries without one.
+    long now = expiries.isEmpty() ? 0 : entries.now();
     expiries.forEach(
         (owner, expiry) -> {
           if (expiry > now) {

@@ -176,11 +176,21 @@ public final class RollRunner {
     }
   }
 
-  /** Rediscovers the nodes and observes the cluster with all its partitions. Takes no lock. */
-  public ClusterSnapshot observe() throws IOException, InterruptedException {
+  /**
+   * Rediscovers the nodes and observes the cluster with all its partitions. Takes no lock, but
+   * reports a roller that holds the lock in Kafka as a concurrent roll.
+   *
+   * @param ignoredOwnerPrefix selects the rollers that the caller coordinates with by other means
+   */
+  public ClusterSnapshot observe(String ignoredOwnerPrefix)
+      throws IOException, InterruptedException {
     refreshNodes();
     try (var observer = new ClusterObserver(context, clock)) {
-      return observer.observe(RollHistory.EMPTY, basePolicy).snapshot();
+      var snapshot = observer.observe(RollHistory.EMPTY, basePolicy).snapshot();
+      var holder =
+          new KafkaRollLockInspector(context.adminClients(), context.timeout())
+              .describeHolder(ignoredOwnerPrefix);
+      return snapshot.withObstacles(snapshot.obstacles().withConcurrentRoll(holder));
     }
   }
 
@@ -251,22 +261,27 @@ public final class RollRunner {
                     "No unresolved failure has the ID %s, so that waiver has no effect."
                         .formatted(id)));
     var config = loopConfig.withDeadline(options.until()).withRemedies(remedies);
-    var owner = store.kafkaLockOwner();
-    if (owner.isEmpty() || options.noLock()) {
+    if (options.noLock()) {
       return runLoop(
           options, listener, startCallback, journal, cancellation, config, Optional::empty);
     }
     try (var lock =
         new KafkaRollLock(
             new QuotaLockEntries(context.adminClients(), context.timeout()),
-            owner.get(),
+            store.kafkaLockOwner(),
             System::nanoTime,
             Thread::sleep,
             notices)) {
-      lock.start(cancellation::cancel);
+      // The caller's cancellation may serve later rolls, which take this lock anew.
+      var lockLoss = new RollCancellation();
+      lock.start(lockLoss::cancel);
+      StartCallback onStart =
+          (request, resumed, loop) -> {
+            lockLoss.register(loop);
+            startCallback.onStart(request, resumed, loop);
+          };
       try {
-        return runLoop(
-            options, listener, startCallback, journal, cancellation, config, lock::failure);
+        return runLoop(options, listener, onStart, journal, cancellation, config, lock::failure);
       } finally {
         if (journal.unfinishedRoll().stream()
             .flatMap(roll -> roll.history().inMaintenance().values().stream())

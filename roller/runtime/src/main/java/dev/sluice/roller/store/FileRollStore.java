@@ -12,7 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -47,12 +46,8 @@ public final class FileRollStore implements RollStore {
     return RollFileLock.acquire(clusterDir);
   }
 
-  /**
-   * The name is the same for every run from this directory. Whoever holds the directory's lock
-   * knows that the previous owner has exited, and need not wait for its lock in Kafka to expire.
-   */
   @Override
-  public Optional<String> kafkaLockOwner() throws IOException {
+  public String kafkaLockOwner() throws IOException {
     Path file = clusterDir.resolve("owner-id");
     if (!Files.exists(file)) {
       Files.writeString(file, UUID.randomUUID().toString());
@@ -61,9 +56,8 @@ public final class FileRollStore implements RollStore {
     UUID id =
         UUID.nameUUIDFromBytes(
             (Files.readString(file) + clusterDir.toRealPath()).getBytes(StandardCharsets.UTF_8));
-    return Optional.of(
-        "%s@%s/%s"
-            .formatted(System.getProperty("user.name"), hostName(), id.toString().substring(0, 8)));
+    return "%s@%s/%s"
+        .formatted(System.getProperty("user.name"), hostName(), id.toString().substring(0, 8));
   }
 
   private static String hostName() {

@@ -39,7 +39,7 @@ class FileRollStoreTest {
   private static String lockOwner(Path stateDir) throws IOException {
     var store = new FileRollStore(stateDir, "cluster");
     try (var _ = store.lock(_ -> {})) {
-      return store.kafkaLockOwner().orElseThrow();
+      return store.kafkaLockOwner();
     }
   }
 }

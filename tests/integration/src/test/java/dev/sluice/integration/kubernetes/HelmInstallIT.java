@@ -12,12 +12,14 @@ import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.PodImages;
 import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import io.fabric8.kubernetes.api.model.Pod;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -229,6 +231,73 @@ class HelmInstallIT {
       assertThat(kubernetes.logs(roller))
           .doesNotContainPattern("Missing permission to (?!get nodes)");
     }
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldNeitherEvictNorRestartPodWhileRollerOnHostHoldsLock() throws Exception {
+    try (var kafka = LocalCluster.start(LocalClusterConfig.combined(3))) {
+      var kafkaPods = KafkaStatefulSets.create(kubernetes, kafka);
+      String roller = installRoller(kafka, kafkaPods);
+      var gate = dir.resolve("gate");
+
+      try (var exec = startBlockingExec(kafka, kafkaPods.nodeOf("combined-0").id(), gate)) {
+        await("the command has started")
+            .atMost(TIMEOUT)
+            .until(() -> Files.exists(gate) || exec.exitsWithin(Duration.ZERO));
+        assertThat(gate).as(exec.output()).exists();
+
+        // Every node serves, so nothing but the lock stands in the way.
+        try (var drain = Drain.ofPod(kubernetes, "combined-1")) {
+          drain.awaitDenial("combined-1", ".*\\block\\b");
+        }
+        kubernetes.kubectl("uncordon", "node-1", "node-2", "node-3");
+
+        int earlierLog = kubernetes.logs(roller).length();
+        kubernetes.kubectl("annotate", "pod", "combined-1", "sluice.dev/restart=new disk");
+        await("the roller has found the lock")
+            .atMost(TIMEOUT)
+            .untilAsserted(
+                () ->
+                    assertThat(kubernetes.logs(roller).substring(earlierLog))
+                        .contains("holds the lock"));
+        assertThat(kafkaPods.names()).extracting(kubernetes::creationCount).containsOnly(1);
+        assertThat(kafka.statuses()).allMatch(node -> node.alive());
+
+        Files.delete(gate);
+        assertThat(exec.awaitExit(TIMEOUT)).as(exec.output()).isEqualTo(3);
+      }
+
+      await("the roller has replaced the pod")
+          .atMost(TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThat(kafkaPods.names())
+                      .as(() -> kubernetes.logs(roller))
+                      .extracting(kubernetes::creationCount)
+                      .containsExactly(1, 2, 1));
+      kafkaPods.awaitReady();
+    }
+  }
+
+  /**
+   * Starts {@code sluice roll exec} without a platform. Its command creates the gate, and fails
+   * without touching the node once the gate is deleted.
+   */
+  private SluiceProcess startBlockingExec(LocalCluster kafka, int nodeId, Path gate)
+      throws IOException {
+    return SluiceProcess.start(
+        "roll",
+        "exec",
+        "--bootstrap-server=" + kafka.bootstrapServers(),
+        "--bootstrap-controller=" + kafka.controllerBootstrapServers(),
+        "--state-dir=" + dir.resolve("state"),
+        "--node=" + nodeId,
+        "--",
+        "sh",
+        "-c",
+        "touch \"$0\"; while [ -e \"$0\" ]; do sleep 0.1; done; exit 7",
+        gate.toString());
   }
 
   /** Installs one replica that rolls and serves the webhook, and returns the name of its pod. */

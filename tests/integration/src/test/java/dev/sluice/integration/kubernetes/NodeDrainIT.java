@@ -205,9 +205,13 @@ class NodeDrainIT {
     await().atMost(TIMEOUT).until(monitor::underMinIsrPartitions, found -> !found.isEmpty());
   }
 
-  /** Without rolling, the webhook gets only the minimum ACLs and no access to the controllers. */
+  /**
+   * Without rolling, the webhook gets only the minimum ACLs and the one to read the lock, and no
+   * access to the controllers.
+   */
   private void installWebhook() throws Exception {
     new SecuredRoller(cluster, dir, "roller").grantMinimumAcls();
+    cluster.allow("roller", SecuredCluster.CLUSTER, AclOperation.DESCRIBE_CONFIGS);
     var clientConfig = new HashMap<>(cluster.clientConfig("roller"));
     clientConfig.put("ssl.truststore.location", "/etc/sluice/secrets/kafka/ca.crt");
     kubernetes.kubectl(
@@ -234,7 +238,7 @@ class NodeDrainIT {
   }
 
   private void enableRolling() throws Exception {
-    cluster.allow("roller", SecuredCluster.CLUSTER, AclOperation.ALTER);
+    new SecuredRoller(cluster, dir, "roller").grantRunAcls();
     WebhookRelease.upgrade(
         kubernetes,
         dir,
