@@ -86,6 +86,7 @@ class PodRollIT {
       assertThat(creationCounts(harness)).containsOnly(2);
       assertThat(harness.kubernetes().client().v1().events().list().getItems())
           .filteredOn(event -> event.getReason().startsWith("Roll"))
+          .filteredOn(event -> !event.getReason().equals("RollNotVerified"))
           .as("an event for each pod and its owner")
           .hasSize(12)
           .allSatisfy(event -> assertThat(event.getMessage()).contains("revision changed from"));
@@ -143,9 +144,20 @@ class PodRollIT {
     setMaxMessageBytes(harness, 500);
     harness.pods().updateRevision("two");
 
-    awaitStatus(roller, "halted until");
+    awaitStatus(roller, "halted: ");
 
-    assertThat(harness.kubernetes().kubectl("get", "event", "--field-selector=reason=RollHalted"))
+    // The status changes before the event is published.
+    var events =
+        await("an event for the halt")
+            .atMost(ROLL_TIMEOUT)
+            .pollInterval(Duration.ofSeconds(1))
+            .until(
+                () ->
+                    harness
+                        .kubernetes()
+                        .kubectl("get", "event", "--field-selector=reason=RollHalted"),
+                output -> output.contains("RollHalted"));
+    assertThat(events)
         .as(roller::output)
         .contains("does not serve the canary client.properties", "max message size");
     assertThat(totalCreations(harness)).isEqualTo(created + 1);

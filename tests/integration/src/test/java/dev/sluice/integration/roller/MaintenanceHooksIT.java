@@ -55,7 +55,7 @@ class MaintenanceHooksIT {
 
   @BeforeEach
   void useEmptyJournal() throws IOException {
-    harness = harness.withDirectory(dir);
+    harness = harness.withDirectory(dir).withoutLock();
     initialStarts = harness.startCounts();
   }
 

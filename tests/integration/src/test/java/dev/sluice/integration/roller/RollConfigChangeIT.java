@@ -32,7 +32,7 @@ class RollConfigChangeIT {
 
   @Test
   void shouldRestartOnlyForReadOnlyConfigOrRejectedUpdate() throws Exception {
-    try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(1, 2), dir);
+    try (var harness = RollTestHarness.start(LocalClusterConfig.isolated(1, 2), dir).withoutLock();
         var admin = new JavaClients(harness.kafka().bootstrapServers()).admin()) {
       var kafka = harness.kafka();
       // The revision command would ask for a restart after every change.

@@ -211,6 +211,9 @@ class RollDynamicConfigIT {
             Files.readString(directory.resolve("cluster.yaml"))
                 + (command.equals("plan") ? RollTestHarness.PLAN_POLICY : RollTestHarness.POLICY));
     var arguments = new ArrayList<>(List.of("roll", command, "-c", file.toString()));
+    if (command.equals("run")) {
+      arguments.add("--no-lock");
+    }
     arguments.addAll(List.of(options));
     try (var process = SluiceProcess.start(arguments.toArray(String[]::new))) {
       assertThat(process.awaitExit(ROLL_TIMEOUT)).as(process.output()).isEqualTo(expectedStatus);

@@ -41,6 +41,7 @@ import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("acceptance")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(2)
 class RollFailureIT {
 
   private static final Pattern STATUS_URL =
@@ -84,7 +86,7 @@ class RollFailureIT {
     }
     kafka.awaitReady(LocalCluster.START_TIMEOUT);
     getResult(admin.deleteTopics(getResult(admin.listTopics().names())).all());
-    harness = harness.withDirectory(dir);
+    harness = harness.withDirectory(dir).withoutLock();
     initialStarts = harness.startCounts();
   }
 
@@ -96,6 +98,7 @@ class RollFailureIT {
 
   @Test
   void shouldRollControllerButBlockAtMinIsrWhileBrokerIsPaused() throws Exception {
+    harness = harness.withLock(); // Its requests may go to the paused broker.
     var minIsrConfig = Map.of("min.insync.replicas", "2");
     var topics =
         List.of(
@@ -219,6 +222,7 @@ class RollFailureIT {
   /** One controller would restore the majority here, but a larger quorum may need several. */
   @Test
   void shouldStartDownControllersTogetherWhenQuorumIsLost() throws Exception {
+    harness = harness.withLock(); // It cannot be taken until the quorum is back.
     kafka.node(102).kill();
     kafka.node(103).kill();
     try (var roll =
@@ -341,7 +345,7 @@ class RollFailureIT {
   }
 
   private void assertStatusShowsRunningRoll(SluiceProcess roll) throws Exception {
-    assertThat(lastJournalEntry().path("type").asText()).isIn("batch", "step");
+    assertThat(lastJournalEntry().path("type").asText()).isIn("batch", "event");
     var url = managementUrl(roll);
     var status =
         new ObjectMapper()

@@ -27,6 +27,7 @@ import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("acceptance")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(4)
 class RollGuaranteesIT {
 
   private static final String ELR_FEATURE = "eligible.leader.replicas.version";
@@ -238,20 +240,23 @@ class RollGuaranteesIT {
 
     var approval = "--allow-destructive-config=log.cleanup.policy";
 
+    try (var roll = roller.start("run", "--node=1", canary)) {
+      cluster.assertExit(roll, 3, 1);
+      assertThat(roll.stdout()).contains("log.cleanup.policy changed from delete to compact");
+    }
     try (var roll = roller.start("run", "--node=1", canary, approval)) {
       cluster.assertExit(roll, 3, 1);
       assertThat(roll.stdout()).contains("node 1 failed verification", "without a key");
     }
+    String waiver;
     try (var roll = roller.start("run", "--node=1", "--no-resume")) {
       cluster.assertExit(roll, 3, 1);
-      assertThat(roll.stdout()).contains("--canary app.properties", "--waive canary");
+      assertThat(roll.stdout()).contains("--canary app.properties", "--waive canary-1-");
+      waiver = "--waive=" + WatchedCluster.waiverId(roll);
     }
-    try (var roll = roller.start("run", "--node=1", "--waive=canary")) {
-      cluster.assertExit(roll, 3, 1);
-      assertThat(roll.stdout()).contains("log.cleanup.policy changed from delete to compact");
-    }
+
     cluster.resetStarts();
-    try (var roll = roller.start("run", "--node=1", "--waive=canary", approval)) {
+    try (var roll = roller.start("run", "--node=1", waiver, approval)) {
       cluster.assertExit(roll, 0, 1);
       assertThat(result(roll).path("unverified").toString())
           .contains("the canary check of node 1: it was waived");
@@ -274,8 +279,10 @@ class RollGuaranteesIT {
   void shouldExecConcurrentCommandsOneAfterAnotherWithoutPlatform() throws Exception {
     var topic = cluster.createBusyTopic();
     var script = "pause; node restart";
-    var roller1 = cluster.roller(dir.resolve("1")).withoutPlatform().withRestartScript(script);
-    var roller2 = cluster.roller(dir.resolve("2")).withoutPlatform().withRestartScript(script);
+    var roller1 =
+        cluster.roller(dir.resolve("1")).withLock().withoutPlatform().withRestartScript(script);
+    var roller2 =
+        cluster.roller(dir.resolve("2")).withLock().withoutPlatform().withRestartScript(script);
 
     try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
         var exec1 = roller1.startExec(1, "--expect-version=4.4");

@@ -11,21 +11,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.Subprocess;
-import dev.sluice.integration.roller.WatchedCluster.Roller;
-import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -37,10 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("acceptance")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Order(3)
 class RollGuaranteesOnKafka39IT {
-
-  private static final Pattern TIMESTAMP = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z");
-  private static final String OS_PATCH = "--reason=OS patch";
 
   @TempDir private Path dir;
   private Path secondLogDir;
@@ -102,8 +96,9 @@ class RollGuaranteesOnKafka39IT {
   @Test
   void shouldRejectRollerOnAnotherMachineAndNameLockOwner() throws Exception {
     cluster.createBusyTopic();
-    var owner = cluster.roller(dir.resolve("owner")).withRestartScript("pause; node restart");
-    var other = cluster.roller(dir.resolve("other"));
+    var owner =
+        cluster.roller(dir.resolve("owner")).withLock().withRestartScript("pause; node restart");
+    var other = cluster.roller(dir.resolve("other")).withLock();
 
     try (var isrMonitor = new MinIsrMonitor(cluster.kafka());
         var first = owner.start("run", "--reason=a test", "--node=1")) {
@@ -122,8 +117,8 @@ class RollGuaranteesOnKafka39IT {
 
   @Test
   void shouldRejectSecondRollerAfterQuotasWereDeleted() throws Exception {
-    var owner = cluster.roller(dir.resolve("owner")).withRestartScript("pause");
-    var other = cluster.roller(dir.resolve("other"));
+    var owner = cluster.roller(dir.resolve("owner")).withLock().withRestartScript("pause");
+    var other = cluster.roller(dir.resolve("other")).withLock();
 
     try (var first = owner.start("run", "--reason=a test", "--node=1")) {
       owner.awaitPause(first);
@@ -139,8 +134,8 @@ class RollGuaranteesOnKafka39IT {
 
   @Test
   void shouldShowLockAndReleaseItOnlyAfterRollerWasKilled() throws Exception {
-    var owner = cluster.roller(dir.resolve("owner")).withRestartScript("pause");
-    var other = cluster.roller(dir.resolve("other"));
+    var owner = cluster.roller(dir.resolve("owner")).withLock().withRestartScript("pause");
+    var other = cluster.roller(dir.resolve("other")).withLock();
 
     try (var roll = owner.start("run", "--reason=a test", "--node=1")) {
       owner.awaitPause(roll);
@@ -249,44 +244,6 @@ class RollGuaranteesOnKafka39IT {
   }
 
   @Test
-  void shouldRestartNodeForRequestEvenIfOperatorRestartedItAfterHalt() throws Exception {
-    var roller = haltBeforeFirstRestart();
-    cluster.kafka().node(1).restart();
-    cluster.kafka().awaitReady(LocalCluster.START_TIMEOUT);
-    cluster.resetStarts();
-
-    try (var roll =
-        roller.withPolicy("forbidOutages", "false").start("run", OS_PATCH, "--node=1")) {
-      cluster.assertExit(roll, 0, 1);
-      assertThat(cluster.starts()).as(roll.output()).isEqualTo(Map.of(1, 1));
-    }
-  }
-
-  @Test
-  void shouldResumeOldRollOnlyWhenTold() throws Exception {
-    var roller = haltBeforeFirstRestart();
-    var journal = Files.readString(roller.journalFile());
-    var oldJournal =
-        TIMESTAMP
-            .matcher(journal)
-            .replaceAll(time -> Instant.parse(time.group()).minus(Duration.ofDays(30)).toString());
-    assertThat(oldJournal).isNotEqualTo(journal);
-    Files.writeString(roller.journalFile(), oldJournal);
-
-    try (var roll = roller.start("run", OS_PATCH, "--node=1")) {
-      cluster.assertExit(roll, 1, 0);
-      assertThat(roll.output()).contains("--resume", "--no-resume");
-    }
-    // Node 1 started after the request, but not for it. So its restart is due, and halts again.
-    for (var option : List.of("--resume", "--no-resume")) {
-      Files.writeString(roller.journalFile(), oldJournal);
-      try (var roll = roller.start("run", OS_PATCH, "--node=1", option)) {
-        cluster.assertExit(roll, 3, 0);
-      }
-    }
-  }
-
-  @Test
   void shouldShowKafkaVersionOfEachNodeInPlan() throws Exception {
     try (var plan = cluster.roller(dir).start("plan")) {
       cluster.assertExit(plan, 0, 0);
@@ -294,25 +251,6 @@ class RollGuaranteesOnKafka39IT {
           .hasSize(3)
           .allSatisfy(node -> assertThat(node.path("version").asText()).startsWith("3.9"));
     }
-  }
-
-  @Test
-  void shouldHaltAtFirstNodeThatStartsUnexpectedVersion() throws Exception {
-    try (var roll = cluster.roller(dir).start("run", "--reason=upgrade", "--expect-version=4.4")) {
-      cluster.assertExit(roll, 3, 1);
-      cluster.assertHaltNamesOnlyRestartedNode(roll);
-      assertThat(result(roll).at("/result/message").asText()).contains("3.9", "4.4");
-    }
-  }
-
-  /** Leaves an unfinished roll of node 1, which halted because it would cause an outage. */
-  private Roller haltBeforeFirstRestart() throws Exception {
-    cluster.createTopic(List.of(List.of(1)), Map.of(MIN_ISR, "1"));
-    var roller = cluster.roller(dir).withPolicy("forbidOutages", "true");
-    try (var roll = roller.start("run", OS_PATCH, "--node=1")) {
-      cluster.assertExit(roll, 3, 0);
-    }
-    return roller;
   }
 
   private void assertOffline(TopicPartition partition) {

@@ -103,7 +103,8 @@ class RollHiddenConfigIT {
     try (var process =
         plan
             ? SluiceProcess.start("roll", command, "-c", file.toString())
-            : SluiceProcess.start("roll", command, "-c", file.toString(), "--verbose")) {
+            : SluiceProcess.start(
+                "roll", command, "-c", file.toString(), "--verbose", "--no-lock")) {
       assertThat(process.awaitExit(ROLL_TIMEOUT)).as(process.output()).isZero();
       assertThat(process.output()).doesNotContain("hunter", "alice");
       return process.stdout();

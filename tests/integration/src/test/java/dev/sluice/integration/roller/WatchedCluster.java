@@ -359,6 +359,7 @@ final class WatchedCluster implements AutoCloseable {
         new HashMap<>(Map.of("minReadyTime", "500ms", "startupTimeout", "30m"));
     private String platform;
     private String script = "node restart";
+    private boolean takesLock;
 
     private Roller(Path dir) throws IOException {
       this.dir = dir;
@@ -376,6 +377,12 @@ final class WatchedCluster implements AutoCloseable {
     Roller withDesiredFiles() {
       platform +=
           "configuration: { file: '%s/server-{id}/server.properties' }\n".formatted(kafka.dir());
+      return this;
+    }
+
+    /** Takes the lock in Kafka, which otherwise is skipped because it costs five seconds a run. */
+    Roller withLock() {
+      takesLock = true;
       return this;
     }
 
@@ -424,10 +431,6 @@ final class WatchedCluster implements AutoCloseable {
       Files.createFile(dir.resolve("released"));
     }
 
-    Path journalFile() {
-      return dir.resolve("state").resolve(kafka.clusterId()).resolve("journal.jsonl");
-    }
-
     private Path scriptFile() {
       return dir.resolve("restart.sh");
     }
@@ -459,6 +462,9 @@ final class WatchedCluster implements AutoCloseable {
       line.addAll(List.of("-c", dir.resolve("roll.yaml").toString()));
       if (!command.equals("unlock")) {
         line.addAll(List.of("-o", "json"));
+      }
+      if (!takesLock && (command.equals("run") || command.equals("exec"))) {
+        line.add("--no-lock");
       }
       line.addAll(List.of(options));
       var javaOptions = System.getenv().getOrDefault("JAVA_OPTS", "") + " -Djava.io.tmpdir=" + dir;

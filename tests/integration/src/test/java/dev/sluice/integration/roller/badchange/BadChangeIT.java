@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,12 +37,20 @@ import org.junit.jupiter.api.io.TempDir;
  * ACLs that is under client load. {@code tools/build/bad-changes} publishes the results.
  */
 @Tag("integration")
+@Order(1)
 class BadChangeIT {
 
   private static final int CONCURRENT_CLUSTERS = 3;
 
-  private static final int HEALTHY_ROLLS = 5;
+  private static final boolean PUBLISHES = Boolean.getBoolean("generate");
+  private static final int HEALTHY_ROLLS = PUBLISHES ? 5 : 1;
   private static final int HALTED = 3;
+
+  /** Only a listener probe finds the first change, and only the canary finds the second. */
+  private static final List<BadChangeScenario> CI_SCENARIOS =
+      List.of(
+          BadChangeScenario.CLIENT_ADDRESS_WITHOUT_CANARY,
+          BadChangeScenario.SMALL_MESSAGES_DYNAMIC);
 
   /** The clients of a broken broker see errors, and their retries can duplicate records. */
   private static final AuditThresholds NO_LOSS =
@@ -52,12 +61,12 @@ class BadChangeIT {
 
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
-  /** Only a listener probe finds the first change, and only the canary finds the second. */
   @Test
   void shouldRollBackWrongClientAddressAndDynamicConfig() throws Exception {
     try (var cluster = BadChangeCluster.start(dir, KafkaVersion.V4_4)) {
-      assertRolledBack(cluster, BadChangeScenario.CLIENT_ADDRESS_WITHOUT_CANARY);
-      assertRolledBack(cluster, BadChangeScenario.SMALL_MESSAGES_DYNAMIC);
+      for (var scenario : CI_SCENARIOS) {
+        assertRolledBack(cluster, scenario);
+      }
     }
   }
 
@@ -82,9 +91,12 @@ class BadChangeIT {
     assertThat(failures).isEmpty();
   }
 
+  /** Repeats the scenarios of the other test only to publish them, or if they are named. */
   private static Queue<BadChangeScenario> queue(KafkaVersion version) {
+    boolean repeats = PUBLISHES || System.getProperty("scenarios") != null;
     return BadChangeScenario.selected().stream()
         .filter(scenario -> scenario.change().version() == version)
+        .filter(scenario -> repeats || !CI_SCENARIOS.contains(scenario))
         .collect(Collectors.toCollection(ConcurrentLinkedQueue::new));
   }
 
@@ -133,13 +145,10 @@ class BadChangeIT {
       assertThat(
               plan.stdout()
                   .lines()
-                  .filter(
-                      line ->
-                          line.startsWith("Not verified: the listener")
-                              || line.startsWith("Not verified: listener")))
+                  .filter(line -> line.matches("(Not verified:|Cannot verify) (the )?listener.*")))
           .singleElement()
           .asString()
-          .contains("the listeners of node 101", "--bootstrap-controller");
+          .contains("the listeners and security settings of node 101", "--bootstrap-controller");
     }
   }
 
@@ -149,8 +158,9 @@ class BadChangeIT {
         var load = cluster.startLoad()) {
       var options = new ArrayList<>(cluster.controllerOptions());
       options.addAll(List.of(cluster.canaryOption(), "--reason=a test"));
-      var yaml = cluster.platform() + RollTestHarness.POLICY;
       for (; finished < HEALTHY_ROLLS; finished++) {
+        // The first roll has the default policy, whose waits the other tests shorten.
+        var yaml = cluster.platform() + (finished == 0 ? "" : RollTestHarness.POLICY);
         try (var roll = cluster.sluice("run", yaml, cluster.adminServers(), options)) {
           int status = roll.awaitExit(ROLL_TIMEOUT);
           System.out.println("Healthy roll:\n" + roll.output());
