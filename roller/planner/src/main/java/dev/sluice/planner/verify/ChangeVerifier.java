@@ -282,7 +282,9 @@ public final class ChangeVerifier {
                 PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now)),
                 state.message());
     Failure.Type type = unconfirmed ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT;
-    Progress.Milestone stalledAt = isServing() ? state.milestone() : progress.furthest();
+    // A failed observation is no setback, so the next good one must not count as progress.
+    Progress.Milestone stalledAt =
+        isServing() && !unconfirmed ? state.milestone() : progress.furthest();
     return Optional.of(
         new NodeEvent.CheckFailed(change, failure(type, findings, cause, Optional.of(stalledAt))));
   }

@@ -445,7 +445,7 @@ final class RollOutcomeChecker {
       boolean killed =
           node.stopWasKill
               && node.stoppedAt.isAfter(restart.decidedAt)
-              && node.stoppedProcess.isBefore(restart.decidedAt.minus(RACE_WINDOW));
+              && node.stoppedProcess.plus(RACE_WINDOW).isBefore(restart.decidedAt);
       boolean recovers =
           node.killed
               && node.state == State.RECOVERING
