@@ -4,6 +4,7 @@ import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.planner.config.SecurityConfigs;
 import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.StorageReport;
@@ -159,5 +160,23 @@ class BaselineIdentityTest {
 
   private static QuorumStatus.Replica replica(int id, long directoryId, long caughtUpAtMs) {
     return new QuorumStatus.Replica(id, new UUID(0, directoryId), caughtUpAtMs);
+  }
+
+  @Test
+  void shouldListSecurityAsNotVerifiedIfKafkaHidesSuperUsers() {
+    var settings =
+        Map.of(
+            "authorizer.class.name", "StandardAuthorizer", "super.users", SecurityConfigs.HIDDEN);
+    var roll =
+        RollTestDriver.run(
+            MockCluster.create()
+                .combined(1, 2, 3)
+                .activeController(3)
+                .outdated(1)
+                .security(1, settings));
+
+    assertThat(roll.isDone()).isTrue();
+    assertThat(UnverifiedChecks.describeSkippedChecks(roll.lastDecision().nodes()))
+        .contains("the security check of node 1: Kafka hides the value of super.users");
   }
 }

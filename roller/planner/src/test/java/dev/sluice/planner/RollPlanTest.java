@@ -246,6 +246,6 @@ class RollPlanTest {
                 .getFirst()
                 .state()
                 .message())
-        .isEqualTo("not running: no reason reported");
+        .isEqualTo("not running: no reason reported; see its log");
   }
 }

@@ -21,7 +21,7 @@ public interface RemedyFormat {
                     .formatted(id);
             case Remedy.RestoreStorage _ ->
                 "Stop the node, mount its volumes, and run the same command again."
-                    + " Records that only it has received since are in the new directories, so keep those.";
+                    + " Keep the new directories: they may hold the only copy of newer records, which you must produce again.";
             case Remedy.RequestRestart _ ->
                 "To restart them, run the same command with --reason TEXT.";
             case Remedy.NewRoll _ ->

@@ -293,7 +293,7 @@ public final class RollProgressPrinter implements RollListener {
     RollNotices.configWarnings(batch.nodes()).stream()
         .filter(printedWarnings::add)
         .forEach(this::println);
-    // Later batches may find a node down, which is no limit of the setup.
+    // Printed only before the first restart. Later, a probe may fail just because its node is down.
     if (begunIds.isEmpty()) {
       UnverifiedChecks.describeLimits(batch.nodes()).stream()
           .map(clause -> "Cannot verify " + clause)

@@ -78,7 +78,10 @@ public record Change(
         restart, since, baseline, target, shutdown.or(() -> report), failure, retried, waived);
   }
 
-  /** Keeps a loss of storage for as long as the same process runs. */
+  /**
+   * Remembers a loss of storage until Kafka restarts on the node, because catching up hides the
+   * loss.
+   */
   public Change withFailure(Failure latest) {
     return hasLostStorage() && failure.orElseThrow().process().equals(latest.process())
         ? this

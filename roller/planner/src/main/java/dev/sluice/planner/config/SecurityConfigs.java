@@ -89,7 +89,7 @@ public final class SecurityConfigs {
             : List.of(listeners.getOrDefault(listener.toUpperCase(Locale.ROOT), ""));
     // A setting cannot weaken a protection that the node did not have.
     boolean wasInUse =
-        setting.startsWith("ssl.") || setting.startsWith("sasl.")
+        (setting.startsWith("ssl.") || setting.startsWith("sasl."))
             ? affected.stream()
                 .anyMatch(
                     protocol -> protocol.contains(setting.startsWith("ssl.") ? "SSL" : "SASL"))

@@ -14,6 +14,9 @@ public final class JournalReplay implements Consumer<JournalEntry> {
   /** What the latest roll leaves to the next one, if it has ended. */
   private RollHistory afterEnd = RollHistory.EMPTY;
 
+  /** Creates the replay of an empty journal. */
+  public JournalReplay() {}
+
   /** Returns the latest roll unless it finished or was rolled back. */
   public Optional<UnfinishedRoll> unfinishedRoll() {
     return roll;

@@ -1,7 +1,6 @@
 package dev.sluice.planner.model;
 
 import dev.sluice.planner.change.NodeChange;
-import dev.sluice.planner.config.SecurityConfigs;
 import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.Observed;
@@ -35,7 +34,8 @@ public final class UnverifiedChecks {
 
   /** Like {@link #describe}, for the limits that a node has before any change, in every roll. */
   public static List<String> describeLimits(List<NodeAssessment> nodes) {
-    return describe(nodes, node -> findings(node.checks().listeners()));
+    return describe(
+        nodes, node -> node.state().isServing() ? findings(node.checks().listeners()) : Map.of());
   }
 
   /** Like {@link #describe}, for the checks that accepted nodes passed without evidence. */
@@ -102,13 +102,7 @@ public final class UnverifiedChecks {
         .obstacle()
         .ifPresent(
             reason -> findings.put(new Finding("the listeners and security settings", reason), ""));
-    List<String> hidden = SecurityConfigs.findHidden(report.security());
-    if (!hidden.isEmpty()) {
-      findings.put(
-          new Finding(
-              "the security check", "Kafka hides the value of " + String.join(", ", hidden)),
-          "");
-    }
+
     Set<String> named = new HashSet<>();
     for (ListenerReport.Check check : report.checks()) {
       String listener = check.property().listener();

@@ -58,7 +58,7 @@ public sealed interface WaitReason {
         return Optional.empty();
       }
       return Optional.of(
-          "a command that stops a node is already running, but the stop is no longer safe%s. Cancel the command if you can"
+          "the stop or restart command is already running, but stopping is no longer safe%s. Kill that command if it has not stopped the node yet"
               .formatted(BlockedNode.formatSuffix(unsafe)));
     }
 

@@ -129,7 +129,7 @@ public record PlatformStatus(
 
   /** Returns the platform's explanation, or says that it gave none. */
   public String describeReason() {
-    return reason.isBlank() ? "no reason reported" : reason;
+    return reason.isBlank() ? "no reason reported; see its log" : reason;
   }
 
   public boolean isRunning() {

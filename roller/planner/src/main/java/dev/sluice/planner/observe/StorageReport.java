@@ -108,7 +108,7 @@ public record StorageReport(
     }
     if (directories.stream().anyMatch(Directory::volumeOnly)) {
       return Optional.of(
-          "its volume is the same, but that does not show whether the volume was emptied, so only end offsets are compared");
+          "the same volume is back, but it may have been emptied, so only end offsets are compared");
     }
     return omittedLogs == 0
         ? Optional.empty()

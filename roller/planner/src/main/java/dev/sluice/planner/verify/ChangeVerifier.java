@@ -252,7 +252,8 @@ public final class ChangeVerifier {
         findings.result() instanceof CheckResult.Unconfirmed
             || (isCatchingUp(findings) && node.checks().lag().isEmpty());
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
-    // After a correction, a node that is where it failed before has had its time.
+    // Once the operator has corrected the change, a node that is still stuck at the check that it
+    // failed gets no second timeout.
     boolean stillFails =
         change.isSuperseded()
             && isServing()
@@ -426,7 +427,7 @@ public final class ChangeVerifier {
       waited =
           waitUntil(
               healthySince().plus(policy.timeouts().idleReadyTime()),
-              "no write has shown yet that its followers can fetch (--canary would), so it is watched for up to another ");
+              "no write has shown yet that its followers can fetch (--canary would); it passes after a write or another ");
     }
     return waited.allowsNextCheck()
             && !change.waived().contains(Check.CANARY)

@@ -89,7 +89,10 @@ public final class ClientChecks {
     List<String> keys = new ArrayList<>(SecurityConfigs.findWeakened(before, now));
     keys.removeIf(policy.configApprovals()::allowsDestructive);
     if (keys.isEmpty()) {
-      return CheckResult.passed();
+      List<String> hidden = SecurityConfigs.findHidden(now);
+      return hidden.isEmpty()
+          ? CheckResult.passed()
+          : new CheckResult.NotVerifiable("Kafka hides the value of " + String.join(", ", hidden));
     }
     return CheckResult.defect(
         "it may protect less than before: %s. If you intend that, pass --allow-destructive-config %s"

@@ -272,7 +272,8 @@ public final class RollRunner {
             System::nanoTime,
             Thread::sleep,
             notices)) {
-      // The caller's cancellation may serve later rolls, which take this lock anew.
+      // Losing the lock in Kafka stops only this roll. Cancelling the caller's handle would also
+      // stop every later roll of 'serve'.
       var lockLoss = new RollCancellation();
       lock.start(lockLoss::cancel);
       StartCallback onStart =

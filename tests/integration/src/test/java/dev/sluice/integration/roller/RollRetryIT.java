@@ -75,7 +75,8 @@ class RollRetryIT {
             .withRestartScript(
                 "node restart; rm -f loaded$id; test ! -e bad$id || touch loaded$id");
     var verify =
-        "cd '%s'; test ! -e loaded{id} || { echo >>loaded{id}; test $(wc -l <loaded{id}) -lt 3; }";
+        "cd '%s'; test ! -e loaded{id} || { echo >>loaded{id}; test $(wc -l <loaded{id}) -lt 3; }"
+            .formatted(dir);
 
     for (var nodeIds :
         List.of(
@@ -88,7 +89,7 @@ class RollRetryIT {
               "--reason=a test",
               "--node=" + nodeIds.stream().map(String::valueOf).collect(Collectors.joining(",")),
               "--soak=15s",
-              "--verify-command=" + verify.formatted(dir),
+              "--verify-command=" + verify,
               "--rollback-command=rm '%s/bad{id}'".formatted(dir))) {
         cluster.assertExit(roll, 3, 3);
         assertThat(message(roll)).contains("Rolled back node " + nodeIds.getLast());

@@ -285,8 +285,8 @@ final class RollOutcomeChecker {
     RESTARTED_NODES_ARE_VERIFIED.require(
         !node.isServing()
             || isUnderRepair(node.id)
-            || unverified.keySet().stream()
-                .allMatch(id -> batch.contains(id) || unverified.get(id).suspended),
+            || unverified.entrySet().stream()
+                .allMatch(other -> batch.contains(other.getKey()) || other.getValue().suspended),
         () -> "stopped %s before verifying %s".formatted(node, unverified.keySet()));
   }
 

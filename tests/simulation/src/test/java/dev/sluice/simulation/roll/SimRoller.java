@@ -276,8 +276,11 @@ final class SimRoller {
     private void advance(Map<Integer, StepResult> results, ClusterSnapshot snapshot) {
       results.forEach(
           (id, result) -> journalEvent(id, new NodeEvent.StepEnded(time.now(), result)));
-      Optional<StepDecision> next;
-      while ((next = planner.nextStep(new Input(snapshot, history, policy))).isPresent()) {
+      while (true) {
+        Optional<StepDecision> next = planner.nextStep(new Input(snapshot, history, policy));
+        if (next.isEmpty()) {
+          break;
+        }
         NodeAssessment node = next.get().node();
         outcomeChecker.afterAssessment(node, policy);
         history = history.afterObservation(List.of(node), time.now());
