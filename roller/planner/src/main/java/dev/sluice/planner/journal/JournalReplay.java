@@ -56,7 +56,7 @@ public final class JournalReplay implements Consumer<JournalEntry> {
         && entry instanceof JournalEntry.Outcome(_, String result, _)
         && (result.equals(JournalEntry.Outcome.FINISHED)
             || result.equals(JournalEntry.Outcome.ROLLED_BACK))) {
-      afterEnd = revertedNodes(roll.get(), result.equals(JournalEntry.Outcome.FINISHED));
+      afterEnd = leftOver(roll.get(), result.equals(JournalEntry.Outcome.FINISHED));
       roll = Optional.empty();
     } else {
       roll = roll.map(before -> apply(entry, before));
@@ -79,14 +79,17 @@ public final class JournalReplay implements Consumer<JournalEntry> {
     return new UnfinishedRoll(before.request(), history, entry.time(), halt);
   }
 
-  /** Once a roll has restarted every node, no node can still hold the change that was reverted. */
-  private static RollHistory revertedNodes(UnfinishedRoll ended, boolean finished) {
+  /**
+   * The next roll inherits each change that a rollback has left unverified, and which nodes were
+   * reverted. Once a roll has restarted every node, no node can still hold the reverted change.
+   */
+  private static RollHistory leftOver(UnfinishedRoll ended, boolean finished) {
     boolean coveredAll = finished && ended.request().nodeIds().isEmpty();
-    Map<Integer, NodeHistory> reverted = new TreeMap<>(ended.history().nodes());
-    reverted
-        .values()
-        .removeIf(node -> !node.reverted() || (coveredAll && node.lastRestart().isPresent()));
-    reverted.replaceAll((_, _) -> NodeHistory.EMPTY.withReverted(true));
-    return RollHistory.EMPTY.withNodes(reverted, Optional.empty());
+    Map<Integer, NodeHistory> nodes = new TreeMap<>(ended.history().nodes());
+    nodes.replaceAll(
+        (_, node) ->
+            node.forNextRoll()
+                .withReverted(node.reverted() && !(coveredAll && node.lastRestart().isPresent())));
+    return RollHistory.EMPTY.withNodes(nodes, Optional.empty());
   }
 }

@@ -160,7 +160,9 @@ public record NodeHistory(
     if (superseded.isEmpty() || node.isChanging()) {
       return attempts;
     }
-    return superseded.get().isUpdate()
+    // Once the steps of a repair have begun, a further update no longer replaces the superseded
+    // change, so it would get new attempts forever.
+    return superseded.get().isUpdate() && node.change().steps().isEmpty()
         ? Attempts.NONE
         : new Attempts(new TreeMap<>(), attempts.updates(), attempts.updatedAt());
   }

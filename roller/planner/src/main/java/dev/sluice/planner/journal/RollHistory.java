@@ -18,7 +18,6 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Instant;
@@ -380,15 +379,8 @@ public record RollHistory(
     }
     Optional<Instant> newLastActionAt =
         decision instanceof RollDecision.Execute ? Optional.of(decision.time()) : lastActionAt;
-    Optional<Instant> newBlockedSince = Optional.empty();
-    if (decision instanceof RollDecision.Wait(Instant time, _, WaitReason reason) && !progressed) {
-      if (reason.isBlocked()) {
-        newBlockedSince = blockedSince.or(() -> Optional.of(time));
-      } else if (reason instanceof WaitReason.RestartInProgress) {
-        // A failed node whose checks come and go must not postpone the halt forever.
-        newBlockedSince = blockedSince;
-      }
-    }
+    boolean blocked =
+        decision instanceof RollDecision.Wait wait && wait.reason().isBlocked() && !progressed;
 
     // A baseline that is first observed after a serving node was changed could include the damage.
     boolean changesBlindly =
@@ -399,7 +391,7 @@ public record RollHistory(
     return new RollHistory(
         next,
         newLastActionAt,
-        newBlockedSince,
+        blocked ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
         managedConfigs.after(decision, direction.isForward()),
         steps,
         direction,

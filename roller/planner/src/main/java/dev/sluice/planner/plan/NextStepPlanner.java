@@ -485,7 +485,9 @@ public final class NextStepPlanner {
                     node.selected() && (hasIncompleteUpdate(node) || isPreparingAfterUpdate(node)))
             .toList();
     if (!unverified.isEmpty()) {
-      boolean includesVoter = unverified.stream().anyMatch(NodeAssessment::isController);
+      boolean includesVoter =
+          stage != RollStage.RECONFIGURE
+              && unverified.stream().anyMatch(NodeAssessment::isController);
       candidates =
           candidates.stream()
               .filter(
@@ -506,7 +508,7 @@ public final class NextStepPlanner {
 
   /** An update may take effect at any time, so no other node is changed until it is verified. */
   private boolean isRetryingUpdate(NodeAssessment node) {
-    int attempts = history.forNode(node.nodeId()).attempts().updates();
+    int attempts = history.forNode(node.nodeId()).attemptsAt(node).updates();
     return hasIncompleteUpdate(node)
         && (node.failedCheck().isPresent()
             || (node.selected() && attempts < RollPolicy.MAX_ATTEMPTS));

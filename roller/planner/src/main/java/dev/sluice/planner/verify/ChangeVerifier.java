@@ -266,8 +266,9 @@ public final class ChangeVerifier {
                             && earlier.check() == findings.check()
                             && !earlier.isOvercomeAt(state.milestone()))
                 .isPresent();
+    // A failed observation does not make a repair due, and does not cancel one that is due.
     if (mayRepair()
-        && !unobserved
+        && (!unobserved || before instanceof NodeChange.AwaitingRepair)
         && (down || stillFails || hasElapsed(progress.progressAt(), REPAIR_DELAY))) {
       return Optional.of(new NodeEvent.RepairDue(change, progress));
     }

@@ -81,6 +81,8 @@ final class RollInvariantChecker {
   void afterDecision(RollDecision decision) {
     for (NodeAssessment node : decision.nodes()) {
       if (!node.isChanging() && outcomeChecker.mayBeSuperseded(node.nodeId())) {
+        // A correction may need a restart for the same key as the change that it corrects.
+        lastRestartReasons.remove(node.nodeId());
         attempts.keySet().removeIf(key -> key.startsWith(node.nodeId() + " "));
       }
     }
@@ -96,7 +98,12 @@ final class RollInvariantChecker {
         decision instanceof RollDecision.Wait wait
             && !(wait.reason() instanceof WaitReason.ConcurrentRoll)
             && !(wait.reason() instanceof WaitReason.MaintenanceInProgress)
-            && decision.nodes().stream().noneMatch(NodeAssessment::needsRepair);
+            // The errors may come from a node that is failing, which ends the wait within
+            // checkTimeout.
+            && decision.nodes().stream()
+                .noneMatch(
+                    node ->
+                        node.needsRepair() || node.change().progress().failingSince().isPresent());
     RollInvariant.PERMANENT_ERRORS_END_WAITING.require(
         !(cluster.rejectsCredentials && waits), decision::message);
   }
@@ -227,8 +234,13 @@ final class RollInvariantChecker {
           (running.equals(node.runningRevision) && !running.equals(cluster.desiredRevision))
               || !isBeforeRaceWindow(node.processStartedAt)
               || !isBeforeRaceWindow(cluster.desiredSince);
+      // A repair is still due if its node begins to serve during a slow observation.
       case RestartReason.NotServing _ ->
-          node.state != State.UP || !isBeforeRaceWindow(node.stateChangedAt);
+          node.state != State.UP
+              || !isBeforeRaceWindow(
+                  outcomeChecker.isUnderRepair(node.id)
+                      ? node.stateChangedAt.plus(SimObserver.MAX_TORN_DURATION)
+                      : node.stateChangedAt);
       case RestartReason.ReconfigurationFailed _ ->
           node.pendingConfigUpdate || cluster.configs.isPresent();
       case RestartReason.StaticConfigChanged _ -> cluster.configs.isPresent();
@@ -252,6 +264,7 @@ final class RollInvariantChecker {
                     .allMatch(
                         target ->
                             outcomeChecker.isUnderRepair(target)
+                                || cluster.nodes.get(target).defect != SimNode.Defect.NONE
                                 || !cluster.nodes.get(target).isServing()));
     others.removeAll(action.targets().keySet());
     boolean controllerOverlap =

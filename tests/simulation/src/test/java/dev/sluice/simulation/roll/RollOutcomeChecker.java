@@ -57,6 +57,10 @@ final class RollOutcomeChecker {
     final List<SimPartition> preferred;
 
     boolean forThisRequest = true;
+
+    /** The restart that announced the outages, which differs if the node is verified again. */
+    Restart announcer = this;
+
     boolean halted;
     boolean reported;
 
@@ -83,6 +87,7 @@ final class RollOutcomeChecker {
   private final Set<Integer> haltedUpdates = new TreeSet<>();
   private final Map<Integer, Integer> desiredStateAtAction = new HashMap<>();
   private final Set<Integer> corrected = new TreeSet<>();
+  private final Map<Integer, Restart> lastPassed = new HashMap<>();
   private int desiredStateAtDecision;
   private boolean firstBrokerPassed;
   private boolean restartsRequested;
@@ -105,6 +110,9 @@ final class RollOutcomeChecker {
     restartedForRequest.clear();
     firstBrokerPassed = false;
     unverified.values().forEach(restart -> restart.forThisRequest = false);
+    // A new roll repairs a node that the earlier one left stopped.
+    unverified.forEach(
+        (id, restart) -> restart.halted |= cluster.nodes.get(id).state == State.DOWN);
     acted = false;
     rollingBack = false;
   }
@@ -210,6 +218,7 @@ final class RollOutcomeChecker {
             _ -> {
               var again = new Restart(Instant.MIN, false, false, List.of());
               again.forThisRequest = false;
+              again.announcer = lastPassed.getOrDefault(node.nodeId(), again).announcer;
               return again;
             });
       }
@@ -225,6 +234,9 @@ final class RollOutcomeChecker {
         unverifiedUpdates.remove(node.nodeId());
         haltedUpdates.remove(node.nodeId());
         Restart restart = unverified.remove(node.nodeId());
+        if (restart != null) {
+          lastPassed.put(node.nodeId(), restart);
+        }
         firstBrokerPassed |=
             restart != null && restart.forThisRequest && restart.wasServing && !node.isController();
         if (restart != null
@@ -429,8 +441,8 @@ final class RollOutcomeChecker {
         .filter(entry -> partition.hasReplica(entry.getKey()))
         .anyMatch(
             entry ->
-                (unavoidable && entry.getValue().wasServing)
-                    || (entry.getValue().repair
+                (unavoidable && entry.getValue().announcer.wasServing)
+                    || (entry.getValue().announcer.repair
                         && partition.isOffline()
                         && partition.isInSync(entry.getKey()))
                     || policy.isExempt(entry.getKey(), SafetyRule.MIN_ISR));

@@ -193,6 +193,11 @@ final class SimCommands {
         inOrder, () -> step + " on " + node + " after " + host.hooks);
   }
 
+  /** The restart that a beforeStop hook prepared is over, so a repair runs the hook again. */
+  void onRestartedByItself(int nodeId) {
+    hosts.get(nodeId).prepared = false;
+  }
+
   /** Checks that a roll which has finished leaves no restart without its last hook. */
   void checkComplete() {
     for (SimNode node : cluster.nodes) {

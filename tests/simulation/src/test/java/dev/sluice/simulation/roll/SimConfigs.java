@@ -192,7 +192,6 @@ final class SimConfigs {
                   String key = operation.key();
                   long before = effectiveValue(nodeConfig, nodeConfig.loaded, key);
                   checkScope(nodeConfig, operation, policy);
-                  rememberOriginal(id, operation);
                   apply(nodeConfig, operation);
                   checkChange(
                       action,
@@ -215,6 +214,20 @@ final class SimConfigs {
                       effectiveValue(nodeConfig, nodeConfig.file, key),
                       policy);
                 }
+              }
+            });
+  }
+
+  /**
+   * A rollback restores the value from before the first update, even if that was never executed.
+   */
+  void onJournaled(RollDecision.Execute batch) {
+    batch
+        .targets()
+        .forEach(
+            (id, action) -> {
+              if (action instanceof RequiredAction.Reconfigure(var operations)) {
+                operations.forEach(operation -> rememberOriginal(id, operation));
               }
             });
   }

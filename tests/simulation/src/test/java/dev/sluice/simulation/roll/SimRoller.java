@@ -300,6 +300,9 @@ final class SimRoller {
       Steps steps = history.forNode(nodeId).change().steps();
       cluster.trace.append(
           time.now() + " node " + nodeId + " " + steps.status() + steps.remaining());
+      if (event instanceof NodeEvent.StepEnded(_, StepResult.NotNeeded _)) {
+        commands.onRestartedByItself(nodeId);
+      }
       if (event instanceof NodeEvent.RollbackBegan) {
         checker.onRollbackBegan();
         outcomeChecker.onRollbackBegan(nodeId);
@@ -407,6 +410,9 @@ final class SimRoller {
       save(history);
       if (decision instanceof RollDecision.Execute batch) {
         journal.accept(JournalEntry.Batch.of(batch));
+        if (history.direction().isForward()) {
+          cluster.configs.ifPresent(model -> model.onJournaled(batch));
+        }
       }
       onDecision.accept(decision);
       trace(decision);
