@@ -497,7 +497,15 @@ public final class NextStepPlanner {
                           || (includesVoter && node.isController()))
               .toList();
     }
-    if (stage == RollStage.RECONFIGURE
+    // A node whose stop was tried may already run with the change, and has not been verified.
+    boolean stopWasTried =
+        history.direction().isForward()
+            && nodes.stream()
+                .anyMatch(
+                    node ->
+                        node.change() instanceof NodeChange.Preparing(_, var attempt)
+                            && attempt.flatMap(Change::restart).isPresent());
+    if ((stage == RollStage.RECONFIGURE && !stopWasTried)
         || nodes.stream().allMatch(node -> node.change().steps().isEmpty())) {
       return candidates;
     }

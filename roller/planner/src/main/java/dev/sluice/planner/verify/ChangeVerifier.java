@@ -283,6 +283,9 @@ public final class ChangeVerifier {
                 change.isUpdate() ? "update" : "restart",
                 PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now)),
                 state.message());
+    if (!unconfirmed && isCatchingUp(findings)) {
+      cause += "; check that it can reach the leaders of those partitions, which may be at fault";
+    }
     Failure.Type type = unconfirmed ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT;
     // A failed observation is no setback, so the next good one must not count as progress.
     Progress.Milestone stalledAt =

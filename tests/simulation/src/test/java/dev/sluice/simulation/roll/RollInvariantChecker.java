@@ -264,7 +264,7 @@ final class RollInvariantChecker {
                     .allMatch(
                         target ->
                             outcomeChecker.isUnderRepair(target)
-                                || cluster.nodes.get(target).defect != SimNode.Defect.NONE
+                                || outcomeChecker.hasUnverifiedChange(target)
                                 || !cluster.nodes.get(target).isServing()));
     others.removeAll(action.targets().keySet());
     boolean controllerOverlap =

@@ -278,8 +278,12 @@ final class RollOutcomeChecker {
 
   /** Returns whether the desired state has changed since the node's unverified change began. */
   boolean mayBeSuperseded(int nodeId) {
-    return (unverified.containsKey(nodeId) || unverifiedUpdates.contains(nodeId))
+    return hasUnverifiedChange(nodeId)
         && desiredStateAtAction.getOrDefault(nodeId, -1) != cluster.desiredStateChanges;
+  }
+
+  boolean hasUnverifiedChange(int nodeId) {
+    return unverified.containsKey(nodeId) || unverifiedUpdates.contains(nodeId);
   }
 
   boolean hasUnverifiedRestart(int nodeId) {
@@ -328,6 +332,18 @@ final class RollOutcomeChecker {
               }
               if (action instanceof RequiredAction.Reconfigure) {
                 unverifiedUpdates.add(id);
+                if (corrected.contains(id)) {
+                  haltedUpdates.add(id);
+                }
+                // A rollback gives up a restart that never began, and verifies only its own update.
+                unverified.computeIfPresent(
+                    id,
+                    (_, restart) ->
+                        rollingBack
+                                && restart.suspended
+                                && cluster.nodes.get(id).stoppedAt.isBefore(restart.decidedAt)
+                            ? null
+                            : restart);
               } else if (action instanceof RequiredAction.Restart(var reasons)) {
                 boolean updateHalted = haltedUpdates.remove(id);
                 unverifiedUpdates.remove(id);

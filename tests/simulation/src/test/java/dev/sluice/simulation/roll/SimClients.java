@@ -145,9 +145,7 @@ final class SimClients {
    */
   void beforeAction(RollDecision.Execute action, IntPredicate underRepair) {
     Instant settled = cluster.time.now().minus(SETTLE_TIME);
-    victims
-        .entrySet()
-        .removeIf(victim -> !carries(cluster.nodes.get(victim.getKey()), victim.getValue()));
+    forgetRepairedVictims();
     List<SimNode> healthy =
         action.targets().keySet().stream()
             .map(cluster.nodes::get)
@@ -170,6 +168,12 @@ final class SimClients {
           .filter(node -> !(update && node.rejectsConfigUpdates))
           .forEach(node -> victims.put(node.id, change));
     }
+  }
+
+  void forgetRepairedVictims() {
+    victims
+        .entrySet()
+        .removeIf(victim -> !carries(cluster.nodes.get(victim.getKey()), victim.getValue()));
   }
 
   private boolean carries(SimNode node, String change) {

@@ -83,6 +83,21 @@ final class SimOperator {
   }
 
   /**
+   * A follower that cannot catch up looks the same as a leader that cannot be reached, so its halt
+   * asks the operator to check the leaders. One that has failed a check itself is left to the roll.
+   */
+  void checkLeaders(HaltReason reason, RollHistory history) {
+    if (!reason.message().contains("reach the leaders")) {
+      return;
+    }
+    for (SimNode node : cluster.nodes) {
+      if (node.defect == SimNode.Defect.UNREACHABLE && !history.forNode(node.id).hasFailed()) {
+        cluster.restartByHand(node);
+      }
+    }
+  }
+
+  /**
    * Two brokers with a failed disk can each be needed for min ISR where the other is missing. No
    * restart is safe then, so the operator has to accept the outage.
    */

@@ -445,6 +445,7 @@ final class SimRoller {
           if (rolledBack) {
             cluster.configs.ifPresent(SimConfigs::checkRestored);
             outcomeChecker.onRolledBack();
+            cluster.clients.ifPresent(SimClients::forgetRepairedVictims);
 
             newRequest(!requests.isEmpty());
           }
@@ -504,6 +505,9 @@ final class SimRoller {
    * Afterward, the operator takes one of the remedies that the halt names, and does nothing else.
    */
   private void continueAfterHalt(HaltReason reason) {
+    if (finalRoll) {
+      operator.checkLeaders(reason.condition(), journaled());
+    }
     policy = operator.endCause(reason.condition(), policy);
     List<Remedy> remedies =
         planner.remedies(reason).stream()
