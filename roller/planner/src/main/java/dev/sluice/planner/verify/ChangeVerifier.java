@@ -431,7 +431,7 @@ public final class ChangeVerifier {
       waited =
           waitUntil(
               healthySince().plus(policy.timeouts().idleReadyTime()),
-              "no write has shown yet that its followers can fetch (--canary would); it passes after a write or another ");
+              "healthy, but no write has shown yet that its followers can fetch (--canary would); it passes after a write or another ");
     }
     return waited.allowsNextCheck()
             && !change.waived().contains(Check.CANARY)

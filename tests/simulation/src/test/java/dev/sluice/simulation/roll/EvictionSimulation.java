@@ -322,7 +322,7 @@ final class EvictionSimulation implements Simulation {
         history = history.after(decision);
         if (decision instanceof RollDecision.Halt) {
           trace.append(time.now() + " " + decision.message());
-          history = history.afterRetry();
+          history = history.afterWaivers(history.waivable().keySet()).afterRetry();
         }
       }
       time.schedule(random.durationMs(1_500, 9_000), this::observe);

@@ -229,18 +229,16 @@ final class RollInvariantChecker {
   }
 
   private boolean isValid(RestartReason reason, SimNode node) {
+    // A repair is still due if the node moves on during the slow observation that gave its reasons.
+    Duration lag =
+        outcomeChecker.isUnderRepair(node.id) ? SimObserver.MAX_TORN_DURATION : Duration.ZERO;
     return switch (reason) {
       case RestartReason.RevisionChanged(String running, _) ->
           (running.equals(node.runningRevision) && !running.equals(cluster.desiredRevision))
-              || !isBeforeRaceWindow(node.processStartedAt)
+              || !isBeforeRaceWindow(node.processStartedAt.plus(lag))
               || !isBeforeRaceWindow(cluster.desiredSince);
-      // A repair is still due if its node begins to serve during a slow observation.
       case RestartReason.NotServing _ ->
-          node.state != State.UP
-              || !isBeforeRaceWindow(
-                  outcomeChecker.isUnderRepair(node.id)
-                      ? node.stateChangedAt.plus(SimObserver.MAX_TORN_DURATION)
-                      : node.stateChangedAt);
+          node.state != State.UP || !isBeforeRaceWindow(node.stateChangedAt.plus(lag));
       case RestartReason.ReconfigurationFailed _ ->
           node.pendingConfigUpdate || cluster.configs.isPresent();
       case RestartReason.StaticConfigChanged _ -> cluster.configs.isPresent();

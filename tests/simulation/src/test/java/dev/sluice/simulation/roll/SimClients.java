@@ -152,8 +152,18 @@ final class SimClients {
             .filter(node -> node.isServing() && node.stateChangedAt.isBefore(settled))
             .filter(node -> !everBroken.contains(node.id) && !underRepair.test(node.id))
             .toList();
+    // The operator may exclude a node whose bad update is withdrawn, and so cannot spread.
+    boolean allExcluded =
+        victims.entrySet().stream()
+            .allMatch(
+                victim ->
+                    !action.nodes().get(victim.getKey()).selected()
+                        && victim
+                            .getValue()
+                            .equals(cluster.nodes.get(victim.getKey()).appliedUpdate)
+                        && !victim.getValue().equals(cluster.desiredUpdate));
     RollInvariant.BAD_CHANGE_REACHES_ONE_NODE.require(
-        healthy.isEmpty() || victims.isEmpty(),
+        healthy.isEmpty() || allExcluded,
         () -> "changed %s after breaking %s".formatted(healthy, victims));
 
     boolean update = action.stage() == RollStage.RECONFIGURE;
