@@ -16,6 +16,7 @@ import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.HealthHistory;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
+import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.PartitionSet;
@@ -23,6 +24,7 @@ import dev.sluice.planner.model.RollStage;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.UncheckedIOException;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -151,7 +153,7 @@ class ConfigMapJournalTest {
     return ConfigMapJournal.open(api, "c");
   }
 
-  /** Returns a history with a baseline, in which the nodes are restarting. */
+  /** Returns a history as the journal stores it, in which the nodes are restarting. */
   private static RollHistory history(int... nodeIds) {
     var restart =
         new Restart(
@@ -163,9 +165,11 @@ class ConfigMapJournalTest {
         RollHistory.EMPTY
             .withNodes(Map.of(), Optional.of(NOW))
             .withHealth(new HealthHistory(Optional.of(BASELINE), Optional.empty(), List.of()));
+    var nodes = new HashMap<Integer, NodeHistory>();
     for (int nodeId : nodeIds) {
-      history = history.after(nodeId, new NodeEvent.RestartBegan(restart, Baseline.NONE));
+      var restarting = history.after(nodeId, new NodeEvent.RestartBegan(restart, Baseline.NONE));
+      nodes.put(nodeId, restarting.forNode(nodeId).withoutProgress());
     }
-    return history;
+    return history.withNodes(nodes, Optional.of(NOW));
   }
 }

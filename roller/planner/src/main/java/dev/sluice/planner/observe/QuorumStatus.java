@@ -1,8 +1,8 @@
 package dev.sluice.planner.observe;
 
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -104,11 +104,8 @@ public record QuorumStatus(
 
     /** Returns the directory ID as Kafka's tools print it. */
     public String directoryName() {
-      var bytes =
-          ByteBuffer.allocate(16)
-              .putLong(directoryId.getMostSignificantBits())
-              .putLong(directoryId.getLeastSignificantBits());
-      return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
+      byte[] bytes = HexFormat.of().parseHex(directoryId.toString().replace("-", ""));
+      return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
     }
   }
 }
