@@ -127,7 +127,10 @@ final class RollExecCommand implements Callable<Integer> {
 
   private boolean wasInterrupted(UnfinishedRoll roll) {
     NodeHistory node = roll.history().forNode(nodeId);
-    return !node.hasFailed()
+    // The roller may have been killed between a failure and the halt for it.
+    boolean failed =
+        roll.halt().isPresent() || node.hasFailed() || node.change().steps().isFailed();
+    return !failed
         && !node.attempts().restarts().isEmpty()
         && node.change().unaccepted().isPresent();
   }
