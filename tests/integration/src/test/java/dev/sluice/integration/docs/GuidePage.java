@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The shell commands of a documentation page and their expected output, in page order. */
-record GuidePage(List<CommandExample> examples) {
+public record GuidePage(List<CommandExample> examples) {
 
   private static final String PROMPT = "$ ";
   private static final String ELLIPSIS = "...";
@@ -25,7 +25,7 @@ record GuidePage(List<CommandExample> examples) {
    * @param expectedOutput the documented output lines, or an empty list if the page shows none
    * @param location where the output is documented, if the command is in a {@code console} block
    */
-  record CommandExample(
+  public record CommandExample(
       String command, List<String> expectedOutput, Optional<OutputLocation> location) {
 
     CommandExample(String command, List<String> expectedOutput) {
@@ -44,7 +44,7 @@ record GuidePage(List<CommandExample> examples) {
    *
    * @param index the number of earlier commands in the page's {@code console} blocks
    */
-  record OutputLocation(Path page, int index) {
+  public record OutputLocation(Path page, int index) {
 
     /**
      * Replaces the documented output. If that has a line with an ellipsis, the number of lines
@@ -75,7 +75,7 @@ record GuidePage(List<CommandExample> examples) {
     }
   }
 
-  static GuidePage read(String name) {
+  public static GuidePage read(String name) {
     var examples = new ArrayList<CommandExample>();
     blocks(name).forEach(block -> examples.addAll(parseExamples(block)));
     return new GuidePage(examples);

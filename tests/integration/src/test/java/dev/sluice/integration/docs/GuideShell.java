@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  * @param replacements replacements for the addresses and names in the documentation
  * @param hosts the host names that resolve to loopback in the shell
  */
-record GuideShell(
+public record GuideShell(
     Path dir,
     Map<String, String> environment,
     Map<String, String> replacements,
@@ -58,7 +58,7 @@ record GuideShell(
   /** Commands that recover from a failure that does not occur in the test. */
   private static final Set<String> ALLOWED_TO_FAIL = Set.of("sluice start orders");
 
-  static GuideShell create(Path dir) throws IOException {
+  public static GuideShell create(Path dir) throws IOException {
     var command = SluiceProcess.toolsLauncher(); // Like ./sluice in a checkout.
     Files.createSymbolicLink(dir.resolve("sluice"), command);
     var environment =
@@ -78,11 +78,11 @@ record GuideShell(
         .withReplacement("localhost:9190", uri.replaceFirst("https?://", ""));
   }
 
-  GuideShell withReplacement(String port, int actualPort) {
+  public GuideShell withReplacement(String port, int actualPort) {
     return withReplacement("localhost:" + port, "localhost:" + actualPort);
   }
 
-  GuideShell withEnv(String variable, String value) {
+  public GuideShell withEnv(String variable, String value) {
     var updated = new HashMap<>(environment);
     updated.put(variable, value);
     return new GuideShell(dir, updated, replacements, hosts);
@@ -95,7 +95,7 @@ record GuideShell(
     return new GuideShell(dir, environment, replacements, Optional.of(privateHosts));
   }
 
-  GuideShell withReplacement(String original, String replacement) {
+  public GuideShell withReplacement(String original, String replacement) {
     var updated = new HashMap<>(replacements);
     updated.put(original, replacement);
     return new GuideShell(dir, environment, updated, hosts);
@@ -141,7 +141,7 @@ record GuideShell(
   }
 
   /** Asserts that a command succeeds, and returns its output. */
-  String runSuccessfully(String command) throws IOException, InterruptedException {
+  public String runSuccessfully(String command) throws IOException, InterruptedException {
     var output = runWithStatus(command);
     assertThat(output).as(command).endsWith(EXIT_STATUS_PREFIX + "0\n");
     return output;
@@ -166,7 +166,7 @@ record GuideShell(
   }
 
   /** Runs a command and returns its combined standard output and standard error. */
-  String run(String command) throws IOException, InterruptedException {
+  public String run(String command) throws IOException, InterruptedException {
     var localCommand = applyReplacements(command);
     var output = Files.createTempFile(dir, "said", ".txt");
     var process = start(command, output);
@@ -182,7 +182,7 @@ record GuideShell(
   }
 
   /** Starts a command in the background. The caller must stop the process. */
-  Process start(String command, Path output) throws IOException {
+  public Process start(String command, Path output) throws IOException {
     var builder =
         new ProcessBuilder(wrapCommand(List.of("bash", "-c", applyReplacements(command))))
             .directory(dir.toFile())

@@ -70,7 +70,7 @@ final class Drain implements AutoCloseable {
 
   /** Waits until the webhook denies a pod's eviction for a reason that matches the expression. */
   void awaitDenial(String pod, String reason) {
-    var denial = Pattern.compile(Pattern.quote(WebhookRelease.DENIAL + pod + " yet: ") + reason);
+    var denial = Pattern.compile(Pattern.quote(RollerRelease.DENIAL + pod + " yet: ") + reason);
     await().atMost(TIMEOUT).until(this::output, output -> poll() || denial.matcher(output).find());
     assertThat(output()).containsPattern(denial).doesNotContain("pod/" + pod + " evicted");
   }

@@ -31,7 +31,7 @@ class EvictionWebhookIT {
     try (var kubernetes = TestKubernetes.start(1)) {
       kubernetes.kubectl("run", "broker-0", "--image=pause", "--labels=app=kafka,drain=true");
       kubernetes.kubectl("run", "broker-1", "--image=pause", "--labels=app=other,drain=true");
-      WebhookRelease.install(kubernetes, dir, 1, VALUES);
+      RollerRelease.install(kubernetes, dir, 1, VALUES);
 
       try (var drain = Drain.ofNode(kubernetes, "node-1", "drain=true")) {
         drain.awaitDenial("broker-0", "Sluice has not connected");

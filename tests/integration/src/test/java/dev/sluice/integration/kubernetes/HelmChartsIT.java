@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Checks what the charts render. {@link HelmInstallIT} installs them. */
+/** Checks what the charts render. {@link ProxyChartIT} installs them. */
 @Tag("integration")
 class HelmChartsIT {
 

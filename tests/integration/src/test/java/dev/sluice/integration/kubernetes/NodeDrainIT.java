@@ -150,7 +150,7 @@ class NodeDrainIT {
     awaitDrainsAndRecovery();
 
     assertThat(drainOutput())
-        .contains(WebhookRelease.DENIAL + "controller-", "is needed by the quorum")
+        .contains(RollerRelease.DENIAL + "controller-", "is needed by the quorum")
         .containsPattern("pod/web-\\S+ evicted")
         .containsPattern("pod/sluice-roller-\\S+ evicted")
         .doesNotContain("Cannot evict pod web", "Cannot evict pod sluice");
@@ -234,12 +234,12 @@ class NodeDrainIT {
             propertiesFile: /etc/sluice/secrets/kafka/client.properties
         """
             .formatted(pods.rollConfigPods(), cluster.bootstrapServers());
-    WebhookRelease.install(kubernetes, dir, 2, values + PodRollTestHarness.POLICY.indent(2));
+    RollerRelease.install(kubernetes, dir, 2, values + PodRollTestHarness.POLICY.indent(2));
   }
 
   private void enableRolling() throws Exception {
     new SecuredRoller(cluster, dir, "roller").grantRunAcls();
-    WebhookRelease.upgrade(
+    RollerRelease.upgrade(
         kubernetes,
         dir,
         """
@@ -253,7 +253,7 @@ class NodeDrainIT {
   }
 
   private void killWebhookReplica() {
-    var replicas = kubernetes.client().pods().withLabelSelector(WebhookRelease.SELECTOR).list();
+    var replicas = kubernetes.client().pods().withLabelSelector(RollerRelease.SELECTOR).list();
     var replica =
         replicas.getItems().stream().filter(TestKubernetes::isReady).findFirst().orElseThrow();
     kubernetes.killContainer(replica.getMetadata().getName());
@@ -329,7 +329,7 @@ class NodeDrainIT {
         () ->
             drainOutput()
                 .lines()
-                .filter(line -> line.contains(WebhookRelease.DENIAL + "broker-"))
+                .filter(line -> line.contains(RollerRelease.DENIAL + "broker-"))
                 .filter(line -> line.contains("is needed to maintain min ISR"))
                 .anyMatch(
                     line ->

@@ -1,4 +1,4 @@
-package dev.sluice.integration.docs;
+package dev.sluice.integration.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

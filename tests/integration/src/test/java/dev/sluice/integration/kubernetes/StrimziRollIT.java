@@ -1,4 +1,4 @@
-package dev.sluice.integration.docs;
+package dev.sluice.integration.kubernetes;
 
 import static dev.sluice.integration.fixture.StrimziShapedCluster.BROKERS;
 import static dev.sluice.integration.fixture.StrimziShapedCluster.CONTROLLERS;

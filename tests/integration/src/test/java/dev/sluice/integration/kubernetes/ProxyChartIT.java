@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RequiresKubernetes
 @Tag("integration")
 @ExtendWith(SharedClusterExtension.class)
-class HelmInstallIT {
+class ProxyChartIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(8);
   private static final String POD_SECURITY = "pod-security.kubernetes.io/enforce";
@@ -321,8 +321,8 @@ class HelmInstallIT {
                 kafkaPods.rollConfigPods(),
                 kafka.bootstrapServers(),
                 kafka.controllerBootstrapServers());
-    WebhookRelease.install(kubernetes, dir, 1, values + PodRollTestHarness.POLICY.indent(2));
-    var pod = kubernetes.awaitReadyPods(WebhookRelease.SELECTOR, 1).getFirst();
+    RollerRelease.install(kubernetes, dir, 1, values + PodRollTestHarness.POLICY.indent(2));
+    var pod = kubernetes.awaitReadyPods(RollerRelease.SELECTOR, 1).getFirst();
     assertRequiresToken(pod, 9191);
     // The Kafka pods have no security context.
     relaxPodSecurity();

@@ -1,8 +1,10 @@
-package dev.sluice.integration.docs;
+package dev.sluice.integration.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.integration.docs.GuidePage;
+import dev.sluice.integration.docs.GuideShell;
 import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Installs the roller chart with the eviction webhook. */
-final class WebhookRelease {
+final class RollerRelease {
 
   static final String SELECTOR = "app.kubernetes.io/name=sluice-roller";
 
@@ -20,7 +20,7 @@ final class WebhookRelease {
   private static final String NAME = "sluice-roller";
   private static final Path CHART = Path.of("../..", "deploy", "helm", NAME);
 
-  private WebhookRelease() {}
+  private RollerRelease() {}
 
   /** Installs the chart with the given values, and waits until this many replicas are ready. */
   static void install(TestKubernetes kubernetes, Path dir, int replicas, String values)

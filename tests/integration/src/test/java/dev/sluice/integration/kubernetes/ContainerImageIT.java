@@ -1,4 +1,4 @@
-package dev.sluice.integration.cli;
+package dev.sluice.integration.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
