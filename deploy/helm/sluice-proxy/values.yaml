@@ -44,7 +44,7 @@ networkPolicy:
   enabled: true
   # Who can reach the gateways. If empty, anyone can.
   clientsFrom: []
-  # Who can reach the management port. If empty, only the pod's own node can, which is enough for the probes.
+  # Who can reach the management port, besides the kubelet's probes and the chart's upgrade hook.
   managementFrom: []
 
 # A Secret whose key "token" is the bearer token for the management API. Without it, whoever can connect can read the

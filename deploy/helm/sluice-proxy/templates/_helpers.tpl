@@ -22,7 +22,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end }}
 
-{{/* The proxy's configuration file. */}}
+{{/* The proxy's configuration. */}}
 {{- define "sluice-proxy.config" -}}
 {{- $config := deepCopy .Values.config -}}
 {{- if and .Values.bootstrapServers $config.virtualClusters -}}
@@ -34,6 +34,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
   {{- $_ := set $config "virtualClusters" (list (dict "name" "kafka" "targetCluster" $target "gateways" (list $gateway))) -}}
 {{- else if not $config.virtualClusters -}}
   {{- fail "Name the Kafka cluster with --set bootstrapServers=HOST:PORT, or define config.virtualClusters." -}}
+{{- end -}}
+{{- if not (dig "reload" "watch" true $config) -}}
+  {{- fail "The pods would ignore every upgrade. Remove config.reload.watch." -}}
 {{- end -}}
 {{- $management := $config.management | default dict -}}
 {{- if include "sluice-proxy.isLoopback" ($management.bindAddress | default "localhost") -}}
@@ -52,6 +55,22 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
   {{- fail "The PodMonitor needs the token. Set tokenSecret instead of config.management.tokenFile." -}}
 {{- end -}}
 {{- toYaml $config -}}
+{{- end }}
+
+{{/*
+The configuration file. Its checksum makes the pods reload it by themselves. The revision makes every upgrade a new reload,
+so that the hook cannot report the failure of an earlier attempt with the same values.
+*/}}
+{{- define "sluice-proxy.configFile" -}}
+{{- $content := printf "# Helm revision %d\n%s" .Release.Revision (include "sluice-proxy.config" .) -}}
+# sha256: {{ printf "%s\n" $content | sha256sum }}
+{{ $content }}
+{{- end }}
+
+{{/* The labels of the hooks' pods, which the proxy's Service, Deployment and disruption budget must not select. */}}
+{{- define "sluice-proxy.hookLabels" -}}
+app.kubernetes.io/name: {{ .Chart.Name }}-hook
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{/* Not empty if the host, with or without a port, is a loopback name or address. */}}

@@ -5,7 +5,4 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "sluice-proxy.labels" . | nindent 4 }}
 data:
-  proxy.yaml: |
-    {{- $config := include "sluice-proxy.config" . }}
-    # sha256: {{ printf "%s\n" $config | sha256sum }}
-    {{- $config | nindent 4 }}
+  proxy.yaml: | {{- include "sluice-proxy.configFile" . | nindent 4 }}

@@ -24,9 +24,10 @@ spec:
       {{- with .Values.networkPolicy.clientsFrom }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
-    {{- with .Values.networkPolicy.managementFrom }}
     - ports:
         - { protocol: TCP, port: {{ $config.management.port }} }
-      from: {{- toYaml . | nindent 8 }}
-    {{- end }}
+      from:
+        - podSelector:
+            matchLabels: {{- include "sluice-proxy.hookLabels" . | nindent 14 }}
+        {{- with .Values.networkPolicy.managementFrom }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- end }}

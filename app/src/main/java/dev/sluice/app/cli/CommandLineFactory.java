@@ -1,5 +1,6 @@
 package dev.sluice.app.cli;
 
+import dev.sluice.app.cli.proxy.AwaitReloadCommand;
 import dev.sluice.app.cli.proxy.ConnectionsCommand;
 import dev.sluice.app.cli.proxy.DrainCommand;
 import dev.sluice.app.cli.proxy.LogLevelCommand;
@@ -54,6 +55,7 @@ public final class CommandLineFactory {
         .addSubcommand(new ConnectionsCommand(terminal))
         .addSubcommand(new LogLevelCommand(terminal))
         .addSubcommand(new ReloadCommand(terminal))
+        .addSubcommand(new AwaitReloadCommand(terminal, loaderFactory))
         .addSubcommand(new DrainCommand(terminal))
         .addSubcommand(new StartCommand(terminal))
         .addSubcommand(new RestartCommand(terminal))

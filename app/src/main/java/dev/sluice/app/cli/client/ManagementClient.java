@@ -4,6 +4,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.http.Json;
+import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.proxy.config.ManagementConfig;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.tls.TlsConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -63,6 +67,18 @@ public final class ManagementClient implements AutoCloseable {
       builder.sslContext(emptySslContext());
     }
     this.http = builder.build();
+  }
+
+  /**
+   * Creates a client for the proxy that runs a configuration at an IP address. It uses the token
+   * and the certificate that the configuration names. Blocks on file I/O.
+   */
+  public static ManagementClient forInstance(String address, ManagementConfig config) {
+    return new ManagementClient(
+        URI.create(config.scheme() + "://" + new Endpoint(address, config.port())),
+        new ManagementAuthorizer(config.tokenFile()).readToken(),
+        config.tls().flatMap(TlsConfig::key).map(ManagementClientTls::trustOnlyCertificateOf),
+        true);
   }
 
   private static boolean isPlaintext(URI baseUrl) {

@@ -12,6 +12,7 @@ import dev.sluice.proxy.tls.TrustConfig;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.net.URI;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -19,6 +20,7 @@ import java.security.cert.CertificateNotYetValidException;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** Configures TLS for the management client and explains handshake failures. */
@@ -51,6 +53,20 @@ public final class ManagementClientTls {
               new TlsConfig(keyConfig, trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT)));
     } catch (TlsMaterialException e) {
       throw new CommandFailedException(replaceKeysWithOptions(e.message()), e);
+    }
+  }
+
+  /** Creates a context that accepts only the certificate of this key, whatever the host name. */
+  static SSLContext trustOnlyCertificateOf(PrivateKeyConfig key) {
+    try {
+      var context = SSLContext.getInstance("TLS");
+      var trustManager = new PinnedTrustManager(SslContextLoader.loadCertificate(key));
+      context.init(null, new TrustManager[] {trustManager}, null);
+      return context;
+    } catch (TlsMaterialException e) {
+      throw new CommandFailedException("management." + e.message(), e);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("Failed to initialize the TLS context", e);
     }
   }
 
@@ -95,6 +111,9 @@ public final class ManagementClientTls {
     }
     if (message.contains("certificate_required") || message.contains("bad_certificate")) {
       return "the server requires a trusted client certificate. Specify one with --client-key FILE";
+    }
+    if (findCause(failure, PinnedTrustManager.MismatchException.class) != null) {
+      return "the server presents a different certificate than the one in management.tls";
     }
     var certificateError = findCause(failure, CertificateException.class);
     if (certificateError != null) {

@@ -68,6 +68,13 @@ public final class ReloadTable {
                   case "confirmation_required" -> "waits for confirmation";
                   default -> "failed";
                 }));
+    lines.addAll(formatCauses(result));
+    return lines;
+  }
+
+  /** Formats the causes of a failed reload as indented lines. */
+  static List<String> formatCauses(ReloadJson result) {
+    var lines = new ArrayList<String>();
     if (result.warnings() != null) {
       result.warnings().forEach(warning -> lines.add("  " + warning));
     }

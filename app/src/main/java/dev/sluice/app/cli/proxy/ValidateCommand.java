@@ -4,11 +4,13 @@ import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.proxy.TrialStart;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.TlsConfigValidator;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Implements {@code sluice validate}. */
 @Command(
@@ -21,13 +23,19 @@ public final class ValidateCommand implements Callable<Integer> {
   private final ProxyConfigOption.LoaderFactory loaderFactory;
   @Mixin private final ProxyConfigOption configOption = new ProxyConfigOption();
 
+  @Option(
+      names = "--start",
+      description =
+          "Also start the virtual clusters and stop them again, to find what only a start reveals, such as an unknown host name. This binds the gateways' ports for a moment.")
+  private boolean start;
+
   public ValidateCommand(Terminal terminal, ProxyConfigOption.LoaderFactory loaderFactory) {
     this.terminal = terminal;
     this.loaderFactory = loaderFactory;
   }
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     var file = configOption.file();
     var result = loaderFactory.load(file);
     var out = terminal.out();
@@ -37,14 +45,20 @@ public final class ValidateCommand implements Callable<Integer> {
     var warningSuffix = warnings == 0 ? "" : ", " + Plurals.count(warnings, "warning");
     long errors = result.issues().size() - warnings;
     if (result instanceof Accepted(var config, _)) {
-      var tlsErrors = TlsConfigValidator.validate(config);
-      if (tlsErrors.isEmpty()) {
+      var failures = TlsConfigValidator.validate(config);
+      boolean valid = failures.isEmpty();
+      if (valid && start) {
+        var trial = TrialStart.run(config.proxy());
+        failures = trial.failures();
+        valid = trial.wouldServe();
+      }
+      failures.forEach(failure -> out.println(file + ": " + failure));
+      if (valid) {
         var clusters = Plurals.count(config.proxy().virtualClusters().size(), "virtual cluster");
         out.println(file + ": valid, " + clusters + warningSuffix);
         return ExitStatus.SUCCESS;
       }
-      tlsErrors.forEach(error -> out.println(file + ": " + error));
-      errors += tlsErrors.size();
+      errors += failures.size();
     }
     out.println(file + ": not valid, " + Plurals.count(errors, "error") + warningSuffix);
     return ExitStatus.FAILURE;

@@ -16,6 +16,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -63,6 +64,7 @@ final class ReloadRoutes {
     routes.post(RELOAD_PATH, this::reload);
     routes.get(RELOADS_PATH + "last", this::getLast);
     routes.get(RELOADS_PATH + "{number}", this::getByNumber);
+    routes.get("/api/v1/configuration-files/{digest}", this::getFile);
   }
 
   private void reload(Context ctx) {
@@ -157,6 +159,20 @@ final class ReloadRoutes {
             .orElseThrow(
                 () -> new ProblemException(404, "Not Found", "No reload has completed yet."));
     respond(ctx, ReloadJson.of(last));
+  }
+
+  /** The API never shows the digest, from which a password in the file could be guessed offline. */
+  private void getFile(Context ctx) {
+    long number =
+        reloader
+            .findReloadOf(ctx.pathParam("digest"))
+            .orElseThrow(
+                () ->
+                    new ProblemException(
+                        404,
+                        "Not Found",
+                        "The configuration file had another digest when the proxy last read it."));
+    respond(ctx, Map.of("reload", number));
   }
 
   private void getByNumber(Context ctx) {

@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
@@ -72,6 +73,11 @@ public final class ConfigReloader {
   /** The files to watch. Replaced after each reload, because the watcher asks twice a second. */
   private volatile Set<Path> referencedFiles;
 
+  /** The content that the configuration file had when it was last read. */
+  private volatile FileVersion lastRead;
+
+  private record FileVersion(SortedMap<Path, String> digests, long reloadNumber) {}
+
   private volatile boolean renewalFailed;
   private volatile Consumer<SortedMap<Path, String>> loadListener = _ -> {};
 
@@ -98,6 +104,7 @@ public final class ConfigReloader {
     this.configFile = configFile;
     this.clock = clock;
     this.requestedConfig = initialConfig;
+    this.lastRead = new FileVersion(configFile.initialDigests(), 0);
 
     this.watchedConfig = initialConfig;
     this.confirmedClients = initialConfig.proxy().virtualClusters();
@@ -123,6 +130,17 @@ public final class ConfigReloader {
   /** Returns the result, or empty if the reload is running, unknown or no longer retained. */
   public Optional<ReloadResult> result(long number) {
     return history.find(number);
+  }
+
+  /**
+   * Returns the number of the reload that has last read the configuration file, or 0 for the start
+   * of the process. Returns empty unless the file then had this SHA-256 digest.
+   */
+  public OptionalLong findReloadOf(String digest) {
+    var version = lastRead;
+    return version.digests().containsValue(digest)
+        ? OptionalLong.of(version.reloadNumber())
+        : OptionalLong.empty();
   }
 
   /** Returns whether the reload has been requested and has not completed. */
@@ -276,7 +294,9 @@ public final class ConfigReloader {
   }
 
   private CompletionStage<Disposition> reload(PendingReload pending, boolean explicit) {
-    loadListener.accept(FileWatcher.digests(configFile.path().stream().toList()));
+    lastRead =
+        new FileVersion(FileWatcher.digests(configFile.path().stream().toList()), pending.number());
+    loadListener.accept(lastRead.digests());
     var loaded = configFile.load();
     if (!(loaded instanceof Accepted(var next, var warnings))) {
       return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));

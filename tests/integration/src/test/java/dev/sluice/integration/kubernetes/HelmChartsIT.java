@@ -64,7 +64,6 @@ class HelmChartsIT {
   @CsvSource({
     "bootstrapServers=other:9092, false",
     "bootstrapPort=9300, false",
-    "config.reload.watch=false, false",
     "config.management.readiness=any, true",
     "config.network.proxy.workerThreadCount=4, true",
     "config.proxy.onVirtualClusterFailure.serve=remaining, true",
@@ -145,7 +144,7 @@ class HelmChartsIT {
     assertThat(policy.at("/podSelector"))
         .isEqualTo(find(resources, "Deployment").at("/spec/selector"));
     assertThat(policy.at("/policyTypes")).hasToString("[\"Ingress\"]");
-    assertThat(ingressRules(resources)).containsExactly("[9292, 9293, 9443] from ");
+    assertThat(ingressRules(resources)).containsExactly("[9292, 9293, 9443] from ", "[9190] from ");
   }
 
   @Test
@@ -163,6 +162,25 @@ class HelmChartsIT {
         .containsExactly("[9192, 9193] from shop", "[9190] from prometheus");
     assertThat(PROXY.render(values, "--set=networkPolicy.enabled=false"))
         .noneMatch(resource -> resource.getKind().equals("NetworkPolicy"));
+  }
+
+  /** The test node does not enforce NetworkPolicies, so this compares the selectors. */
+  @Test
+  void shouldAdmitHooksToManagementPortAndKeepThemOutOfService() {
+    var resources = PROXY.render(BOOTSTRAP, "--set=podLabels.team=data");
+    var admitted =
+        find(resources, "NetworkPolicy").at("/spec/ingress/1/from/0/podSelector/matchLabels");
+    var served = find(resources, "Service").at("/spec/selector");
+
+    assertThat(resources)
+        .filteredOn(resource -> resource.getKind().equals("Job"))
+        .map(
+            job ->
+                new ObjectMapper().<JsonNode>valueToTree(job).at("/spec/template/metadata/labels"))
+        .hasSize(2)
+        .allMatch(
+            labels -> labels.properties().containsAll(admitted.properties()) && !admitted.isEmpty())
+        .noneMatch(labels -> labels.properties().containsAll(served.properties()));
   }
 
   private static List<String> ingressRules(List<GenericKubernetesResource> resources) {
@@ -218,6 +236,7 @@ class HelmChartsIT {
           config.shutdown.delay=10                     | config.shutdown.delay must be a duration
           config.management.bindAddress=127.0.0.1      | cannot probe a loopback address
           podMonitor.enabled=true                      | networkPolicy.managementFrom
+          config.reload.watch=false                    | would ignore every upgrade
           config.management.port=0                     | fixed port
           config.management.port=9193                  | uses port 9193, which is the management port
           config.management.tls.trust.storeFile=ca.pem | probes have no client certificate
@@ -360,7 +379,12 @@ class HelmChartsIT {
   }
 
   private static JsonNode find(List<GenericKubernetesResource> resources, String kind) {
-    var matches = resources.stream().filter(resource -> resource.getKind().equals(kind)).toList();
+    // The hooks' resources have a suffix.
+    var matches =
+        resources.stream()
+            .filter(resource -> resource.getKind().equals(kind))
+            .filter(resource -> !resource.getMetadata().getName().startsWith("sluice-proxy-"))
+            .toList();
     assertThat(matches).as(kind).hasSize(1);
     return new ObjectMapper().valueToTree(matches.getFirst());
   }

@@ -57,7 +57,12 @@ public record IssuedCertificate(PrivateKey key, List<Certificate> chain) {
 
   /** Writes the private key as unencrypted PEM. */
   public Path writePrivateKey(Path file) {
-    return write(file, toPem("PRIVATE KEY", key.getEncoded()).getBytes(StandardCharsets.US_ASCII));
+    return write(file, privateKeyToPem().getBytes(StandardCharsets.US_ASCII));
+  }
+
+  /** Returns the private key as unencrypted PEM. */
+  public String privateKeyToPem() {
+    return toPem("PRIVATE KEY", key.getEncoded());
   }
 
   /** Writes the private key as encrypted PEM. */
