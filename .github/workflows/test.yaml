@@ -25,9 +25,9 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
-      # .ci/run installs the Kubernetes control plane and Helm with micromamba.
+      # .ci/run installs Kubernetes and Helm with micromamba.
       - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3
-      # As root, it also installs the Debian packages, and the tests can build the container image.
+      # As root, it also installs the Debian packages, and can start the Kubernetes node.
       - name: Build and test
         env:
           SHARD: ${{ inputs.shard }}
@@ -44,3 +44,5 @@ jobs:
           path: |
             **/target/*-reports/
             **/target/screenshots/
+            **/target/pod-logs/
+            tools/kubernetes/target/logs/

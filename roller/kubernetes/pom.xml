@@ -164,5 +164,32 @@
         </plugins>
       </build>
     </profile>
+
+    <!-- The tests that need a Kubernetes node belong to the shard that starts one. -->
+    <profile>
+      <id>shard-unit</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>unit</value>
+        </property>
+      </activation>
+      <properties>
+        <tests.tags>acceptance &amp; !kubernetes</tests.tags>
+      </properties>
+    </profile>
+    <profile>
+      <id>shard-kubernetes</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>kubernetes</value>
+        </property>
+      </activation>
+      <properties>
+        <tests.tags>kubernetes</tests.tags>
+        <tests.skipUnit>false</tests.skipUnit>
+      </properties>
+    </profile>
   </profiles>
 </project>

@@ -15,6 +15,7 @@ import dev.sluice.roller.RollNode;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -25,7 +26,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/** A test cluster with two broker pods that run no process, and the roller's service account. */
+/** A test cluster with two broker pods that only sleep, and the roller's service account. */
 final class RealKubernetesFixture implements AutoCloseable {
 
   static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -43,8 +44,9 @@ final class RealKubernetesFixture implements AutoCloseable {
         selector: { matchLabels: { app: kafka } }
         template:
           metadata: { labels: { app: kafka } }
-          spec: { containers: [ { name: kafka, image: pause } ] }
-      """;
+          spec: { containers: [ { name: kafka, image: "%s" } ] }
+      """
+          .formatted(TestKubernetes.PAUSE_IMAGE);
 
   private final TestKubernetes kubernetes;
   private final KubernetesClient admin;
@@ -53,7 +55,7 @@ final class RealKubernetesFixture implements AutoCloseable {
   private final KubernetesClient deletingRoller;
 
   RealKubernetesFixture() throws Exception {
-    this.kubernetes = TestKubernetes.start(1);
+    this.kubernetes = new TestKubernetes();
     this.admin = kubernetes.client();
     this.token = createAccount("sluice-roll", "evict");
     this.deletingRoller =
@@ -68,7 +70,7 @@ final class RealKubernetesFixture implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public void close() throws IOException {
     deletingRoller.close();
     roller.close();
     kubernetes.close();

@@ -13,13 +13,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Validates what the charts render, with their optional resources, against a real API server. */
 @RequiresKubernetes
-@Tag("acceptance")
 class RealManifestsTest {
 
   private static final String OPTIONAL_VALUES =
@@ -47,7 +45,7 @@ class RealManifestsTest {
 
   @BeforeEach
   void setUp() throws Exception {
-    kubernetes = TestKubernetes.start(0);
+    kubernetes = new TestKubernetes();
     kubernetes.apply(Files.readString(Path.of("src/test/resources/podmonitors.yaml")));
     kubernetes.kubectl(
         "wait", "--for=condition=Established", "crd/podmonitors.monitoring.coreos.com");

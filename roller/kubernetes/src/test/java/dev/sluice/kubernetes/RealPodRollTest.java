@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -38,7 +37,6 @@ import org.junit.jupiter.api.parallel.Resources;
 /** Rolls pods on a real API server with the permissions granted by the manifests. */
 @RequiresKubernetes
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
-@Tag("acceptance")
 class RealPodRollTest {
 
   @TempDir private Path dir;

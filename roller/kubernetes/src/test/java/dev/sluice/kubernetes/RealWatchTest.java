@@ -11,12 +11,10 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests pod watches against a real API server over connections that close or stall. */
 @RequiresKubernetes
-@Tag("acceptance")
 class RealWatchTest {
 
   private static final PodWatcher.Timing FAST_CHECKS =

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /** A child process whose output goes to a file. Closing kills the process. */
-public final class Command implements Container, AutoCloseable {
+public final class Command implements AutoCloseable {
 
   private final List<String> command;
   private final Process process;
@@ -27,7 +27,6 @@ public final class Command implements Container, AutoCloseable {
     }
   }
 
-  @Override
   public String output() {
     try {
       return new String(Files.readAllBytes(outputFile), UTF_8);
@@ -36,11 +35,6 @@ public final class Command implements Container, AutoCloseable {
     }
   }
 
-  public boolean isAlive() {
-    return process.isAlive();
-  }
-
-  @Override
   public OptionalInt exitCode() {
     return process.isAlive() ? OptionalInt.empty() : OptionalInt.of(process.exitValue());
   }
@@ -51,16 +45,6 @@ public final class Command implements Container, AutoCloseable {
       throw new AssertionError(command + " timed out. Output:\n" + output());
     }
     return process.exitValue();
-  }
-
-  @Override
-  public void stop(Duration gracePeriod) {
-    if (gracePeriod.isPositive()) {
-      // Process.destroy() would also close standard input, on which a Kafka node halts at once.
-      process.toHandle().destroy();
-      exitsWithin(gracePeriod);
-    }
-    close();
   }
 
   private boolean exitsWithin(Duration timeout) {

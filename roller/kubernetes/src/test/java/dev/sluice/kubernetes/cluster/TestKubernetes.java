@@ -1,14 +1,17 @@
 package dev.sluice.kubernetes.cluster;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.dsl.base.PatchContext;
-import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
+import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import io.fabric8.kubernetes.client.readiness.Readiness;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,29 +21,30 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * An empty Kubernetes cluster for one test, which must be annotated with {@link
- * RequiresKubernetes}.
+ * The cluster of {@code tools/kubernetes/node}, for a test class that has {@link
+ * RequiresKubernetes}. It is empty at the start, and closing it deletes what the test has created.
  *
- * <p>The API server, controller manager and scheduler are real. Concurrent tests have one set each,
- * which later tests reuse. Only the kubelet and kube-proxy are replaced. A pod runs as a local
- * process that its {@link Image} starts, with its own loopback address in place of {@code 0.0.0.0}.
- * There is no cluster DNS, and liveness probes, security contexts and resource limits have no
- * effect.
- *
- * <p>Names refer to the namespace {@value #NAMESPACE}. Thread-safe.
+ * <p>The test runs on the cluster's only node, so it resolves cluster DNS names and reaches pods
+ * and Services. Names refer to the namespace {@value #NAMESPACE}. Thread-safe.
  */
 public final class TestKubernetes implements AutoCloseable {
 
   public static final String NAMESPACE = "kafka";
 
+  public static final String NODE = "node-1";
+
+  /** The image of a container that sleeps until it is stopped. */
+  public static final String PAUSE_IMAGE = "localhost/pause:test";
+
+  public static final String KAFKA_IMAGE = "localhost/kafka:test";
+  public static final String SLUICE_IMAGE = "localhost/sluice:test";
+
+  private static final int API_SERVER_PORT = 6443;
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
   private static final int MAX_LOG_CHARS = 3_000;
@@ -51,6 +55,7 @@ public final class TestKubernetes implements AutoCloseable {
           "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
           "/apis/apps/v1/namespaces/%s/deployments",
           "/apis/apps/v1/namespaces/%s/replicasets",
+          "/apis/batch/v1/namespaces/%s/jobs",
           "/apis/apps/v1/namespaces/%s/statefulsets",
           "/apis/apps/v1/namespaces/%s/controllerrevisions",
           "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
@@ -64,35 +69,18 @@ public final class TestKubernetes implements AutoCloseable {
           "/api/v1/namespaces/%s/secrets",
           "/api/v1/namespaces/%s/configmaps?fieldSelector=metadata.name!=kube-root-ca.crt",
           "/api/v1/namespaces/%s/serviceaccounts?fieldSelector=metadata.name!=default",
-          "/api/v1/nodes",
+          "/api/v1/namespaces/%s/persistentvolumeclaims",
+          "/api/v1/persistentvolumes",
           "/api/v1/namespaces/%s/events");
 
-  private final ControlPlane controlPlane;
-  private final Path dir;
-  private final KubernetesClient client;
-  private final Kubelet kubelet;
-  private final ServiceProxy serviceProxy;
-  private final Map<String, String> serviceAddresses = new ConcurrentHashMap<>();
+  private final Path nodeDir = Path.of(System.getenv("SLUICE_TEST_NODE"));
+  private final Path dir = Files.createTempDirectory(nodeDir, "test");
+  private final KubernetesClient client = createClient("test", API_SERVER_PORT);
+  private final PodHistory history = new PodHistory();
+  private final SharedIndexInformer<Pod> informer = client.pods().inform(history);
   private final AtomicInteger fileCount = new AtomicInteger();
-  private final AtomicBoolean closed = new AtomicBoolean();
 
-  private TestKubernetes(ControlPlane controlPlane) throws IOException {
-    this.controlPlane = controlPlane;
-    this.dir = Files.createTempDirectory("kubelet");
-    this.client =
-        ControlPlane.client(ControlPlane.ADMIN_TOKEN, controlPlane.port(), REQUEST_TIMEOUT);
-    this.kubelet = new Kubelet(client, dir);
-    this.serviceProxy = new ServiceProxy(client, kubelet, controlPlane.egressSocket());
-  }
-
-  /** Starts a cluster with the Nodes {@code node-1} to {@code node-<nodeCount>}. */
-  public static TestKubernetes start(int nodeCount) throws Exception {
-    var cluster = new TestKubernetes(ControlPlane.acquire());
-    for (int i = 1; i <= nodeCount; i++) {
-      cluster.kubelet.registerNode("node-" + i);
-    }
-    return cluster;
-  }
+  public TestKubernetes() throws IOException {}
 
   // Access to the API server
 
@@ -106,40 +94,30 @@ public final class TestKubernetes implements AutoCloseable {
    * may stall connections, so requests through it time out quickly.
    */
   public KubernetesClient createClient(String token, int port) {
-    return ControlPlane.client(
-        token, port, port == apiServerPort() ? REQUEST_TIMEOUT : Duration.ofSeconds(4));
+    var timeout = port == API_SERVER_PORT ? REQUEST_TIMEOUT : Duration.ofSeconds(4);
+    Config config =
+        new ConfigBuilder(Config.empty())
+            .withMasterUrl("https://127.0.0.1:" + port)
+            .withCaCertFile(caCertificate().toString())
+            .withOauthToken(token)
+            .withNamespace(NAMESPACE)
+            .withRequestTimeout((int) timeout.toMillis())
+            .withRequestRetryBackoffLimit(1)
+            .withHttp2Disable(true)
+            .build();
+    return new KubernetesClientBuilder().withConfig(config).build();
   }
 
   public int apiServerPort() {
-    return controlPlane.port();
+    return API_SERVER_PORT;
   }
 
   public Path caCertificate() {
-    return controlPlane.caCertificate();
-  }
-
-  /** Returns an administrator's kubeconfig. */
-  public Path kubeconfig() {
-    return controlPlane.kubeconfig();
+    return nodeDir.resolve("ca.crt");
   }
 
   public String createToken(String serviceAccount) {
-    return createToken(client, NAMESPACE, serviceAccount);
-  }
-
-  static String createToken(KubernetesClient client, String namespace, String serviceAccount) {
-    String response =
-        client.raw(
-            "/api/v1/namespaces/%s/serviceaccounts/%s/token".formatted(namespace, serviceAccount),
-            "POST",
-            Map.of(
-                "apiVersion",
-                "authentication.k8s.io/v1",
-                "kind",
-                "TokenRequest",
-                "spec",
-                Map.of()));
-    return parse(client, response).get("status", "token");
+    return kubectl("create", "token", serviceAccount).strip();
   }
 
   /** Returns the variables with which a process outside a pod acts as a service account. */
@@ -148,15 +126,10 @@ public final class TestKubernetes implements AutoCloseable {
     Files.writeString(mount.resolve("token"), createToken(serviceAccount));
     Files.writeString(mount.resolve("namespace"), NAMESPACE);
     Files.copy(caCertificate(), mount.resolve("ca.crt"));
-    return inClusterEnvironment(client, mount);
-  }
-
-  /** Points the Fabric8 client at the API server and at a service account volume. */
-  static Map<String, String> inClusterEnvironment(KubernetesClient client, Path mount) {
     return Map.of(
         "KUBERNETES_AUTH_TRYKUBECONFIG", "false",
-        "KUBERNETES_SERVICE_HOST", client.getMasterUrl().getHost(),
-        "KUBERNETES_SERVICE_PORT", Integer.toString(client.getMasterUrl().getPort()),
+        "KUBERNETES_SERVICE_HOST", "127.0.0.1",
+        "KUBERNETES_SERVICE_PORT", Integer.toString(API_SERVER_PORT),
         "KUBERNETES_AUTH_SERVICEACCOUNT_TOKEN", mount.resolve("token").toString(),
         "KUBERNETES_CERTS_CA_FILE", mount.resolve("ca.crt").toString(),
         "KUBENAMESPACE", mount.resolve("namespace").toString());
@@ -175,7 +148,11 @@ public final class TestKubernetes implements AutoCloseable {
 
   /** Runs helm and returns its output. Fails the test unless it succeeds. */
   public String helm(String... arguments) {
-    return awaitSuccess(startCommand("helm", arguments));
+    return awaitSuccess(startHelm(arguments));
+  }
+
+  public Command startHelm(String... arguments) {
+    return startCommand("helm", arguments);
   }
 
   /** Runs {@code kubectl apply} on the given manifests. */
@@ -187,42 +164,40 @@ public final class TestKubernetes implements AutoCloseable {
     }
   }
 
-  /** Creates or replaces a claim, and binds it to a new volume, because no controller does. */
-  public void provisionClaim(String name) {
-    var old = client().persistentVolumeClaims().withName(name);
-    if (old.get() != null) {
-      // No controller removes the finalizer that protects a claim either.
-      old.patch(PatchContext.of(PatchType.JSON_MERGE), "{\"metadata\":{\"finalizers\":null}}");
-      old.delete();
-    }
-    String volume =
-        """
-        apiVersion: v1
-        kind: PersistentVolume
-        metadata: { name: %2$s }
-        spec: { accessModes: [ReadWriteOnce], capacity: { storage: 1Gi }, hostPath: { path: /unused } }
-        """;
-    String claim =
-        """
-        apiVersion: v1
-        kind: PersistentVolumeClaim
-        metadata: { name: %1$s, annotations: { pv.kubernetes.io/bind-completed: "yes" } }
-        spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } }, volumeName: %2$s }
-        """;
-    String volumeName = "volume-" + UUID.randomUUID();
-    for (String manifest : List.of(volume, claim)) {
-      // A StatefulSet may have recreated the claim in the meantime.
-      client().resource(manifest.formatted(name, volumeName)).forceConflicts().serverSideApply();
-    }
+  /** Creates the volume that a claim will be bound to, and returns its directory on the node. */
+  public Path provisionVolume(String claim) {
+    Path directory = dir.resolve("volumes").resolve(claim);
+    client
+        .resource(
+            """
+            apiVersion: v1
+            kind: PersistentVolume
+            metadata: { name: %1$s }
+            spec:
+              accessModes: [ReadWriteOnce]
+              capacity: { storage: 1Gi }
+              claimRef: { namespace: %2$s, name: %1$s }
+              hostPath: { path: %3$s, type: DirectoryOrCreate }
+            """
+                .formatted(claim, NAMESPACE, directory))
+        .create();
+    return directory;
+  }
+
+  /** Creates or replaces a Secret. */
+  public void writeSecret(String name, Map<String, String> files) {
+    var secret =
+        new SecretBuilder().withNewMetadata().withName(name).endMetadata().withStringData(files);
+    client.resource(secret.build()).createOr(NonDeletingOperation::update);
   }
 
   private Command startCommand(String program, String... arguments) {
     List<String> command = new ArrayList<>(List.of(program));
     command.addAll(List.of(arguments));
     var builder = new ProcessBuilder(command);
-    builder.environment().put("KUBECONFIG", kubeconfig().toString());
+
     // Keeps caches out of the user's home directory.
-    builder.environment().put("HOME", dir.toString());
+    builder.environment().put("HOME", nodeDir.toString());
     return new Command(builder, newFile(program));
   }
 
@@ -240,16 +215,6 @@ public final class TestKubernetes implements AutoCloseable {
   }
 
   // Pods
-
-  /**
-   * Makes an image available. The image {@code pause} always is; pods with an unknown image report
-   * {@code ImagePullBackOff}.
-   *
-   * @param name the image's name without registry, path and tag
-   */
-  public void registerImage(String name, Image image) {
-    kubelet.registerImage(name, image);
-  }
 
   /** Waits until the selector matches exactly this many pods, all ready and not terminating. */
   public List<Pod> awaitReadyPods(String labelSelector, int count) {
@@ -272,24 +237,24 @@ public final class TestKubernetes implements AutoCloseable {
 
   /** Returns how many pods with this name have been created. */
   public int creationCount(String podName) {
-    return kubelet.creationCount(podName);
+    return history.creationCount(podName);
   }
 
-  /** Returns the output of a pod's latest container, even if the pod has been deleted. */
+  /** Returns {@code start POD} and {@code stop POD} in the order in which they happened. */
+  public List<String> podEvents() {
+    return history.events();
+  }
+
+  /** Returns the output of every container that has run under this pod name. */
   public String logs(String podName) {
-    return workerOf(podName).container().map(Container::output).orElse("");
+    return history.logs(podName);
   }
 
   /** Sends SIGKILL to a pod's process, which the kubelet then restarts. */
   public void killContainer(String podName) {
-    workerOf(podName).container().orElseThrow().stop(Duration.ZERO);
-  }
-
-  private PodWorker workerOf(String podName) {
-    return kubelet.workers().reversed().stream()
-        .filter(worker -> worker.pod().getMetadata().getName().equals(podName))
-        .findFirst()
-        .orElseThrow(() -> new AssertionError("Pod " + podName + " was never scheduled"));
+    var status = client.pods().withName(podName).require().getStatus().getContainerStatuses();
+    String id = status.getFirst().getContainerID().replace("containerd://", "");
+    awaitSuccess(startCommand("ctr", "--namespace=k8s.io", "task", "kill", "--signal=KILL", id));
   }
 
   /** Returns the status of every pod and the end of the logs of those that are not ready. */
@@ -302,9 +267,9 @@ public final class TestKubernetes implements AutoCloseable {
   private String describe(Pod pod) {
     String name = pod.getMetadata().getName();
     if (isReady(pod)) {
-      return name + " is ready on " + pod.getSpec().getNodeName();
+      return name + " is ready";
     }
-    String log = pod.getSpec().getNodeName() == null ? "" : logs(name);
+    String log = logs(name);
     return "%s is not ready: %s%n%s"
         .formatted(
             name,
@@ -312,62 +277,38 @@ public final class TestKubernetes implements AutoCloseable {
             log.substring(Math.max(0, log.length() - MAX_LOG_CHARS)));
   }
 
-  // Services
-
-  /** Returns the loopback address that {@link #exposeService} uses. The Service need not exist. */
-  public String serviceAddress(String name) {
-    return serviceAddresses.computeIfAbsent(name, _ -> Kubelet.allocateAddress());
-  }
-
-  /**
-   * Makes the unprivileged ports of a Service reachable, and returns its address. The API server
-   * reaches webhooks without this.
-   */
-  public String exposeService(String name) throws IOException {
-    var service = requireNonNull(client.services().withName(name).get(), "No Service " + name);
-    serviceProxy.expose(service, serviceAddress(name));
-    return serviceAddress(name);
-  }
-
-  /** Kills all pods and deletes the test's objects. Namespaces and cluster roles remain. */
+  /** Deletes the test's objects, and saves the pods' logs in {@code target/pod-logs}. */
   @Override
-  public void close() {
-    if (closed.getAndSet(true)) {
-      return;
-    }
+  public void close() throws IOException {
     try (client;
-        serviceProxy) {
-      kubelet.close();
-      List<String> collections =
-          client.namespaces().list().getItems().stream()
-              .map(namespace -> namespace.getMetadata().getName())
-              .filter(name -> !name.startsWith("kube-") && !name.equals("default"))
-              .flatMap(name -> COLLECTIONS.stream().map(path -> path.replace("%s", name)))
-              .toList();
+        informer) {
+      Path logs = Path.of("target", "pod-logs").resolve(dir.getFileName()).toAbsolutePath();
+      history.saveLogs(logs);
+      System.out.println("The logs of the pods are in " + logs);
       // A controller can still create a pod for an owner that was just deleted.
       await("the test's objects are deleted")
           .atMost(TIMEOUT)
           .pollDelay(Duration.ZERO)
-          .until(() -> collections.stream().mapToInt(this::deleteAll).sum() == 0);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } finally {
-      ControlPlane.deleteRecursively(dir);
+          .pollInterval(Duration.ofMillis(500))
+          .until(() -> COLLECTIONS.stream().mapToInt(this::deleteAll).sum() == 0);
+      kubectl("uncordon", NODE);
+      awaitSuccess(startCommand("rm", "-rf", dir.resolve("volumes").toString()));
     }
-    controlPlane.release();
   }
 
   /** Deletes the objects of a collection and returns their number. */
-  private int deleteAll(String path) {
-    List<?> items = parse(client, client.raw(path)).get("items");
+  private int deleteAll(String collection) {
+    String path = collection.replace("%s", NAMESPACE);
+    var list =
+        client
+            .getKubernetesSerialization()
+            .unmarshal(client.raw(path), GenericKubernetesResource.class);
+    List<?> items = list.get("items");
     if (items == null || items.isEmpty()) {
       return 0;
     }
-    client.raw(path, "DELETE", Map.of("gracePeriodSeconds", 0));
+    // Without a grace period, a pod would be gone before its process.
+    client.raw(path, "DELETE", Map.of("gracePeriodSeconds", 1, "propagationPolicy", "Background"));
     return items.size();
-  }
-
-  private static GenericKubernetesResource parse(KubernetesClient client, String json) {
-    return client.getKubernetesSerialization().unmarshal(json, GenericKubernetesResource.class);
   }
 }

@@ -1,4 +1,4 @@
-/** A Kubernetes cluster for tests, with a real control plane and a kubelet without containers. */
+/** Gives tests access to the real node that {@code tools/kubernetes/node} starts. */
 @NullMarked
 package dev.sluice.kubernetes.cluster;
 

@@ -2,16 +2,14 @@ package dev.sluice.integration.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.integration.fixture.KafkaServerImage;
+import dev.sluice.integration.fixture.KafkaStatefulSets;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
-import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
  * labels, node IDs and SASL listeners of a Bitnami release named {@code kafka}. Bitnami's chart and
  * image are not part of the test.
  */
-@Tag("acceptance")
 @RequiresKubernetes
 class BitnamiRollIT {
 
@@ -32,6 +29,11 @@ class BitnamiRollIT {
 
   private static final String STATEFUL_SET =
       """
+      ---
+      apiVersion: v1
+      kind: Service
+      metadata: { name: kafka-%1$s-headless }
+      spec: { clusterIP: None, publishNotReadyAddresses: true, selector: { app.kubernetes.io/component: %2$s } }
       ---
       apiVersion: apps/v1
       kind: StatefulSet
@@ -50,38 +52,54 @@ class BitnamiRollIT {
         template:
           metadata: { labels: *labels }
           spec:
+            terminationGracePeriodSeconds: 300
             containers:
               - name: kafka
-                image: kafka
-                args: [/config/$(HOSTNAME)]
-                readinessProbe: { tcpSocket: { port: %4$d } }
-                volumeMounts: [ { name: config, mountPath: /config }, { name: data, mountPath: "%5$s" } ]
-            volumes: [ { name: config, configMap: { name: kafka } }, { name: data, hostPath: { path: "%5$s" } } ]
+                image: %6$s
+                args: [ /config/%1$s ]
+                env: [ { name: NODE_ID_OFFSET, value: "%5$d" } ]
+                resources: { requests: { cpu: 50m } }
+                readinessProbe: { tcpSocket: { port: %4$d }, periodSeconds: 1 }
+                volumeMounts: [ { name: config, mountPath: /config }, { name: data, mountPath: /data } ]
+            volumes: [ { name: config, secret: { secretName: kafka } } ]
+        volumeClaimTemplates:
+          - metadata: { name: data }
+            spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+      """;
+
+  private static final String SERVICE =
+      """
+      apiVersion: v1
+      kind: Service
+      metadata: { name: kafka }
+      spec: { selector: { app.kubernetes.io/part-of: kafka }, ports: [ { port: 9092 } ] }
       """;
 
   @TempDir private Path dir;
 
   @Test
   void shouldRollCombinedNodesAndBrokersWithSaslPlain() throws Exception {
-    try (var kubernetes = TestKubernetes.start(3)) {
-      var hosts = Map.of("kafka", PODS, "kafka-controller-headless", COMBINED);
-      var image = new KafkaServerImage(kubernetes, dir, hosts, _ -> () -> {});
-      kubernetes.registerImage("kafka", image);
-      var configMap = new ConfigMapBuilder().withNewMetadata().withName("kafka").endMetadata();
-      PODS.forEach(pod -> configMap.addToData(pod, serverProperties(image, pod)));
-      kubernetes.client().resource(configMap.build()).create();
-      kubernetes.kubectl(
-          "create",
-          "secret",
-          "generic",
-          "kafka-user-passwords",
-          "--from-literal=client-passwords=client-secret");
+    try (var kubernetes = new TestKubernetes()) {
+      kubernetes.writeSecret(
+          "kafka",
+          Map.of(
+              "controller", serverProperties("controller"), "broker", serverProperties("broker")));
+      kubernetes.writeSecret("kafka-user-passwords", Map.of("client-passwords", "client-secret"));
+      PODS.forEach(pod -> kubernetes.provisionVolume("data-" + pod));
       kubernetes.apply(
-          STATEFUL_SET.formatted("controller", "controller-eligible", COMBINED.size(), 9093, dir)
-              + STATEFUL_SET.formatted("broker", "broker", 1, 9092, dir));
+          SERVICE
+              + STATEFUL_SET.formatted(
+                  "controller",
+                  "controller-eligible",
+                  COMBINED.size(),
+                  9093,
+                  0,
+                  TestKubernetes.KAFKA_IMAGE)
+              + STATEFUL_SET.formatted(
+                  "broker", "broker", 1, 9092, 100, TestKubernetes.KAFKA_IMAGE));
       kubernetes.awaitReadyPods("app.kubernetes.io/part-of=kafka", PODS.size());
 
-      var guide = new ChartGuide(kubernetes, image, dir, "docs/roller/bitnami.md");
+      var guide = new ChartGuide(kubernetes, dir, "docs/roller/bitnami.md");
       guide.runNext("helm install");
       guide.runNext("kubectl annotate statefulset");
       guide.skipPollInterval(BROKER);
@@ -89,7 +107,7 @@ class BitnamiRollIT {
           () ->
               assertThat(guide.run("kubectl get statefulset -o yaml")).doesNotContain("OS patch"));
 
-      assertThat(ChartGuide.restartedPods(image.events()))
+      assertThat(ChartGuide.restartedPods(guide.kafkaPodEvents()))
           .as(guide::rollerLog)
           .containsExactlyInAnyOrderElementsOf(PODS);
       assertThat(guide.runNext("kubectl get event")).contains("RollRestart");
@@ -98,18 +116,18 @@ class BitnamiRollIT {
     }
   }
 
-  private String serverProperties(KafkaServerImage image, String pod) {
-    boolean combined = COMBINED.contains(pod);
-    String brokerListeners = "CLIENT://%1$s:9092,INTERNAL://%1$s:9094".formatted(image.ip(pod));
+  private static String serverProperties(String statefulSet) {
+    boolean combined = statefulSet.equals("controller");
+    String listeners =
+        "CLIENT://HOST:9092,INTERNAL://HOST:9094" + (combined ? ",CONTROLLER://HOST:9093" : "");
     String login =
         """
         org.apache.kafka.common.security.plain.PlainLoginModule required username="node" \
         password="node-secret" user_node="node-secret" user_user1="client-secret";\
         """;
-    return """
-    node.id=%d
+    return KafkaStatefulSets.SMALL_MACHINE_PROPERTIES
+        + """
     process.roles=%s
-    log.dirs=%s
     listeners=%s
     advertised.listeners=%s
     controller.quorum.voters=%s
@@ -119,23 +137,22 @@ class BitnamiRollIT {
     sasl.enabled.mechanisms=PLAIN
     sasl.mechanism.controller.protocol=PLAIN
     sasl.mechanism.inter.broker.protocol=PLAIN
-    listener.name.client.plain.sasl.jaas.config=%7$s
-    listener.name.internal.plain.sasl.jaas.config=%7$s
-    listener.name.controller.plain.sasl.jaas.config=%7$s
-    broker.heartbeat.interval.ms=500
-    broker.session.timeout.ms=8000
-    controller.quorum.fetch.timeout.ms=4000
-    log.cleaner.dedupe.buffer.size=8388608
+    listener.name.client.plain.sasl.jaas.config=%5$s
+    listener.name.internal.plain.sasl.jaas.config=%5$s
+    listener.name.controller.plain.sasl.jaas.config=%5$s
     """
-        .formatted(
-            combined ? COMBINED.indexOf(pod) : 100,
-            combined ? "controller,broker" : "broker",
-            dir.resolve(pod),
-            brokerListeners + (combined ? ",CONTROLLER://" + image.ip(pod) + ":9093" : ""),
-            brokerListeners,
-            IntStream.range(0, COMBINED.size())
-                .mapToObj(id -> id + "@" + image.ip(COMBINED.get(id)) + ":9093")
-                .collect(Collectors.joining(",")),
-            login);
+            .formatted(
+                combined ? "controller,broker" : "broker",
+                listeners.replace("HOST", ""),
+                listeners.replace("HOST", "@POD@.kafka-" + statefulSet + "-headless.kafka.svc"),
+                IntStream.range(0, COMBINED.size())
+                    .mapToObj(
+                        id ->
+                            id
+                                + "@"
+                                + COMBINED.get(id)
+                                + ".kafka-controller-headless.kafka.svc:9093")
+                    .collect(Collectors.joining(",")),
+                login);
   }
 }

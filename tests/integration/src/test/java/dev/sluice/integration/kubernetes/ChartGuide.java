@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.docs.GuidePage;
 import dev.sluice.integration.docs.GuideShell;
-import dev.sluice.integration.fixture.KafkaServerImage;
-import dev.sluice.integration.fixture.PodImages;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.nio.file.Files;
@@ -16,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.awaitility.core.ThrowingRunnable;
 
 /** Runs the commands of a guide that installs the roller's chart, in order. */
@@ -28,14 +27,9 @@ final class ChartGuide {
   private final GuideShell shell;
   private final Queue<String> commands = new ArrayDeque<>();
 
-  ChartGuide(TestKubernetes kubernetes, KafkaServerImage kafka, Path dir, String page)
-      throws Exception {
+  ChartGuide(TestKubernetes kubernetes, Path dir, String page) throws Exception {
     this.kubernetes = kubernetes;
-    this.shell =
-        GuideShell.create(dir)
-            .withEnv("KUBECONFIG", kubernetes.kubeconfig().toString())
-            .withEnv("HOME", dir.toString());
-    kubernetes.registerImage("sluice", PodImages.sluice());
+    this.shell = GuideShell.create(dir).withEnv("HOME", dir.toString());
     Files.createSymbolicLink(dir.resolve("deploy"), Path.of("../../deploy").toRealPath());
     var ca = TestCertificateAuthority.create("webhook");
     var certificate = ca.issue("webhook", "dns:" + RELEASE + ".kafka.svc");
@@ -51,7 +45,7 @@ final class ChartGuide {
         dir.resolve("my-values.yaml"),
         """
       replicaCount: 1
-      javaOptions: -Xmx256m %s
+      image: { repository: localhost/sluice, tag: test }
       webhook:
         tls:
           secretName: webhook
@@ -60,7 +54,7 @@ final class ChartGuide {
       config:
         policy: { minReadyTime: 500ms }
       """
-            .formatted(kafka.dnsOption(), ca.root().toPem().indent(6)));
+            .formatted(ca.root().toPem().indent(6)));
 
     GuidePage.read(page).examples().forEach(example -> commands.add(example.command()));
   }
@@ -90,6 +84,11 @@ final class ChartGuide {
     kubernetes.kubectl("annotate", "--overwrite", "pod", pod, "touched=" + UUID.randomUUID());
   }
 
+  /** Returns the {@link TestKubernetes#podEvents} without those of the roller's pods. */
+  List<String> kafkaPodEvents() {
+    return kubernetes.podEvents().stream().filter(event -> !event.contains(RELEASE)).toList();
+  }
+
   List<String> remainingCommands() {
     return List.copyOf(commands);
   }
@@ -112,8 +111,7 @@ final class ChartGuide {
     return pods.getItems().stream()
         .filter(pod -> pod.getSpec().getNodeName() != null)
         .map(pod -> kubernetes.logs(pod.getMetadata().getName()))
-        .findFirst()
-        .orElse("");
+        .collect(Collectors.joining());
   }
 
   /** Returns the pods that were restarted, after checking that only one was down at a time. */

@@ -30,21 +30,21 @@ final class Drain implements AutoCloseable {
     this.command = kubernetes.startKubectl(arguments);
   }
 
-  static Drain ofNode(TestKubernetes kubernetes, String node, String podSelector) {
+  /** Evicts the pods that match the selector, and cordons the node. */
+  static Drain ofPods(TestKubernetes kubernetes, String podSelector) {
     // Sluice's pods have an emptyDir volume, and some tests' pods have no owner.
     return new Drain(
         kubernetes,
         "drain",
-        node,
+        TestKubernetes.NODE,
         "--delete-emptydir-data",
         "--force",
         "--pod-selector=" + podSelector);
   }
 
-  /** Evicts only the given pod of a StatefulSet, and cordons its node. */
+  /** Evicts only the given pod of a StatefulSet, and cordons the node. */
   static Drain ofPod(TestKubernetes kubernetes, String pod) {
-    String node = kubernetes.client().pods().withName(pod).require().getSpec().getNodeName();
-    return ofNode(kubernetes, node, "statefulset.kubernetes.io/pod-name=" + pod);
+    return ofPods(kubernetes, "statefulset.kubernetes.io/pod-name=" + pod);
   }
 
   /** Starts the drain again after any failed call to the webhook. */

@@ -7,17 +7,16 @@ import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the chart's webhook without Kafka. {@link NodeDrainIT} covers the other decisions. */
 @RequiresKubernetes
-@Tag("acceptance")
 class EvictionWebhookIT {
 
   private static final String VALUES =
       """
+      replicaCount: 1
       roll: { enabled: false }
       config:
         platform: { kubernetes: { pods: [ { labels: { app: kafka }, roles: [broker] } ] } }
@@ -28,12 +27,13 @@ class EvictionWebhookIT {
 
   @Test
   void shouldHoldOnlyKafkaPodWhileKafkaIsUnreachableUntilItIsAnnotated() throws Exception {
-    try (var kubernetes = TestKubernetes.start(1)) {
-      kubernetes.kubectl("run", "broker-0", "--image=pause", "--labels=app=kafka,drain=true");
-      kubernetes.kubectl("run", "broker-1", "--image=pause", "--labels=app=other,drain=true");
-      RollerRelease.install(kubernetes, dir, 1, VALUES);
+    try (var kubernetes = new TestKubernetes()) {
+      String image = "--image=" + TestKubernetes.PAUSE_IMAGE;
+      kubernetes.kubectl("run", "broker-0", image, "--labels=app=kafka,drain=true");
+      kubernetes.kubectl("run", "broker-1", image, "--labels=app=other,drain=true");
+      new RollerRelease(kubernetes, dir).apply(VALUES);
 
-      try (var drain = Drain.ofNode(kubernetes, "node-1", "drain=true")) {
+      try (var drain = Drain.ofPods(kubernetes, "drain=true")) {
         drain.awaitDenial("broker-0", "Sluice has not connected");
         await()
             .atMost(Duration.ofMinutes(2))

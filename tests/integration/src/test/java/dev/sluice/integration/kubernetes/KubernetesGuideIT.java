@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.docs.GuidePage;
 import dev.sluice.integration.docs.GuideShell;
+import dev.sluice.integration.fixture.KafkaStatefulSets;
 import dev.sluice.integration.fixture.PodRollTestHarness;
-import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import dev.sluice.localcluster.config.LocalClusterConfig;
+import dev.sluice.kubernetes.cluster.TestKubernetes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,17 +16,11 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs the commands of the Kubernetes guide against a real API server and Kafka cluster.
- *
- * <p>Pod logs are unavailable because the kubelet is simulated.
- */
+/** Runs the commands of the roller's Kubernetes guide. */
 @RequiresKubernetes
-@Tag("acceptance")
 class KubernetesGuideIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -57,13 +51,11 @@ class KubernetesGuideIT {
 
   @Test
   void shouldRunEveryCommandInKubernetesGuide() throws Exception {
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
-      var config = dir.resolve("roll.yaml");
-      Files.writeString(
-          config,
-          Files.readString(config).replace(PodRollTestHarness.POLICY, RollTestHarness.PLAN_POLICY));
-      var shell = createShell(harness);
-      harness.pods().updateRevision("two");
+    try (var kubernetes = new TestKubernetes();
+        var kafka = KafkaStatefulSets.combined(kubernetes, 3)) {
+      var _ = new PodRollTestHarness(kubernetes, kafka, dir);
+      var shell = createShell();
+      kafka.updateRevision("two");
       Set<String> verifiedPrefixes = new HashSet<>();
       for (var example : GuidePage.read("docs/roller/kubernetes.md").examples()) {
         var prefix =
@@ -73,10 +65,10 @@ class KubernetesGuideIT {
                 .orElseThrow(
                     () -> new AssertionError("No expected output for " + example.command()));
         if (prefix.equals(PATCH)) {
-          assertRollerSuggestsCommand(example.command(), harness, shell);
+          assertRollerSuggestsCommand(example.command(), kafka, shell);
         }
         if (prefix.equals(SERVE)) {
-          verifyServe(harness, shell, example.command());
+          verifyServe(kubernetes, shell, example.command());
         } else {
           assertThat(shell.runSuccessfully(example.command()))
               .contains(EXPECTED_OUTPUT.get(prefix))
@@ -85,7 +77,7 @@ class KubernetesGuideIT {
         verifiedPrefixes.add(prefix);
       }
       assertThat(verifiedPrefixes).isEqualTo(EXPECTED_OUTPUT.keySet());
-      assertCommandEffects(harness, shell);
+      assertCommandEffects(kafka, shell);
     }
   }
 
@@ -93,24 +85,23 @@ class KubernetesGuideIT {
    * Asserts that the roller rejects the RollingUpdate strategy and suggests the documented command.
    */
   private static void assertRollerSuggestsCommand(
-      String command, PodRollTestHarness harness, GuideShell shell) throws Exception {
+      String command, KafkaStatefulSets kafka, GuideShell shell) throws Exception {
     // The partition keeps the controller's update unfinished after it has replaced the last pod.
     shell.runSuccessfully(
         PATCH
             + " combined -p 'spec: { updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 2 } } }'");
     await("the last pod is updated")
         .atMost(TIMEOUT)
-        .until(() -> harness.pods().isReadyAtRevision("combined-2", "two"));
+        .until(() -> kafka.isReadyAtRevision("combined-2", "two"));
     assertThat(shell.run(PLAN + " -c roll.yaml --reason test"))
         .contains(
             "is running its own rolling update; switch it to OnDelete: "
                 + command.replace(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET));
   }
 
-  private static void assertCommandEffects(PodRollTestHarness harness, GuideShell shell)
+  private static void assertCommandEffects(KafkaStatefulSets kafka, GuideShell shell)
       throws Exception {
-    assertThat(harness.pods().names())
-        .allSatisfy(pod -> assertThat(harness.kubernetes().creationCount(pod)).isEqualTo(2));
+    assertThat(kafka.creationCounts()).containsOnly(2);
     assertThat(shell.runSuccessfully("kubectl get statefulset combined -o yaml"))
         .contains("type: OnDelete");
     assertThat(shell.run(PLAN + " -c roll.yaml"))
@@ -119,7 +110,7 @@ class KubernetesGuideIT {
   }
 
   /** Asserts that the process acquires the lease and releases it on SIGTERM. */
-  private void verifyServe(PodRollTestHarness harness, GuideShell shell, String command)
+  private void verifyServe(TestKubernetes kubernetes, GuideShell shell, String command)
       throws Exception {
     var output = Files.createTempFile(dir, "serve", ".txt");
     var process = shell.start("exec " + command, output);
@@ -129,13 +120,15 @@ class KubernetesGuideIT {
           .untilAsserted(
               () -> {
                 assertThat(Files.readString(output)).contains(EXPECTED_OUTPUT.get(SERVE));
-                assertThat(harness.leaseHolder()).as(Files.readString(output)).isNotEmpty();
+                assertThat(PodRollTestHarness.leaseHolder(kubernetes))
+                    .as(Files.readString(output))
+                    .isNotEmpty();
               });
       process.destroy();
       assertThat(process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
           .as(Files.readString(output))
           .isTrue();
-      assertThat(harness.leaseHolder()).as(Files.readString(output)).isEmpty();
+      assertThat(PodRollTestHarness.leaseHolder(kubernetes)).as(Files.readString(output)).isEmpty();
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly();
@@ -146,10 +139,9 @@ class KubernetesGuideIT {
    * Creates a shell that has the charts and the documented values, and maps the documented names to
    * those of the test cluster.
    */
-  private GuideShell createShell(PodRollTestHarness harness) throws Exception {
+  private GuideShell createShell() throws Exception {
     var shell =
         GuideShell.create(dir)
-            .withEnv("KUBECONFIG", harness.kubernetes().kubeconfig().toRealPath().toString())
             .withEnv("HOME", dir.toString())
             .withReplacement(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET)
             .withReplacement("--bind-address 0.0.0.0", "--bind-address 127.0.0.1 --port 0");

@@ -1,391 +1,341 @@
 package dev.sluice.integration.kubernetes;
 
-import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
+import static dev.sluice.kubernetes.cluster.TestKubernetes.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.audit.Audit;
-import dev.sluice.audit.client.LogbackSource;
-import dev.sluice.audit.config.AuditConfig;
-import dev.sluice.audit.config.ClientSelection;
-import dev.sluice.audit.config.LoadProfile;
-import dev.sluice.audit.ledger.AuditPhase;
-import dev.sluice.audit.ledger.AuditThresholds;
-import dev.sluice.audit.report.ReportTable;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.KafkaStatefulSets;
 import dev.sluice.integration.fixture.MinIsrMonitor;
-import dev.sluice.integration.fixture.PodImages;
-import dev.sluice.integration.fixture.PodRollTestHarness;
-import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.kubernetes.cluster.Image;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import dev.sluice.localcluster.config.LocalClusterConfig;
-import dev.sluice.localcluster.tls.TestCertificateAuthority;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
+import dev.sluice.kubernetes.cluster.TestKubernetes;
+import io.fabric8.kubernetes.api.model.Event;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.junit.jupiter.api.Tag;
+import org.apache.kafka.common.config.ConfigResource;
+import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.ThrowingRunnable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rolls real Kafka nodes through the Kubernetes platform, with the real controllers. */
+/**
+ * Rolls Kafka's pods with the roller's chart. The tests share a cluster, and each leaves it healthy
+ * and the roller idle.
+ */
 @RequiresKubernetes
-@Tag("acceptance")
 class PodRollIT {
 
-  private static final String COMMIT_RETRY_VIOLATION = "java-consumer: exceptions";
+  private static final Duration TIMEOUT = Duration.ofMinutes(8);
+  private static final String CRASH =
+      "env: [ { name: SERVER_PROPERTIES, value: num.io.threads=many } ]";
+  private static final String MISTYPED_IMAGE = "image: \"localhost/kafka:tset\"";
 
-  @TempDir private Path dir;
+  private static final String CANARY =
+      """
+      config:
+        verify: { canaries: [ /etc/sluice/secrets/kafka/canary.properties ], soak: 2s }
+      """;
+
+  @TempDir private static Path dir;
+
+  private static TestKubernetes kubernetes;
+  private static KafkaStatefulSets kafka;
+  private static RollerRelease roller;
+
+  private CheckedTraffic traffic;
+  private List<Integer> initialCreations;
+
+  @BeforeAll
+  static void startCluster() throws Exception {
+    kubernetes = new TestKubernetes();
+    kafka = KafkaStatefulSets.combined(kubernetes, 3);
+    roller = new RollerRelease(kubernetes, dir);
+  }
+
+  @AfterAll
+  static void deleteCluster() throws IOException {
+    try (var _ = kubernetes;
+        var _ = kafka) {
+      System.out.println(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"));
+    }
+  }
+
+  @BeforeEach
+  void startTraffic() throws Exception {
+    traffic =
+        CheckedTraffic.start(KafkaStatefulSets.SECURE_SERVERS, kafka.clientConfig("orders-1"));
+    initialCreations = kafka.creationCounts();
+  }
+
+  @AfterEach
+  void checkTraffic() throws Exception {
+    try (var _ = traffic) {
+      traffic.assertNoWorseThanBrokerRestart();
+    }
+  }
 
   @Test
   void shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows() throws Exception {
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.isolated(3, 3), dir);
-        var audit =
-            Audit.start(
-                AuditConfig.of(harness.kafka().bootstrapServers())
-                    .withClients(ClientSelection.parse("java-idempotent,java-consumer"))
-                    .withLoad(new LoadProfile(20, 200)),
-                new LogbackSource())) {
-      assertThat(audit.warmUp(System.out::println)).as("clients without progress").isEmpty();
-      audit.enterPhase(AuditPhase.EVENT);
-      setDisruptionBudget(harness, 0);
-      harness.pods().updateRevision("two");
+    roller.apply(kafka, CANARY);
+    kubernetes.helm(ProxyRelease.upgrade());
+    var addresses = addresses();
+    int earlierEvents = kubernetes.podEvents().size();
+    try (var proxied = CheckedTraffic.start(ProxyRelease.BOOTSTRAP_SERVERS, Map.of());
+        var monitor = new MinIsrMonitor(KafkaStatefulSets.PLAINTEXT_SERVERS)) {
+      setDisruptionBudget(0);
+      kafka.updateRevision("two");
+      eventually(
+          () ->
+              assertThat(roller.logs()).contains("PodDisruptionBudget kafka allows no evictions"));
+      assertThat(replacements()).containsOnly(0);
 
-      try (var monitor = new MinIsrMonitor(harness.kafka());
-          var roll = harness.startRoller("run", "-o", "json")) {
-        roll.awaitOutput("PodDisruptionBudget kafka allows no evictions");
-        assertThat(creationCounts(harness)).containsOnly(1);
-        setDisruptionBudget(harness, 1);
+      setDisruptionBudget(1);
+      // The standby must continue in the middle of the restart of the second pod.
+      eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(1, 1, 0));
+      kubernetes.kubectl(
+          "delete", "pod", roller.awaitLeader().getMetadata().getName(), "--grace-period=1");
 
-        assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
-        assertThat(RollTestHarness.batches(RollTestHarness.result(roll)))
-            .hasSize(6)
-            .allMatch(batch -> batch.size() == 1);
-        assertThat(monitor.pollCount()).isPositive();
-        assertThat(monitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
-      }
-
-      var report = audit.finish();
-      var verdict = AuditThresholds.DEFAULT.evaluate(report);
-      assertThat(verdict.violations())
-          .as(String.join("\n", ReportTable.format(report, verdict)))
-          .filteredOn(violation -> !violation.startsWith(COMMIT_RETRY_VIOLATION))
-          .isEmpty();
-      assertThat(creationCounts(harness)).containsOnly(2);
-      assertThat(harness.kubernetes().client().v1().events().list().getItems())
-          .filteredOn(event -> event.getReason().startsWith("Roll"))
-          .filteredOn(event -> !event.getReason().equals("RollNotVerified"))
-          .as("an event for each pod and its owner")
-          .hasSize(12)
-          .allSatisfy(event -> assertThat(event.getMessage()).contains("revision changed from"));
+      eventually(
+          () -> assertThat(kafka.names()).allMatch(pod -> kafka.isReadyAtRevision(pod, "two")));
+      awaitIdle();
+      assertThat(monitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
+      proxied.assertNoWorseThanBrokerRestart();
+    } finally {
+      kubernetes.kubectl("delete", "pdb", "kafka");
+      kubernetes.helm("uninstall", ProxyRelease.NAME);
     }
+    assertThat(replacements()).containsOnly(1);
+    assertThat(addresses()).doesNotContainAnyElementsOf(addresses);
+    var podEvents =
+        kubernetes.podEvents().stream()
+            .skip(earlierEvents)
+            .filter(event -> event.contains("combined"));
+    assertThat(ChartGuide.restartedPods(podEvents.toList())).hasSameElementsAs(kafka.names());
+    assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
+        .contains(kafka.names())
+        .contains("revision changed from");
+    // Reading nodes is optional and needs a ClusterRole.
+    assertThat(roller.logs()).doesNotContainPattern("Missing permission to (?!get nodes)");
+    assertThat(PodHttp.get(roller.awaitLeader(), RollerRelease.PORT, "/metrics", "").statusCode())
+        .isEqualTo(401);
   }
 
-  /** Also covers the client checks of {@code roll serve}, which need the same expensive setup. */
   @Test
-  void shouldFailOverWithoutRestartingPodTwiceWhenLeaderIsKilled() throws Exception {
-    var verifiedPods = dir.resolve("verified");
-    String[] options = {
-      "--port=0",
-      "--poll-interval=2",
-      "--soak=2s",
-      "--canary=" + Files.writeString(dir.resolve("client.properties"), ""),
-      "--verify-command=echo {pod} >> " + verifiedPods
-    };
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir);
-        var first = harness.startRoller("serve", options);
-        var second = harness.startRoller("serve", options)) {
-      var kubernetes = harness.kubernetes();
-      // The first restart cannot finish while all nodes are cordoned.
-      kubernetes.kubectl("cordon", "node-1", "node-2", "node-3");
-      kubernetes.kubectl(
-          "annotate", "pod", "combined-0", "combined-1", "sluice.dev/restart=new disk");
-      await("a pod has been replaced")
-          .atMost(ROLL_TIMEOUT)
-          .until(() -> creationCounts(harness).contains(2));
-      var leader = harness.leaseHolder().contains("/" + first.pid() + "/") ? first : second;
-      var standby = leader == first ? second : first;
+  void shouldReplaceBrokenPodWhenRevisionIsCorrectedBeforeHalt() throws Exception {
+    roller.apply(kafka, CANARY);
+    var halts = haltMessages();
 
-      leader.signal("KILL");
-      kubernetes.kubectl("uncordon", "node-1", "node-2", "node-3");
+    assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitWaitingContainer("CrashLoopBackOff"));
+    assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> awaitWaitingContainer("ImagePullBackOff"));
 
-      awaitStatus(standby, "idle");
-      harness.pods().awaitReady();
-      assertThat(creationCounts(harness)).containsExactly(2, 2, 1);
-      assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
-          .contains("combined-0", "combined-1", "new disk");
-      assertThat(Files.readAllLines(verifiedPods)).containsOnly("combined-0", "combined-1");
-      var report =
-          new ObjectMapper()
-              .readTree(ProbeResponse.get(standby, "/api/v1/rolls/current").body())
-              .path("report");
-      assertThat(report.at("/batches/0/canary/roundTrips").asLong()).as("%s", report).isPositive();
+    assertThat(haltMessages()).isEqualTo(halts);
+  }
 
-      assertBadRevisionReachesOnePodUntilUndone(harness, standby);
-    }
+  @Test
+  void shouldReplaceBrokenPodWhenRevisionIsCorrectedAfterHalt() throws Exception {
+    roller.apply(kafka, "config: { policy: { restartProgressTimeout: 1m } }");
+
+    assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitHalt("num.io.threads"));
+    assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> awaitHalt("localhost/kafka:tset"));
   }
 
   /** Replication does not reveal this change, and the pods stay ready. */
-  private static void assertBadRevisionReachesOnePodUntilUndone(
-      PodRollTestHarness harness, SluiceProcess roller) {
-    int created = totalCreations(harness);
-    setMaxMessageBytes(harness, 500);
-    harness.pods().updateRevision("two");
-
-    awaitStatus(roller, "halted: ");
-
-    // The status changes before the event is published.
-    var events =
-        await("an event for the halt")
-            .atMost(ROLL_TIMEOUT)
-            .pollInterval(Duration.ofSeconds(1))
-            .until(
-                () ->
-                    harness
-                        .kubernetes()
-                        .kubectl("get", "event", "--field-selector=reason=RollHalted"),
-                output -> output.contains("RollHalted"));
-    assertThat(events)
-        .as(roller::output)
-        .contains("does not serve the canary client.properties", "max message size");
-    assertThat(totalCreations(harness)).isEqualTo(created + 1);
-
-    setMaxMessageBytes(harness, 1_000_000);
-    harness.kubernetes().kubectl("rollout", "undo", "statefulset/combined");
-
-    awaitStatus(roller, "idle");
-
-    assertThat(totalCreations(harness)).as(roller::output).isEqualTo(created + 2);
-    assertThat(harness.pods().names())
-        .allMatch(pod -> harness.pods().isReadyAtRevision(pod, "one"));
-  }
-
-  /** Stands in for the pod template, which the nodes of a local cluster do not read. */
-  private static void setMaxMessageBytes(PodRollTestHarness harness, int bytes) {
-    harness
-        .kafka()
-        .nodes()
-        .forEach(
-            node -> node.updateProperties(Map.of("message.max.bytes", Integer.toString(bytes))));
-  }
-
-  private static int totalCreations(PodRollTestHarness harness) {
-    return creationCounts(harness).stream().mapToInt(Integer::intValue).sum();
-  }
-
-  private static void awaitStatus(SluiceProcess roller, String status) {
-    await("the roller is " + status)
-        .atMost(ROLL_TIMEOUT)
-        .pollInterval(Duration.ofSeconds(1))
-        .untilAsserted(
-            () ->
-                assertThat(ProbeResponse.get(roller, "/readyz").body())
-                    .as(roller::output)
-                    .contains(status));
-  }
-
   @Test
-  void shouldBeLiveButNotReadyWhileKafkaIsDown() throws Exception {
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir)) {
-      harness.kubernetes().kubectl("cordon", "node-1", "node-2", "node-3");
-      harness.kubernetes().kubectl("delete", "pod", "combined-0");
-      try (var roller = harness.startRoller("serve", "--port", "0")) {
-        roller.awaitOutput("Waiting for the cluster: Cannot fetch the cluster ID from ");
-        assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
-        var ready = ProbeResponse.get(roller, "/readyz");
-        assertThat(ready.status()).isEqualTo(503);
-        assertThat(ready.body())
-            .contains("waiting for the cluster: Cannot fetch the cluster ID from ");
-        harness.kubernetes().kubectl("uncordon", "node-1");
-
-        awaitLeaderReady(harness, roller);
+  void shouldHaltAfterOnePodWhenRevisionBreaksCanary() throws Exception {
+    roller.apply(kafka, CANARY);
+    // The checked traffic must keep working, and the canary's topic has no such override.
+    var limit = new ConfigEntry("max.message.bytes", "1000000");
+    for (String topic :
+        JavaClients.getResult(
+            kafka.admin().listTopics(new ListTopicsOptions().listInternal(true)).names())) {
+      if (!topic.contains("canary")) {
+        var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+        var change = List.of(new AlterConfigOp(limit, AlterConfigOp.OpType.SET));
+        JavaClients.getResult(
+            kafka.admin().incrementalAlterConfigs(Map.of(resource, change)).all());
       }
     }
+
+    assertUndoRepairsOnlyBrokenPod(
+        "env: [ { name: SERVER_PROPERTIES, value: message.max.bytes=500 } ]",
+        () -> assertThat(awaitHalt("does not serve the canary")).contains("max message size"));
+  }
+
+  private void assertUndoRepairsOnlyBrokenPod(String badChange, Runnable awaitFailure) {
+    initialCreations = kafka.creationCounts();
+    kafka.patchContainer(badChange);
+    awaitFailure.run();
+    assertThat(replacements()).as(roller::logs).containsExactlyInAnyOrder(1, 0, 0);
+
+    kubernetes.kubectl("rollout", "undo", "statefulset/combined");
+
+    eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(2, 0, 0));
+    awaitIdle();
+    assertThat(replacements()).as(roller::logs).containsExactlyInAnyOrder(2, 0, 0);
   }
 
   @Test
-  void shouldBeLiveButNotReadyWhenWebhookLosesKafka() throws Exception {
-    var certificate = TestCertificateAuthority.create("webhook").issue("webhook");
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir);
-        var roller =
-            harness.startRoller(
-                "serve",
-                "--port=0",
-                "--no-roll",
-                "--webhook-port=0",
-                "--webhook-cert-file=" + certificate.writeCertificateChain(dir.resolve("tls.crt")),
-                "--webhook-key-file=" + certificate.writePrivateKey(dir.resolve("tls.key")))) {
-      roller.awaitOutput("Readiness probe: ");
-      await()
-          .atMost(ROLL_TIMEOUT)
-          .until(() -> ProbeResponse.get(roller, "/readyz").status() == 200);
-
-      harness.kubernetes().kubectl("cordon", "node-1", "node-2", "node-3");
-      harness.kubernetes().kubectl("delete", "pod", "combined-0");
-
-      await()
-          .atMost(ROLL_TIMEOUT)
-          .until(
-              () -> ProbeResponse.get(roller, "/readyz"),
-              ready -> ready.status() == 503 && ready.body().contains("No broker responds"));
-      assertThat(ProbeResponse.get(roller, "/livez").status()).isEqualTo(200);
+  void shouldHaltWhenVolumeIsEmptiedUntilLossIsAcceptedAsEventSays() throws Exception {
+    roller.apply(kafka, CANARY);
+    var topic =
+        new NewTopic("ledger", Map.of(0, List.of(0))).configs(Map.of("min.insync.replicas", "1"));
+    JavaClients.getResult(kafka.admin().createTopics(List.of(topic)).all());
+    try (var producer = new JavaClients(KafkaStatefulSets.PLAINTEXT_SERVERS).producer(Map.of())) {
+      JavaClients.produce(producer, "ledger", 30);
     }
+    // The new pod cannot start while the node is cordoned.
+    kubernetes.kubectl("cordon", NODE);
+    kubernetes.kubectl("annotate", "pod", "combined-0", "sluice.dev/restart=new disk");
+    eventually(() -> assertThat(replacements()).containsExactly(1, 0, 0));
+    kafka.emptyVolume("combined-0");
+    kubernetes.kubectl("annotate", "pod", "combined-1", "sluice.dev/restart=new disk");
+    kubernetes.kubectl("uncordon", NODE);
+
+    String message = awaitHalt("lost its storage");
+    assertThat(replacements()).containsExactly(1, 0, 0);
+    var remedy =
+        Pattern.compile("'kubectl (annotate configmap [^']*waive=[^']*)'").matcher(message);
+    assertThat(remedy.find()).as(message).isTrue();
+    kubernetes.kubectl(remedy.group(1).split(" ", -1));
+
+    eventually(() -> assertThat(replacements()).containsExactly(1, 1, 0));
+    awaitIdle();
+    JavaClients.getResult(kafka.admin().deleteTopics(List.of("ledger")).all());
   }
 
   @Test
-  void shouldBeLiveButNotReadyWhileApiServerDeniesAccess() throws Exception {
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(1), dir)) {
-      harness.kubernetes().kubectl("delete", "rolebindings", "--all");
-      try (var roller = harness.startRoller("serve", "--port", "0")) {
-        roller.awaitOutput("Waiting for the cluster: Missing permission to list ");
-        assertThat(ProbeResponse.get(roller, "/livez").status()).as(roller.output()).isEqualTo(200);
-        assertThat(ProbeResponse.get(roller, "/readyz").status()).isEqualTo(503);
-        harness.grantPermissions();
+  void shouldNeitherEvictNorRestartPodWhileRollerOnHostHoldsLock() throws Exception {
+    roller.apply(kafka, CANARY);
+    var gate = dir.resolve("gate");
 
-        awaitLeaderReady(harness, roller);
+    try (var exec = startBlockingExec(gate)) {
+      await("the command has started")
+          .atMost(TIMEOUT)
+          .until(() -> Files.exists(gate) || exec.exitsWithin(Duration.ZERO));
+      assertThat(gate).as(exec.output()).exists();
+
+      // Every node serves, so nothing but the lock stands in the way.
+      try (var drain = Drain.ofPod(kubernetes, "combined-1")) {
+        drain.awaitDenial("combined-1", ".*\\block\\b");
       }
+      kubernetes.kubectl("uncordon", NODE);
+
+      String leader = roller.awaitLeader().getMetadata().getName();
+      int earlierLog = kubernetes.logs(leader).length();
+      kubernetes.kubectl("annotate", "pod", "combined-1", "sluice.dev/restart=new disk");
+      eventually(
+          () ->
+              assertThat(kubernetes.logs(leader).substring(earlierLog)).contains("holds the lock"));
+      assertThat(replacements()).containsOnly(0);
+
+      Files.delete(gate);
+      assertThat(exec.awaitExit(TIMEOUT)).as(exec.output()).isEqualTo(3);
+    }
+
+    eventually(() -> assertThat(replacements()).containsExactly(0, 1, 0));
+    awaitIdle();
+  }
+
+  /**
+   * Starts {@code sluice roll exec} without a platform. Its command creates the gate, and fails
+   * without touching the node once the gate is deleted.
+   */
+  private static SluiceProcess startBlockingExec(Path gate) throws IOException {
+    return SluiceProcess.start(
+        "roll",
+        "exec",
+        "--bootstrap-server=" + KafkaStatefulSets.PLAINTEXT_SERVERS,
+        "--bootstrap-controller=" + KafkaStatefulSets.CONTROLLER_SERVERS,
+        "--state-dir=" + dir.resolve("state"),
+        "--node=0",
+        "--",
+        "sh",
+        "-c",
+        "touch \"$0\"; while [ -e \"$0\" ]; do sleep 0.1; done; exit 7",
+        gate.toString());
+  }
+
+  /** Returns how often each pod has been replaced in this test. */
+  private List<Integer> replacements() {
+    var counts = kafka.creationCounts();
+    return IntStream.range(0, counts.size())
+        .mapToObj(i -> counts.get(i) - initialCreations.get(i))
+        .toList();
+  }
+
+  private static List<String> addresses() {
+    return kafka.awaitReady().stream().map(pod -> pod.getStatus().getPodIP()).toList();
+  }
+
+  private static void awaitWaitingContainer(String reason) {
+    eventually(
+        () ->
+            assertThat(kubernetes.client().pods().withLabel("app", "kafka").list().getItems())
+                .flatMap(pod -> pod.getStatus().getContainerStatuses())
+                .map(container -> container.getState().getWaiting())
+                .anyMatch(waiting -> waiting != null && reason.equals(waiting.getReason())));
+  }
+
+  /** Waits until the roller has halted, and returns the Event's message that has the text. */
+  private static String awaitHalt(String text) {
+    eventually(() -> assertThat(roller.get("/readyz")).contains("halted: "));
+    eventually(() -> assertThat(haltMessages()).anyMatch(message -> message.contains(text)));
+    return haltMessages().stream()
+        .filter(message -> message.contains(text))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private static List<String> haltMessages() {
+    return kubernetes
+        .client()
+        .v1()
+        .events()
+        .withField("reason", "RollHalted")
+        .list()
+        .getItems()
+        .stream()
+        .map(Event::getMessage)
+        .toList();
+  }
+
+  private static void awaitIdle() {
+    kafka.awaitReady();
+    eventually(() -> assertThat(roller.get("/readyz")).contains("idle"));
+  }
+
+  private static void eventually(ThrowingRunnable assertion) {
+    try {
+      await().atMost(TIMEOUT).pollInterval(Duration.ofSeconds(1)).untilAsserted(assertion);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(
+          e.getMessage() + "\n" + roller.logs() + kubernetes.describePods(), e);
     }
   }
 
-  /** Every broker has the only replica of one partition, so the restart order does not matter. */
-  @Test
-  void shouldHaltWhenPodComesBackWithEmptyVolume() throws Exception {
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.isolated(1, 3), dir)) {
-      var pods = harness.pods();
-      var brokers = List.of("broker-0", "broker-1", "broker-2");
-      var clients = new JavaClients(harness.kafka().bootstrapServers());
-      try (var admin = clients.admin();
-          var producer = clients.producer(Map.of())) {
-        var topic =
-            new NewTopic("ledger", Map.of(0, List.of(1), 1, List.of(2), 2, List.of(3)))
-                .configs(Map.of("min.insync.replicas", "1"));
-        JavaClients.getResult(admin.createTopics(List.of(topic)).all());
-        JavaClients.awaitTopicOnAllBrokers(admin, "ledger");
-        for (int i = 0; i < 30; i++) {
-          producer.send(new ProducerRecord<>("ledger", i % 3, "key", "value")).get();
-        }
-      }
-      var replaced = new AtomicBoolean();
-      harness
-          .kubernetes()
-          .registerImage(
-              "kafka",
-              launch -> {
-                if (!replaced.getAndSet(true)) {
-                  pods.replaceVolume(launch.podName());
-                }
-                return PodImages.kafka(pods::nodeOf).start(launch);
-              });
-      harness.kubernetes().kubectl("annotate", "statefulset", "broker", "sluice.dev/restart=test");
-
-      String message = rollUntilHalted(harness);
-
-      var restarted =
-          pods.names().stream().filter(pod -> harness.kubernetes().creationCount(pod) > 1).toList();
-      assertThat(restarted).hasSize(1);
-      assertThat(totalCreations(harness)).isEqualTo(pods.names().size() + 1);
-      assertThat(message)
-          .contains("lost its storage", "ledger-" + brokers.indexOf(restarted.getFirst()));
-    }
-  }
-
-  /** Each revision replaces the pod that the previous one broke, so no other node stops. */
-  @Test
-  void shouldHaltWithOneNodeDownWhenPodFailsToStart() throws Exception {
-    try (var harness = PodRollTestHarness.start(LocalClusterConfig.combined(3), dir)) {
-      harness.addPolicy("restartProgressTimeout", "5s");
-      harness.kubernetes().registerImage("shell", Image.ofEntryPoint(Path.of("/bin/sh")));
-
-      assertHalts(
-          harness,
-          """
-          image: shell, terminationMessagePolicy: FallbackToLogsOnError,
-            args: [ -c, "echo log.dirs is not writable; exit 1" ]\
-          """,
-          "log.dirs is not writable");
-      assertHalts(harness, "image: missing", "(ImagePullBackOff): Back-off pulling image");
-      assertHalts(
-          harness,
-          "resources: { requests: { memory: 1Pi } }",
-          "0/3 nodes are available: 3 Insufficient memory.");
-    }
-  }
-
-  private static void assertHalts(PodRollTestHarness harness, String container, String reason) {
-    harness
-        .pods()
-        .patchTemplate("{ spec: { containers: [ { name: kafka, " + container + " } ] } }");
-    // On a slow machine, the roll times out before the new pod has failed. The next one says why.
-    await()
-        .atMost(ROLL_TIMEOUT)
-        .until(() -> rollUntilHalted(harness), message -> message.contains(reason));
-    assertThat(harness.kafka().statuses()).filteredOn(status -> !status.alive()).hasSize(1);
-    assertThat(creationCounts(harness)).filteredOn(count -> count > 1).hasSize(1);
-  }
-
-  private static String rollUntilHalted(PodRollTestHarness harness) throws Exception {
-    try (var roll = harness.startRoller("run", "-o", "json")) {
-      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
-      return RollTestHarness.result(roll).path("result").path("message").asText();
-    }
-  }
-
-  private static void awaitLeaderReady(PodRollTestHarness harness, SluiceProcess roller) {
-    await("the roller is the leader and ready")
-        .atMost(ROLL_TIMEOUT)
-        .untilAsserted(
-            () -> {
-              assertThat(harness.leaseHolder()).as(roller.output()).isNotEmpty();
-              assertThat(ProbeResponse.get(roller, "/readyz").status())
-                  .as(roller.output())
-                  .isEqualTo(200);
-            });
-  }
-
-  /** A response from a health endpoint of {@code sluice roll serve}. */
-  private record ProbeResponse(int status, String body) {
-
-    private static final Pattern ADDRESS = Pattern.compile("Readiness probe: (http://\\S+)/readyz");
-
-    static ProbeResponse get(SluiceProcess roller, String path) throws Exception {
-      var address = ADDRESS.matcher(roller.output());
-      assertThat(address.find()).as(roller.output()).isTrue();
-      try (var http = HttpClient.newHttpClient()) {
-        var response =
-            http.send(
-                HttpRequest.newBuilder(URI.create(address.group(1) + path)).build(),
-                BodyHandlers.ofString());
-        return new ProbeResponse(response.statusCode(), response.body());
-      }
-    }
-  }
-
-  private static List<Integer> creationCounts(PodRollTestHarness harness) {
-    return harness.pods().names().stream().map(harness.kubernetes()::creationCount).toList();
-  }
-
-  private static void setDisruptionBudget(PodRollTestHarness harness, int maxUnavailable) {
-    harness
-        .kubernetes()
-        .apply(
-            """
-            apiVersion: policy/v1
-            kind: PodDisruptionBudget
-            metadata: { name: kafka }
-            spec: { maxUnavailable: %d, selector: { matchLabels: { app: kafka } } }
-            """
-                .formatted(maxUnavailable));
+  private static void setDisruptionBudget(int maxUnavailable) {
+    kubernetes.apply(
+        """
+        apiVersion: policy/v1
+        kind: PodDisruptionBudget
+        metadata: { name: kafka }
+        spec: { maxUnavailable: %d, selector: { matchLabels: { app: kafka } } }
+        """
+            .formatted(maxUnavailable));
   }
 }

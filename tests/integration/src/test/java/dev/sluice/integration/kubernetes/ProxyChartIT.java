@@ -1,340 +1,82 @@
 package dev.sluice.integration.kubernetes;
 
-import static dev.sluice.kubernetes.HelmChart.PROXY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.integration.docs.GuidePage;
+import dev.sluice.integration.docs.GuideShell;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaStatefulSets;
-import dev.sluice.integration.fixture.LoopbackResolverProvider;
-import dev.sluice.integration.fixture.MinIsrMonitor;
-import dev.sluice.integration.fixture.PodImages;
-import dev.sluice.integration.fixture.PodRollTestHarness;
-import dev.sluice.integration.fixture.SharedClusterExtension;
-import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
-import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import io.fabric8.kubernetes.api.model.Pod;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManagerFactory;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.InvalidRecordException;
-import org.apache.kafka.common.Node;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Installs the charts on a real API server, in a namespace that enforces the restricted Pod
- * Security Standard, and runs the pods that they define.
+ * Runs the proxy's chart in a namespace that enforces the restricted Pod Security Standard. The
+ * tests share a Kafka cluster.
  */
 @RequiresKubernetes
-@Tag("integration")
-@ExtendWith(SharedClusterExtension.class)
 class ProxyChartIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(8);
   private static final String POD_SECURITY = "pod-security.kubernetes.io/enforce";
-  private static final String PROXY_HOST = "sluice-proxy.kafka.svc";
-  private static final String TOKEN = "secret-token";
+  private static final String GUIDE = "docs/proxy/kubernetes-secrets.md";
+  private static final String ROLL_BACK = "--rollback-on-failure";
+  private static final int LARGE_RECORD_BYTES = 8_000_000;
+  private static final int LARGE_RECORDS = 30;
+  private static final int LARGE_RECORD_CLIENTS = 4;
+
+  private static TestKubernetes kubernetes;
+  private static KafkaStatefulSets kafka;
 
   @TempDir private Path dir;
-  private TestKubernetes kubernetes;
 
-  @BeforeEach
-  void setUp() throws Exception {
-    kubernetes = TestKubernetes.start(3);
-    kubernetes.registerImage("sluice", PodImages.sluice());
-  }
-
-  @AfterEach
-  void tearDown() {
-    try (var _ = kubernetes) {
-      relaxPodSecurity();
-    }
-  }
-
-  @Test
-  void shouldProxyWithDefaultValuesAndReloadOnUpgrade(LocalCluster kafka) throws Exception {
-    enforcePodSecurity();
-    var values = "bootstrapServers: '%s'\n".formatted(kafka.bootstrapServers());
-    assertThat(helm("install", values)).contains("kafka: " + PROXY_HOST + ":9192");
-    var topic = new JavaClients(kafka.bootstrapServers()).createTopic();
-    var pods = awaitProxyPods();
-    var clients = exposeProxy(PROXY_HOST);
-
-    try (var admin = clients.admin();
-        var producer = clients.producer(Map.of());
-        var consumer = clients.consumer(topic, Map.of())) {
-      assertThat(JavaClients.getResult(admin.describeCluster().nodes()))
-          .extracting(Node::host)
-          .containsOnly(PROXY_HOST);
-      JavaClients.produce(producer, topic, 30);
-      consumer.subscribe(List.of(topic));
-      assertThat(JavaClients.consume(consumer, 30)).hasSize(30).doesNotHaveDuplicates();
-
-      helm(
-          "upgrade",
-          values
-              + """
-              config:
-                filterDefinitions: [ { name: keys, type: ProduceValidation, config: { keyRequired: true } } ]
-                defaultFilters: [ keys ]
-              """);
-
-      for (var pod : pods) {
-        await("the pod has reloaded")
-            .atMost(TIMEOUT)
-            .untilAsserted(
-                () ->
-                    assertThat(get(pod, 9190, "/api/v1/reloads/last", "").body())
-                        .contains("\"applied\""));
-      }
-      assertThatThrownBy(() -> producer.send(new ProducerRecord<>(topic, "no key")).get())
-          .hasCauseInstanceOf(InvalidRecordException.class);
-    }
-    var upgraded = awaitProxyPods();
-    assertThat(names(upgraded)).isEqualTo(names(pods));
-    assertThat(upgraded)
-        .allMatch(pod -> pod.getStatus().getContainerStatuses().getFirst().getRestartCount() == 0);
-  }
-
-  @Test
-  @Tag("acceptance")
-  void shouldServeTlsFromSecretAndReplacePodsForStartupSetting() throws Exception {
-    try (var kafka = LocalCluster.start(LocalClusterConfig.combined(1))) {
-      assertServesTlsAndReplacesPods(kafka);
-    }
-  }
-
-  private void assertServesTlsAndReplacesPods(LocalCluster kafka) throws Exception {
-    enforcePodSecurity();
-    var authority = TestCertificateAuthority.create("ca");
-    var certificate = authority.issue("proxy", "dns:orders.example");
-    kubernetes.kubectl(
-        "create",
-        "secret",
-        "tls",
-        "proxy-tls",
-        "--cert=" + certificate.writeCertificateChain(dir.resolve("tls.crt")),
-        "--key=" + certificate.writePrivateKey(dir.resolve("tls.key")));
-    createTokenSecret();
-    var values =
-        """
-        tokenSecret: api
-        secretMounts: { tls: proxy-tls }
-        config:
-          shutdown: { delay: 1s }
-          network: { proxy: { shutdownTimeout: 2m, workerThreadCount: %d } }
-          virtualClusters:
-            - name: orders
-              drainTimeout: 1m
-              targetCluster: { bootstrapServers: "%s" }
-              gateways:
-                - name: service
-                  portIdentifiesNode:
-                    bootstrapAddress: orders.example:9192
-                    bindAddress: 0.0.0.0
-                    nodeIdRanges: [ { name: brokers, start: 0, end: 5 } ]
-                  tls:
-                    key:
-                      certificateFile: /etc/sluice/secrets/tls/tls.crt
-                      privateKeyFile: /etc/sluice/secrets/tls/tls.key
-        """;
-    helm("install", values.formatted(2, kafka.bootstrapServers()));
-    var pods = awaitProxyPods();
-    assertRequiresToken(pods.getFirst(), 9190);
-    var topic = new JavaClients(kafka.bootstrapServers()).createTopic(3, 1);
-    var clients = exposeProxy("orders.example");
-    Map<String, Object> tls =
-        Map.of(
-            "security.protocol", "SSL",
-            "ssl.truststore.type", "PEM",
-            "ssl.truststore.location",
-                authority.root().writeCertificateChain(dir.resolve("ca.crt")).toString());
-
-    try (var producer = clients.producer(tls);
-        var consumer = clients.consumer(topic, tls)) {
-      JavaClients.produce(producer, topic, 30);
-      helm("upgrade", values.formatted(1, kafka.bootstrapServers()));
-      // The chart pauses the rollout for the whole shutdown timeout after each pod.
-      String name = PROXY.chartName();
-      kubernetes.kubectl("patch", "deployment", name, "-p", "spec: { minReadySeconds: 0 }");
-      kubernetes.kubectl("rollout", "status", "deployment", name);
-
-      assertThat(names(awaitProxyPods())).doesNotContainAnyElementsOf(names(pods));
-      assertThat(names(pods))
-          .allSatisfy(pod -> assertThat(kubernetes.logs(pod)).contains("Drained virtual cluster"));
-      JavaClients.produce(producer, topic, 30);
-      consumer.subscribe(List.of(topic));
-      assertThat(JavaClients.consume(consumer, 60)).hasSize(60);
-    }
-  }
-
-  @Test
-  void shouldRollAndEvictKafkaPodsWithoutDroppingBelowMinIsr() throws Exception {
-    try (var kafka = LocalCluster.start(LocalClusterConfig.combined(3))) {
-      var kafkaPods = KafkaStatefulSets.create(kubernetes, kafka);
-      new JavaClients(kafka.bootstrapServers()).createTopic();
-      String roller = installRoller(kafka, kafkaPods);
-
-      try (var monitor = new MinIsrMonitor(kafka)) {
-        kafkaPods.updateRevision("two");
-        await("the roller has replaced every pod")
-            .atMost(TIMEOUT)
-            .pollInterval(Duration.ofMillis(500))
-            .untilAsserted(
-                () ->
-                    assertThat(kafkaPods.names())
-                        .as(() -> kubernetes.logs(roller))
-                        .allMatch(pod -> kafkaPods.isReadyAtRevision(pod, "two")));
-        assertThat(kafkaPods.names()).extracting(kubernetes::creationCount).containsOnly(2);
-        assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
-            .contains(kafkaPods.names())
-            .contains("revision changed from");
-
-        // The first evicted pod stays down for as long as all nodes are cordoned.
-        kubernetes.kubectl("cordon", "node-1", "node-2", "node-3");
-        try (var first = Drain.ofPod(kubernetes, "combined-0")) {
-          first.awaitSuccess();
-        }
-        try (var second = Drain.ofPod(kubernetes, "combined-1")) {
-          second.awaitDenial("combined-1", ".*is needed");
-          assertThat(kafkaPods.nodeOf("combined-1").isAlive()).isTrue();
-          kubernetes.kubectl("uncordon", "node-1", "node-2", "node-3");
-          second.awaitSuccess();
-          assertThat(second.output()).contains("pod/combined-1 evicted");
-        }
-
-        int polls = monitor.pollCount();
-        await("a new sample of the ISRs")
-            .atMost(TIMEOUT)
-            .until(() -> monitor.pollCount() > polls + 1);
-        assertThat(monitor.underMinIsrPartitions()).as(() -> kubernetes.logs(roller)).isEmpty();
-      }
-      // Reading nodes is optional and needs a ClusterRole.
-      assertThat(kubernetes.logs(roller))
-          .doesNotContainPattern("Missing permission to (?!get nodes)");
-    }
-  }
-
-  @Test
-  @Tag("acceptance")
-  void shouldNeitherEvictNorRestartPodWhileRollerOnHostHoldsLock() throws Exception {
-    try (var kafka = LocalCluster.start(LocalClusterConfig.combined(3))) {
-      var kafkaPods = KafkaStatefulSets.create(kubernetes, kafka);
-      String roller = installRoller(kafka, kafkaPods);
-      var gate = dir.resolve("gate");
-
-      try (var exec = startBlockingExec(kafka, kafkaPods.nodeOf("combined-0").id(), gate)) {
-        await("the command has started")
-            .atMost(TIMEOUT)
-            .until(() -> Files.exists(gate) || exec.exitsWithin(Duration.ZERO));
-        assertThat(gate).as(exec.output()).exists();
-
-        // Every node serves, so nothing but the lock stands in the way.
-        try (var drain = Drain.ofPod(kubernetes, "combined-1")) {
-          drain.awaitDenial("combined-1", ".*\\block\\b");
-        }
-        kubernetes.kubectl("uncordon", "node-1", "node-2", "node-3");
-
-        int earlierLog = kubernetes.logs(roller).length();
-        kubernetes.kubectl("annotate", "pod", "combined-1", "sluice.dev/restart=new disk");
-        await("the roller has found the lock")
-            .atMost(TIMEOUT)
-            .untilAsserted(
-                () ->
-                    assertThat(kubernetes.logs(roller).substring(earlierLog))
-                        .contains("holds the lock"));
-        assertThat(kafkaPods.names()).extracting(kubernetes::creationCount).containsOnly(1);
-        assertThat(kafka.statuses()).allMatch(node -> node.alive());
-
-        Files.delete(gate);
-        assertThat(exec.awaitExit(TIMEOUT)).as(exec.output()).isEqualTo(3);
-      }
-
-      await("the roller has replaced the pod")
-          .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(kafkaPods.names())
-                      .as(() -> kubernetes.logs(roller))
-                      .extracting(kubernetes::creationCount)
-                      .containsExactly(1, 2, 1));
-      kafkaPods.awaitReady();
-    }
-  }
-
-  /**
-   * Starts {@code sluice roll exec} without a platform. Its command creates the gate, and fails
-   * without touching the node once the gate is deleted.
-   */
-  private SluiceProcess startBlockingExec(LocalCluster kafka, int nodeId, Path gate)
-      throws IOException {
-    return SluiceProcess.start(
-        "roll",
-        "exec",
-        "--bootstrap-server=" + kafka.bootstrapServers(),
-        "--bootstrap-controller=" + kafka.controllerBootstrapServers(),
-        "--state-dir=" + dir.resolve("state"),
-        "--node=" + nodeId,
-        "--",
-        "sh",
-        "-c",
-        "touch \"$0\"; while [ -e \"$0\" ]; do sleep 0.1; done; exit 7",
-        gate.toString());
-  }
-
-  /** Installs one replica that rolls and serves the webhook, and returns the name of its pod. */
-  private String installRoller(LocalCluster kafka, KafkaStatefulSets kafkaPods) throws Exception {
-    createTokenSecret();
-    kubernetes.kubectl(
-        "create", "secret", "generic", "client", "--from-literal=properties=client.id=roller");
-    enforcePodSecurity();
-    var values =
-        """
-        tokenSecret: api
-        secretMounts: { kafka: client }
-        config:
-          platform: { kubernetes: { pods: %s } }
-          kafka:
-            bootstrapServers: "%s"
-            bootstrapControllers: "%s"
-            propertiesFile: /etc/sluice/secrets/kafka/properties
-        """
-            .formatted(
-                kafkaPods.rollConfigPods(),
-                kafka.bootstrapServers(),
-                kafka.controllerBootstrapServers());
-    RollerRelease.install(kubernetes, dir, 1, values + PodRollTestHarness.POLICY.indent(2));
-    var pod = kubernetes.awaitReadyPods(RollerRelease.SELECTOR, 1).getFirst();
-    assertRequiresToken(pod, 9191);
-    // The Kafka pods have no security context.
-    relaxPodSecurity();
-    return pod.getMetadata().getName();
-  }
-
-  private String helm(String command, String values) throws Exception {
-    var file = Files.writeString(dir.resolve("values.yaml"), values);
-    return kubernetes.helm(command, PROXY.chartName(), PROXY.dir().toString(), "--values=" + file);
-  }
-
-  private void enforcePodSecurity() {
+  @BeforeAll
+  static void startKafka() throws Exception {
+    kubernetes = new TestKubernetes();
+    kafka = KafkaStatefulSets.combined(kubernetes, 3);
     kubernetes.kubectl("label", "namespace", "kafka", POD_SECURITY + "=restricted");
     await("a pod without a security context is rejected")
         .atMost(TIMEOUT)
@@ -342,45 +84,310 @@ class ProxyChartIT {
         .untilAsserted(
             () ->
                 assertThatThrownBy(
-                        () -> kubernetes.kubectl("run", "a", "--image=pause", "--dry-run=server"))
+                        () -> kubernetes.kubectl("run", "a", "--image=a", "--dry-run=server"))
                     .hasMessageContaining("violates PodSecurity"));
   }
 
-  private void relaxPodSecurity() {
-    kubernetes.kubectl("label", "namespace", "kafka", POD_SECURITY + "-");
-  }
-
-  private void createTokenSecret() {
-    kubernetes.kubectl("create", "secret", "generic", "api", "--from-literal=token=" + TOKEN);
-  }
-
-  private List<Pod> awaitProxyPods() {
-    return kubernetes.awaitReadyPods("app.kubernetes.io/name=" + PROXY.chartName(), 2);
-  }
-
-  private JavaClients exposeProxy(String host) throws Exception {
-    LoopbackResolverProvider.register(host, kubernetes.exposeService(PROXY.chartName()));
-    return new JavaClients(host + ":9192");
-  }
-
-  private static List<String> names(List<Pod> pods) {
-    return pods.stream().map(pod -> pod.getMetadata().getName()).toList();
-  }
-
-  private static void assertRequiresToken(Pod pod, int port) throws Exception {
-    assertThat(get(pod, port, "/metrics", "").statusCode()).isEqualTo(401);
-    assertThat(get(pod, port, "/metrics", TOKEN).statusCode()).isEqualTo(200);
-  }
-
-  private static HttpResponse<String> get(Pod pod, int port, String path, String token)
-      throws Exception {
-    var uri = URI.create("http://%s:%d%s".formatted(pod.getStatus().getPodIP(), port, path));
-    var request = HttpRequest.newBuilder(uri).timeout(TIMEOUT);
-    if (!token.isEmpty()) {
-      request.header("Authorization", "Bearer " + token);
+  @AfterAll
+  static void deleteKafka() throws IOException {
+    try (var _ = kubernetes;
+        var _ = kafka) {
+      kubernetes.kubectl("label", "namespace", "kafka", POD_SECURITY + "-");
     }
-    try (var client = HttpClient.newHttpClient()) {
-      return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  @AfterEach
+  void uninstall() {
+    kubernetes.helm("uninstall", ProxyRelease.NAME, "--ignore-not-found");
+    kubernetes.kubectl(
+        "delete",
+        "pod",
+        "-l",
+        "app.kubernetes.io/instance=" + ProxyRelease.NAME,
+        "--grace-period=1");
+  }
+
+  @Test
+  void shouldKeepConnectionsInAcceptedUpgradeAndRollBackRejectedOnes() throws Exception {
+    assertThat(kubernetes.helm(ProxyRelease.upgrade()))
+        .contains("kafka: " + ProxyRelease.BOOTSTRAP_SERVERS);
+    var pods = ProxyRelease.restartCounts(kubernetes);
+
+    try (var traffic = CheckedTraffic.start(ProxyRelease.BOOTSTRAP_SERVERS, Map.of())) {
+      // No new pod could start with these. The second would also replace the running pods.
+      String typo = "--set=bootstrapServers=kafak:9092";
+      assertThat(failUpgrade(typo, ROLL_BACK))
+          .contains("Cannot resolve bootstrap server kafak:9092");
+      assertThat(failUpgrade(typo, "--set=config.shutdown.delay=5s"))
+          .contains("Cannot resolve bootstrap server kafak:9092");
+
+      kubernetes.helm(
+          ProxyRelease.upgrade(
+              "--set-json=config.filterDefinitions=[{\"name\":\"keys\",\"type\":\"ProduceValidation\",\"config\":{\"keyRequired\":true}}]",
+              "--set=config.defaultFilters={keys}"));
+
+      assertRejectsRecordsWithoutKey();
+      traffic.assertNoImpact();
+    }
+    assertThat(ProxyRelease.restartCounts(kubernetes)).isEqualTo(pods);
+  }
+
+  /** Also shows that the image has the native library of every codec. */
+  private static void assertRejectsRecordsWithoutKey() throws Exception {
+    String topic = new JavaClients(KafkaStatefulSets.PLAINTEXT_SERVERS).createTopic();
+    for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
+      try (var producer =
+          new JavaClients(ProxyRelease.BOOTSTRAP_SERVERS)
+              .producer(Map.of("compression.type", codec))) {
+        JavaClients.produce(producer, topic, 10);
+        assertThatThrownBy(() -> producer.send(new ProducerRecord<>(topic, "no key")).get())
+            .as(codec)
+            .hasCauseInstanceOf(InvalidRecordException.class);
+      }
+    }
+  }
+
+  private static String failUpgrade(String... options) {
+    try (var helm = kubernetes.startHelm(ProxyRelease.upgrade(options))) {
+      assertThat(helm.awaitExit(TIMEOUT)).as(helm::output).isNotZero();
+      System.out.println(helm.output());
+      return helm.output();
+    }
+  }
+
+  @Test
+  void shouldServeLargeRecordsAtFullSpeedWithinMemoryLimit() throws Exception {
+    kubernetes.helm(ProxyRelease.upgrade());
+    var pods = ProxyRelease.restartCounts(kubernetes);
+    var topic =
+        new NewTopic("large", LARGE_RECORD_CLIENTS, (short) 1)
+            .configs(Map.of("max.message.bytes", "10000000", "min.insync.replicas", "1"));
+    JavaClients.getResult(kafka.admin().createTopics(List.of(topic)).all());
+    JavaClients.awaitTopicOnAllBrokers(kafka.admin(), topic.name());
+
+    var clients = new ArrayList<Callable<Boolean>>();
+    for (int i = 0; i < LARGE_RECORD_CLIENTS; i++) {
+      int partition = i;
+      clients.add(() -> produceLargeRecords(topic.name(), partition));
+      clients.add(() -> consumeLargeRecords(topic.name(), "large-" + partition));
+    }
+    try (var executor = Executors.newCachedThreadPool()) {
+      for (var client : executor.invokeAll(clients, TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+        assertThat(client.get()).isTrue();
+      }
+    }
+
+    assertThat(ProxyRelease.restartCounts(kubernetes)).isEqualTo(pods);
+    assertThat(pods.keySet()).map(kubernetes::logs).noneMatch(log -> log.contains("OutOfMemory"));
+    JavaClients.getResult(kafka.admin().deleteTopics(List.of(topic.name())).all());
+  }
+
+  private static boolean produceLargeRecords(String topic, int partition) throws Exception {
+    Map<String, Object> config =
+        Map.of("bootstrap.servers", ProxyRelease.BOOTSTRAP_SERVERS, "max.request.size", 10_000_000);
+    try (var producer =
+        new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+      var results = new ArrayList<Future<RecordMetadata>>();
+      for (int offset = 0; offset < LARGE_RECORDS; offset++) {
+        results.add(
+            producer.send(
+                new ProducerRecord<>(topic, partition, null, largeValue(partition, offset))));
+      }
+      for (var result : results) {
+        result.get();
+      }
+    }
+    return true;
+  }
+
+  /** Returns whether a group of its own has read every record with the value for its offset. */
+  private static boolean consumeLargeRecords(String topic, String group) {
+    Map<String, Object> config =
+        Map.of(
+            "bootstrap.servers",
+            ProxyRelease.BOOTSTRAP_SERVERS,
+            "group.id",
+            group,
+            "auto.offset.reset",
+            "earliest",
+            "max.partition.fetch.bytes",
+            3 * LARGE_RECORD_BYTES);
+    try (var consumer =
+        new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+      consumer.subscribe(List.of(topic));
+      var unread = new HashSet<List<Long>>();
+      for (long partition = 0; partition < LARGE_RECORD_CLIENTS; partition++) {
+        for (long offset = 0; offset < LARGE_RECORDS; offset++) {
+          unread.add(List.of(partition, offset));
+        }
+      }
+      while (!unread.isEmpty()) {
+        for (var record : consumer.poll(Duration.ofSeconds(1))) {
+          if (!unread.remove(List.of((long) record.partition(), record.offset()))
+              || !Arrays.equals(record.value(), largeValue(record.partition(), record.offset()))) {
+            return false;
+          }
+        }
+      }
+      return true;
+    }
+  }
+
+  private static byte[] largeValue(int partition, long offset) {
+    var value = new byte[LARGE_RECORD_BYTES];
+    Arrays.fill(value, (byte) (partition * LARGE_RECORDS + offset));
+    return value;
+  }
+
+  @Test
+  void shouldInstallAndRotateSecretsAsGuideSays() throws Exception {
+    var ca = TestCertificateAuthority.create("proxy");
+    issueCertificate(ca, "first");
+    Files.writeString(dir.resolve("kafka-ca.pem"), kafka.caCertificate());
+    for (String user : List.of("discovery", "orders-1")) {
+      Files.writeString(dir.resolve(user + ".properties"), kafka.clientProperties(user));
+    }
+    var guide = new ProxyGuide();
+    guide.runUntil("helm install");
+    var pods = ProxyRelease.restartCounts(kubernetes);
+    var alice = KafkaStatefulSets.clientConfig("alice", "secret", ca.root().toPem());
+
+    try (var traffic = CheckedTraffic.start(ProxyRelease.BOOTSTRAP_SERVERS, alice)) {
+      issueCertificate(ca, "renewed");
+      guide.runUntil("kubectl create secret tls");
+      for (var pod : ProxyRelease.awaitReadyPods(kubernetes)) {
+        await()
+            .atMost(TIMEOUT)
+            .pollInterval(Duration.ofSeconds(1))
+            .until(() -> certificateSubject(pod, ca), "CN=renewed"::equals);
+      }
+
+      // A new pod would start with a mistyped password, so only the running pods reject it.
+      String login = kafka.clientProperties("orders-2");
+      Files.writeString(dir.resolve("orders-2.properties"), login.replace("secret", "secrte"));
+      guide.editValues("orders-1.properties", "orders-2.properties");
+      String replaceSecret = guide.commands.remove();
+      String upgrade = guide.commands.remove();
+      guide.shell.runSuccessfully(replaceSecret);
+      String output = guide.shell.run(upgrade + " || echo The upgrade failed");
+      System.out.println(output);
+      assertThat(output)
+          .contains(
+              "rejected the configuration",
+              "orders-2.properties",
+              "rolled back",
+              "The upgrade failed")
+          .doesNotContain("secrte");
+      assertThat(kubernetes.kubectl("get", "configmap", ProxyRelease.NAME, "-o", "yaml"))
+          .contains("orders-1.properties");
+
+      Files.writeString(dir.resolve("orders-2.properties"), login);
+      guide.shell.runSuccessfully(replaceSecret);
+      guide.shell.runSuccessfully(upgrade);
+      revokeAcls("orders-1");
+      traffic.assertNoImpact();
+    }
+    assertThat(ProxyRelease.restartCounts(kubernetes)).isEqualTo(pods);
+
+    guide.editValues("users: [ alice ]", "users: [ alice, alice-next ]");
+    guide.runUntil("helm upgrade");
+    var aliceNext = KafkaStatefulSets.clientConfig("alice-next", "secret", ca.root().toPem());
+    try (var traffic = CheckedTraffic.start(ProxyRelease.BOOTSTRAP_SERVERS, aliceNext)) {
+      guide.runUntil("kubectl create secret generic orders-users");
+      await().atMost(TIMEOUT).pollInterval(Duration.ofSeconds(1)).until(() -> isRefused(alice));
+
+      // The hook reaches the new pods only with the new token.
+      guide.runUntil("kubectl create secret generic sluice-token");
+      guide.editValues("config:\n", "config:\n  shutdown: { delay: 5s }\n");
+      guide.shell.runSuccessfully(guide.lastUpgrade);
+
+      assertThat(ProxyRelease.restartCounts(kubernetes))
+          .doesNotContainKeys(pods.keySet().toArray(String[]::new));
+      assertThat(pods.keySet())
+          .map(kubernetes::logs)
+          .allMatch(log -> log.contains("Drained virtual cluster"));
+      traffic.assertNoWorseThanBrokerRestart();
+    }
+    assertThat(guide.commands).isEmpty();
+  }
+
+  /** The commands and the values of the guide. */
+  private final class ProxyGuide {
+
+    final GuideShell shell = GuideShell.create(dir).withEnv("HOME", dir.toString());
+    final Queue<String> commands = new ArrayDeque<>();
+    String lastUpgrade = "";
+
+    ProxyGuide() throws IOException {
+      GuidePage.read(GUIDE).examples().forEach(example -> commands.add(example.command()));
+      Files.createSymbolicLink(dir.resolve("deploy"), Path.of("../../deploy").toRealPath());
+      String page = Files.readString(Path.of("../..", GUIDE));
+      Files.writeString(
+          dir.resolve("values.yaml"),
+          page.split("```yaml illustration", -1)[1].split("```", -1)[0]);
+      editValues(
+          "image: { repository: registry.example.com/sluice, tag: 0.1.0 }",
+          "image: { repository: localhost/sluice, tag: test }\nresources: { requests: { cpu: 100m } }");
+    }
+
+    void editValues(String before, String after) throws IOException {
+      String values = Files.readString(dir.resolve("values.yaml"));
+      assertThat(values).contains(before);
+      Files.writeString(dir.resolve("values.yaml"), values.replace(before, after));
+    }
+
+    /** Runs the next commands, up to and including the first that has the prefix. */
+    void runUntil(String prefix) throws Exception {
+      String command;
+      do {
+        command = commands.remove();
+        shell.runSuccessfully(
+            command.startsWith("sluice users add") ? "echo secret | " + command : command);
+        if (command.startsWith("helm upgrade")) {
+          lastUpgrade = command;
+        }
+      } while (!command.startsWith(prefix));
+    }
+  }
+
+  private void issueCertificate(TestCertificateAuthority ca, String name) {
+    var certificate = ca.issue(name, "dns:" + ProxyRelease.HOST);
+    certificate.writeCertificateChain(dir.resolve("tls.crt"));
+    certificate.writePrivateKey(dir.resolve("tls.key"));
+  }
+
+  private static String certificateSubject(Pod pod, TestCertificateAuthority ca) throws Exception {
+    var trusted = KeyStore.getInstance("PKCS12");
+    trusted.load(null, null);
+    trusted.setCertificateEntry("ca", ca.root().chain().getFirst());
+    var trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(trusted);
+    var context = SSLContext.getInstance("TLS");
+    context.init(null, trust.getTrustManagers(), null);
+    try (var socket =
+        (SSLSocket) context.getSocketFactory().createSocket(pod.getStatus().getPodIP(), 9192)) {
+      return socket.getSession().getPeerPrincipal().getName();
+    }
+  }
+
+  private static void revokeAcls(String user) throws Exception {
+    var entries =
+        new AccessControlEntryFilter("User:" + user, null, AclOperation.ANY, AclPermissionType.ANY);
+    JavaClients.getResult(
+        kafka
+            .admin()
+            .deleteAcls(List.of(new AclBindingFilter(ResourcePatternFilter.ANY, entries)))
+            .all());
+  }
+
+  private static boolean isRefused(Map<String, String> credentials) throws InterruptedException {
+    try (var admin =
+        Admin.create(
+            new JavaClients(ProxyRelease.BOOTSTRAP_SERVERS).config(Map.copyOf(credentials)))) {
+      admin.describeCluster().clusterId().get();
+      return false;
+    } catch (ExecutionException e) {
+      return e.getCause() instanceof SaslAuthenticationException;
     }
   }
 }

@@ -1,56 +1,137 @@
 package dev.sluice.integration.kubernetes;
 
-import dev.sluice.integration.fixture.PodImages;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.integration.fixture.KafkaStatefulSets;
+import dev.sluice.integration.fixture.PodRollTestHarness;
+import dev.sluice.kubernetes.HelmChart;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
+import io.fabric8.kubernetes.api.model.Pod;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
-/** Installs the roller chart with the eviction webhook. */
+/** A release of the roller's chart with the eviction webhook and a management token. */
 final class RollerRelease {
-
-  static final String SELECTOR = "app.kubernetes.io/name=sluice-roller";
 
   /** The start of the line that {@code kubectl drain} prints when the webhook denies. */
   static final String DENIAL =
       "(will retry after 5s): admission webhook \"evictions.sluice.dev\" denied the request:"
           + " Cannot evict pod ";
 
-  private static final String NAME = "sluice-roller";
-  private static final Path CHART = Path.of("../..", "deploy", "helm", NAME);
+  static final String TOKEN = "secret-token";
+  static final int PORT = 9191;
 
-  private RollerRelease() {}
+  private static final String NAME = HelmChart.ROLLER.chartName();
 
-  /** Installs the chart with the given values, and waits until this many replicas are ready. */
-  static void install(TestKubernetes kubernetes, Path dir, int replicas, String values)
-      throws IOException {
+  private final TestKubernetes kubernetes;
+  private final Path dir;
+
+  /** Creates the Secrets that every release needs. */
+  RollerRelease(TestKubernetes kubernetes, Path dir) {
+    this.kubernetes = kubernetes;
+    this.dir = dir;
     var authority = TestCertificateAuthority.create("webhook");
     var certificate = authority.issue(NAME, "dns:" + NAME + ".kafka.svc");
-    kubernetes.kubectl(
-        "create",
-        "secret",
-        "tls",
+    authority.root().writeCertificateChain(dir.resolve("webhook-ca.crt"));
+    kubernetes.writeSecret(
         "webhook",
-        "--cert=" + certificate.writeCertificateChain(dir.resolve("webhook.crt")),
-        "--key=" + certificate.writePrivateKey(dir.resolve("webhook.key")));
-    kubernetes.registerImage("sluice", PodImages.sluice());
-    kubernetes.helm(
-        "install",
-        NAME,
-        CHART.toString(),
-        "--values=" + Files.writeString(dir.resolve("values.yaml"), values),
-        "--set=replicaCount=" + replicas,
-        "--set=webhook.enabled=true,webhook.tls.secretName=webhook",
-        "--set-file=webhook.tls.caBundle="
-            + authority.root().writeCertificateChain(dir.resolve("webhook-ca.crt")));
-    kubernetes.awaitReadyPods(SELECTOR, replicas);
+        Map.of("tls.crt", certificate.toPem(), "tls.key", certificate.privateKeyToPem()));
+    kubernetes.writeSecret("roller-token", Map.of("token", TOKEN));
   }
 
-  /** Merges the given values into those of the release, and waits until its new pods are ready. */
-  static void upgrade(TestKubernetes kubernetes, Path dir, String values) throws IOException {
-    var file = Files.writeString(dir.resolve("values.yaml"), values);
-    kubernetes.helm("upgrade", NAME, CHART.toString(), "--reuse-values", "--values=" + file);
-    kubernetes.kubectl("rollout", "status", "deployment", NAME);
+  /** Installs or upgrades the release with the user {@code roller}, and merges in more values. */
+  void apply(KafkaStatefulSets kafka, String values) throws IOException {
+    kubernetes.writeSecret(
+        "roller-credentials",
+        Map.of(
+            "client.properties", kafka.clientProperties("roller"),
+            "canary.properties", kafka.clientProperties("orders-1"),
+            "controller.properties", "security.protocol=PLAINTEXT"));
+    apply(
+        """
+        secretMounts: { kafka: roller-credentials }
+        config:
+          platform: { kubernetes: { pods: %s } }
+          kafka:
+            bootstrapServers: "%s"
+            propertiesFile: /etc/sluice/secrets/kafka/client.properties
+            bootstrapControllers: "%s"
+            controllerPropertiesFile: /etc/sluice/secrets/kafka/controller.properties
+          policy: { minReadyTime: 500ms }
+        """
+            .formatted(
+                kafka.rollConfigPods(),
+                KafkaStatefulSets.SECURE_SERVERS,
+                KafkaStatefulSets.CONTROLLER_SERVERS),
+        values);
+  }
+
+  /** Installs or upgrades the release, and waits until only its new pods remain. */
+  void apply(String... valuesFiles) throws IOException {
+    var arguments =
+        new ArrayList<>(
+            List.of(
+                "upgrade",
+                "--install",
+                "--wait",
+                NAME,
+                HelmChart.ROLLER.dir().toString(),
+                "--set=image.repository=localhost/sluice,image.tag=test,tokenSecret=roller-token",
+                "--set=webhook.enabled=true,webhook.tls.secretName=webhook",
+                "--set-file=webhook.tls.caBundle=" + dir.resolve("webhook-ca.crt")));
+    for (String values : valuesFiles) {
+      arguments.add(
+          "--values=" + Files.writeString(Files.createTempFile(dir, "values", ".yaml"), values));
+    }
+    kubernetes.helm(arguments.toArray(String[]::new));
+    awaitReadyPods();
+  }
+
+  List<Pod> awaitReadyPods() {
+    var deployment = kubernetes.client().apps().deployments().withName(NAME).require();
+    return kubernetes.awaitReadyPods(
+        "app.kubernetes.io/name=" + NAME, deployment.getSpec().getReplicas());
+  }
+
+  private List<Pod> pods() {
+    return kubernetes.client().pods().withLabel("app.kubernetes.io/name", NAME).list().getItems();
+  }
+
+  /** Waits until a pod holds the Lease, and returns it. */
+  Pod awaitLeader() {
+    return await("a roller holds the lease")
+        .atMost(Duration.ofMinutes(5))
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofSeconds(1))
+        .until(
+            () -> {
+              String holder = PodRollTestHarness.leaseHolder(kubernetes);
+              return pods().stream()
+                  .filter(pod -> pod.getMetadata().getDeletionTimestamp() == null)
+                  .filter(pod -> holder.contains(pod.getMetadata().getName()))
+                  .findFirst();
+            },
+            Optional::isPresent)
+        .orElseThrow();
+  }
+
+  /** Returns the body of a response from the pod that holds the Lease. */
+  String get(String path) throws Exception {
+    return PodHttp.get(awaitLeader(), PORT, path, TOKEN).body();
+  }
+
+  /** Returns the logs of the current pods. */
+  String logs() {
+    return pods().stream()
+        .map(pod -> kubernetes.logs(pod.getMetadata().getName()))
+        .collect(Collectors.joining("\n"));
   }
 }

@@ -20,7 +20,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Follows the Strimzi guide with the chart's presets. The Strimzi operator is not part of the test;
  * see {@link StrimziShapedCluster}.
  */
-@Tag("acceptance")
 @RequiresKubernetes
 class StrimziRollIT {
 
@@ -36,9 +34,9 @@ class StrimziRollIT {
 
   @Test
   void shouldProtectDrainsAndThenRollCluster() throws Exception {
-    try (var kubernetes = TestKubernetes.start(3);
+    try (var kubernetes = new TestKubernetes();
         var cluster = StrimziShapedCluster.start(kubernetes, dir.resolve("kafka"))) {
-      var guide = new ChartGuide(kubernetes, cluster.image(), dir, "docs/roller/strimzi.md");
+      var guide = new ChartGuide(kubernetes, dir, "docs/roller/strimzi.md");
       verifyEvictionsWithKafkaUserNextToUnpausedOperator(kubernetes, cluster, guide);
       cluster.awaitReady();
       verifyRollWithOperatorIdentityWhileClusterCaIsReplaced(kubernetes, cluster, guide);
@@ -62,31 +60,27 @@ class StrimziRollIT {
         .contains("evictions.sluice.dev", BROKERS.getFirst());
     setBrokerRevision(kubernetes, "one");
 
-    // Without an image, the evicted controller stays down.
-    kubernetes.registerImage(
-        "kafka",
-        _ -> {
-          throw new IllegalStateException("held back by the test");
-        });
+    // On a cordoned node, the evicted controller stays down.
+    kubernetes.kubectl("cordon", TestKubernetes.NODE);
     guide.eventually(() -> assertThat(evict(kubernetes, first, false)).isEmpty());
     assertThat(evict(kubernetes, second, false).orElse("")).contains("evictions.sluice.dev");
     guide.eventually(() -> assertThat(kubernetes.creationCount(first)).isEqualTo(2));
     assertThat(evict(kubernetes, second, false).orElse("")).contains("evictions.sluice.dev");
 
-    kubernetes.registerImage("kafka", cluster.image());
+    kubernetes.kubectl("uncordon", TestKubernetes.NODE);
     guide.eventually(() -> assertThat(evict(kubernetes, second, false)).isEmpty());
     guide.eventually(
         () ->
-            assertThat(ChartGuide.restartedPods(cluster.image().events()))
+            assertThat(ChartGuide.restartedPods(guide.kafkaPodEvents()))
                 .containsExactly(first, second));
     assertThat(cluster.agentRequests()).isEmpty();
   }
 
   private static void verifyRollWithOperatorIdentityWhileClusterCaIsReplaced(
       TestKubernetes kubernetes, StrimziShapedCluster cluster, ChartGuide guide) throws Exception {
-    int earlierEvents = cluster.image().events().size();
+    int earlierEvents = guide.kafkaPodEvents().size();
     Supplier<List<String>> events =
-        () -> cluster.image().events().stream().skip(earlierEvents).toList();
+        () -> guide.kafkaPodEvents().stream().skip(earlierEvents).toList();
     guide.runNext("helm upgrade --install");
     kubernetes.awaitReadyPods("app.kubernetes.io/name=sluice-roller", 1);
     assertThat(
