@@ -67,6 +67,20 @@ class RepairTest {
         .containsExactly(Outage.Type.OFFLINE);
   }
 
+  @Test
+  void shouldSayWhyProcessLastEndedIfItIsStartingAgainAtHalt() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated().notRunning("exit code 1", 0);
+    cluster.readyAgain(0).neverReadyAgain(0);
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+
+    // The platform starts the crashing process again and again.
+    for (int i = 0; i < 200 && !(roll.step() instanceof RollDecision.Halt); i++) {
+      cluster.startedNow(0);
+    }
+
+    assertThat(roll.lastMessage()).contains("it is starting", "exit code 1");
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void shouldStopNoOtherNodeIfRepairDoesNotHelp(boolean sameRoll) {

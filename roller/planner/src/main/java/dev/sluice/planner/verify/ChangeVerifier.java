@@ -283,6 +283,12 @@ public final class ChangeVerifier {
                 change.isUpdate() ? "update" : "restart",
                 PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now)),
                 state.message());
+    // A process in a crash loop is "starting" each time that the platform tries it again.
+    if (state instanceof NodeState.Starting
+        && node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
+        && !platform.reason().isEmpty()) {
+      cause += "; " + platform.reason();
+    }
     if (!unconfirmed && isCatchingUp(findings)) {
       cause += "; check that it can reach the leaders of those partitions, which may be at fault";
     }
