@@ -36,7 +36,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
   {{- fail "Name the Kafka cluster with --set bootstrapServers=HOST:PORT, or define config.virtualClusters." -}}
 {{- end -}}
 {{- if not (dig "reload" "watch" true $config) -}}
-  {{- fail "The pods would ignore every upgrade. Remove config.reload.watch." -}}
+  {{- fail "With config.reload.watch=false, the pods would ignore every upgrade. Remove that setting." -}}
 {{- end -}}
 {{- $management := $config.management | default dict -}}
 {{- if include "sluice-proxy.isLoopback" ($management.bindAddress | default "localhost") -}}
@@ -58,8 +58,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end }}
 
 {{/*
-The configuration file. Its checksum makes the pods reload it by themselves. The revision makes every upgrade a new reload,
-so that the hook cannot report the failure of an earlier attempt with the same values.
+The configuration file. The proxy reloads a changed file by itself only if the first line is the checksum of the rest.
+The second line makes the file differ in every upgrade. Otherwise, after a retry with the same values, the pods would not
+reload, and the post-upgrade Job would report the failure of the earlier attempt.
 */}}
 {{- define "sluice-proxy.configFile" -}}
 {{- $content := printf "# Helm revision %d\n%s" .Release.Revision (include "sluice-proxy.config" .) -}}

@@ -1,7 +1,8 @@
 {{- /*
-A reload does not change the Deployment, so Helm would report success for a configuration that the pods reject. Two Jobs
-fail the upgrade instead, and Helm prints their output. Both have the proxy's image, variables and Secrets.
-A rollback has no hook, because one that fails leaves the release pending, and Helm then refuses every upgrade.
+A reload does not change the Deployment, so Helm would report success even if the pods rejected the configuration. One
+Job therefore tries the configuration before an upgrade, and another waits for the pods' reload after it. If a Job fails,
+the upgrade fails and Helm prints the Job's output. Both Jobs have the proxy's image, variables and Secrets.
+There is no rollback hook, because a failed one leaves the release pending, and Helm then refuses every upgrade.
 */}}
 {{- $name := include "sluice-proxy.fullname" . }}
 {{- $revision := include "sluice-proxy.podRevision" . }}
@@ -11,7 +12,7 @@ A rollback has no hook, because one that fails leaves the release pending, and H
   {{- $pods := printf "%s-%s.%s.svc" $name $revision .Release.Namespace }}
   {{- $jobs = append $jobs (dict "name" "await-reload" "hook" "post-upgrade" "args" (list "await-reload" "-c" $file $pods)) }}
 {{- end -}}
-# Resolves to the pods that must reload. Pods of another revision are being replaced, so their answer does not matter.
+# Resolves to the pods that must reload. Pods with an older pod template are being replaced, so their answer does not matter.
 apiVersion: v1
 kind: Service
 metadata:
@@ -34,7 +35,7 @@ spec:
 {{- $_ := set $container "env" (append $container.env (dict "name" "SLUICE_LOG_LEVEL" "value" "OFF")) }}
 {{- range $pod.spec.volumes }}
   {{- if eq .name "config" }}{{ $_ := set .configMap "name" (printf "%s-%s" $name $job.name) }}{{ end }}
-  {{- /* A missing Secret would leave the pod pending without a message. A missing file is reported. */}}
+  {{- /* If a required Secret were missing, the pod would hang. With an optional one, Sluice names the missing file. */}}
   {{- with .secret }}{{ $_ := set . "optional" true }}{{ end }}
 {{- end }}
 {{- /* Before an upgrade, the new service account may not exist yet. */}}
@@ -69,7 +70,7 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
-  # Helm's --timeout normally comes first. These remove a Job that Helm has given up on.
+  # Helm's --timeout leaves the Job running. These two settings eventually stop and delete it.
   activeDeadlineSeconds: 3600
   ttlSecondsAfterFinished: 3600
   template: {{- toYaml $pod | nindent 4 }}

@@ -26,7 +26,7 @@ public final class ValidateCommand implements Callable<Integer> {
   @Option(
       names = "--start",
       description =
-          "Also start the virtual clusters and stop them again, to find what only a start reveals, such as an unknown host name. This binds the gateways' ports for a moment.")
+          "Also start the virtual clusters and stop them again, to find what only a start reveals, such as an unknown host name or a login that the brokers reject. This binds the gateways' ports for a moment.")
   private boolean start;
 
   public ValidateCommand(Terminal terminal, ProxyConfigOption.LoaderFactory loaderFactory) {
@@ -35,7 +35,7 @@ public final class ValidateCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws InterruptedException {
+  public Integer call() {
     var file = configOption.file();
     var result = loaderFactory.load(file);
     var out = terminal.out();
@@ -46,18 +46,15 @@ public final class ValidateCommand implements Callable<Integer> {
     long errors = result.issues().size() - warnings;
     if (result instanceof Accepted(var config, _)) {
       var failures = TlsConfigValidator.validate(config);
-      boolean valid = failures.isEmpty();
-      if (valid && start) {
-        var trial = TrialStart.run(config.proxy());
-        failures = trial.failures();
-        valid = trial.wouldServe();
+      if (failures.isEmpty() && start) {
+        failures = TrialStart.findFailures(config.proxy());
       }
-      failures.forEach(failure -> out.println(file + ": " + failure));
-      if (valid) {
+      if (failures.isEmpty()) {
         var clusters = Plurals.count(config.proxy().virtualClusters().size(), "virtual cluster");
         out.println(file + ": valid, " + clusters + warningSuffix);
         return ExitStatus.SUCCESS;
       }
+      failures.forEach(failure -> out.println(file + ": " + failure));
       errors += failures.size();
     }
     out.println(file + ": not valid, " + Plurals.count(errors, "error") + warningSuffix);

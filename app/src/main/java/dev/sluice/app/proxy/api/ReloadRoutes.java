@@ -171,7 +171,7 @@ final class ReloadRoutes {
                     new ProblemException(
                         404,
                         "Not Found",
-                        "The configuration file had another digest when the proxy last read it."));
+                        "This digest does not match the configuration file that the proxy has read last."));
     respond(ctx, Map.of("reload", number));
   }
 

@@ -72,7 +72,8 @@ class UpgradeCommandsTest {
     assertThat(run("validate", "--start", "-c", file)).isEqualTo(ExitStatus.FAILURE);
     assertThat(output.toString())
         .contains(
-            "virtual cluster orders: Cannot resolve bootstrap server kafak.invalid",
+            "virtual cluster orders: ",
+            "Cannot resolve bootstrap server kafak.invalid",
             "not valid, 1 error");
     assertThat(run("validate", "--start", "-c", write("hook", config(KNOWN_HOST))))
         .as(output::toString)
@@ -80,21 +81,21 @@ class UpgradeCommandsTest {
   }
 
   @Test
-  void shouldTolerateFailedVirtualClusterOnlyIfProxyWouldServeAnother() throws IOException {
-    String remaining = "proxy: { onVirtualClusterFailure: { serve: remaining } }\n";
-    String oneOfTwo = config(KNOWN_HOST) + cluster("audit", "kafak.invalid:9092", port + 3);
+  void shouldFindLoginThatNewProcessWouldOnlyWarnAbout() throws IOException {
+    Files.writeString(
+        dir.resolve("hook/login.properties"),
+        """
+        sasl.mechanism=PLAIN
+        sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";
+        """);
+    String logins = "logins: [ { anonymous: true, propertiesFile: login.properties } ], ";
+    String file =
+        write(
+            "hook", config(KNOWN_HOST).replace("bootstrapServers:", logins + "bootstrapServers:"));
 
-    assertThat(run("validate", "--start", "-c", write("hook", oneOfTwo + remaining))).isZero();
-    assertThat(output.toString()).contains("virtual cluster audit: Cannot resolve");
-    assertThat(run("validate", "--start", "-c", write("hook", oneOfTwo)))
-        .isEqualTo(ExitStatus.FAILURE);
-    assertThat(
-            run(
-                "validate",
-                "--start",
-                "-c",
-                write("hook", config("kafak.invalid:9092") + remaining)))
-        .isEqualTo(ExitStatus.FAILURE);
+    assertThat(run("validate", "-c", file)).as(output::toString).isZero();
+    assertThat(run("validate", "--start", "-c", file)).isEqualTo(ExitStatus.FAILURE);
+    assertThat(output.toString()).contains("Cannot use the logins", "login.properties");
   }
 
   @Test
