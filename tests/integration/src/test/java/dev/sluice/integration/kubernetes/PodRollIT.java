@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RequiresKubernetes
 class PodRollIT {
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(8);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final String CRASH =
       "env: [ { name: SERVER_PROPERTIES, value: num.io.threads=many } ]";
   private static final String MISTYPED_IMAGE = "image: \"localhost/kafka:tset\"";
@@ -77,6 +77,9 @@ class PodRollIT {
 
   @BeforeEach
   void startTraffic() throws Exception {
+    assertThat(kubernetes.client().pods().withLabel("app", "kafka").list().getItems())
+        .as("an earlier test has left the cluster healthy")
+        .allMatch(TestKubernetes::isReady);
     traffic =
         CheckedTraffic.start(KafkaStatefulSets.SECURE_SERVERS, kafka.clientConfig("orders-1"));
     initialCreations = kafka.creationCounts();
@@ -150,7 +153,7 @@ class PodRollIT {
   void shouldReplaceBrokenPodWhenRevisionIsCorrectedAfterHalt() throws Exception {
     roller.apply(kafka, "config: { policy: { restartProgressTimeout: 1m } }");
 
-    assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitHalt("num.io.threads"));
+    assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitHalt("with exit code 1"));
     assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> awaitHalt("localhost/kafka:tset"));
   }
 

@@ -64,6 +64,7 @@ class ProxyChartIT {
   private static final String POD_SECURITY = "pod-security.kubernetes.io/enforce";
   private static final String GUIDE = "docs/proxy/kubernetes-secrets.md";
   private static final String ROLL_BACK = "--rollback-on-failure";
+  private static final String TYPO = "--set=bootstrapServers=kafak:9092";
   private static final int LARGE_RECORD_BYTES = 8_000_000;
   private static final int LARGE_RECORDS = 30;
   private static final int LARGE_RECORD_CLIENTS = 4;
@@ -114,12 +115,19 @@ class ProxyChartIT {
     var pods = ProxyRelease.restartCounts(kubernetes);
 
     try (var traffic = CheckedTraffic.start(ProxyRelease.BOOTSTRAP_SERVERS, Map.of())) {
-      // No new pod could start with these. The second would also replace the running pods.
-      String typo = "--set=bootstrapServers=kafak:9092";
-      assertThat(failUpgrade(typo, ROLL_BACK))
+      // This upgrade would also replace the pods.
+      assertThat(failUpgrade(TYPO, "--set=config.shutdown.delay=5s"))
           .contains("Cannot resolve bootstrap server kafak:9092");
-      assertThat(failUpgrade(typo, "--set=config.shutdown.delay=5s"))
-          .contains("Cannot resolve bootstrap server kafak:9092");
+
+      // Only the running pods can reject this: their clients know which port leads to which broker.
+      assertThat(
+              failUpgrade(
+                  "--set-json=nodeIdRanges=[{\"name\":\"b\",\"start\":1,\"end\":31},{\"name\":\"a\",\"start\":0,\"end\":0}]",
+                  ROLL_BACK))
+          .contains(
+              "rejected the configuration", "Add IDs at the end of nodeIdRanges", "rolled back");
+      assertThat(kubernetes.kubectl("get", "configmap", ProxyRelease.NAME, "-o", "yaml"))
+          .contains("from-100");
 
       kubernetes.helm(
           ProxyRelease.upgrade(
@@ -130,6 +138,14 @@ class ProxyChartIT {
       traffic.assertNoImpact();
     }
     assertThat(ProxyRelease.restartCounts(kubernetes)).isEqualTo(pods);
+
+    assertThat(failUpgrade(TYPO, ROLL_BACK))
+        .contains("Cannot resolve bootstrap server kafak:9092", "rolled back");
+    kubernetes.kubectl("delete", "pod", pods.keySet().iterator().next(), "--grace-period=1");
+    assertThat(ProxyRelease.restartCounts(kubernetes))
+        .as("a new pod starts after a rollback")
+        .isNotEqualTo(pods)
+        .doesNotContainValue(1);
   }
 
   /** Also shows that the image has the native library of every codec. */
@@ -262,7 +278,7 @@ class ProxyChartIT {
             .until(() -> certificateSubject(pod, ca), "CN=renewed"::equals);
       }
 
-      // A new pod would start with a mistyped password, so only the running pods reject it.
+      // The first attempt has a mistyped password.
       String login = kafka.clientProperties("orders-2");
       Files.writeString(dir.resolve("orders-2.properties"), login.replace("secret", "secrte"));
       guide.editValues("orders-1.properties", "orders-2.properties");
@@ -273,10 +289,7 @@ class ProxyChartIT {
       System.out.println(output);
       assertThat(output)
           .contains(
-              "rejected the configuration",
-              "orders-2.properties",
-              "rolled back",
-              "The upgrade failed")
+              "Cannot use the logins", "orders-2.properties", "rolled back", "The upgrade failed")
           .doesNotContain("secrte");
       assertThat(kubernetes.kubectl("get", "configmap", ProxyRelease.NAME, "-o", "yaml"))
           .contains("orders-1.properties");
