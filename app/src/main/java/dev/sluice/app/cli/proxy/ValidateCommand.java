@@ -26,7 +26,7 @@ public final class ValidateCommand implements Callable<Integer> {
   @Option(
       names = "--start",
       description =
-          "Also start the virtual clusters and stop them again, to find what only a start reveals, such as an unknown host name or a login that the brokers reject. This binds the gateways' ports for a moment.")
+          "Also start the virtual clusters and stop them again, to find what only a start reveals, such as an unreachable Kafka cluster or a login that the brokers reject. This binds the gateways' ports for a moment.")
   private boolean start;
 
   public ValidateCommand(Terminal terminal, ProxyConfigOption.LoaderFactory loaderFactory) {
@@ -35,7 +35,7 @@ public final class ValidateCommand implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     var file = configOption.file();
     var result = loaderFactory.load(file);
     var out = terminal.out();

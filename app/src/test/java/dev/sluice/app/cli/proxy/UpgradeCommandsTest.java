@@ -75,9 +75,13 @@ class UpgradeCommandsTest {
             "virtual cluster orders: ",
             "Cannot resolve bootstrap server kafak.invalid",
             "not valid, 1 error");
+  }
+
+  @Test
+  void shouldFindWrongPortThatNewProcessWouldTolerate() throws IOException {
     assertThat(run("validate", "--start", "-c", write("hook", config(KNOWN_HOST))))
-        .as(output::toString)
-        .isZero();
+        .isEqualTo(ExitStatus.FAILURE);
+    assertThat(output.toString()).contains("Cannot reach any broker (" + KNOWN_HOST);
   }
 
   @Test

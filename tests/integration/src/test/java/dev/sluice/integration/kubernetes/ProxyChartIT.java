@@ -119,6 +119,12 @@ class ProxyChartIT {
       assertThat(failUpgrade(TYPO, "--set=config.shutdown.delay=5s"))
           .contains("Cannot resolve bootstrap server kafak:9092");
 
+      // The pods would accept these, and then serve no client.
+      assertThat(failUpgrade("--set=bootstrapServers=kafka:9029"))
+          .contains("Cannot reach any broker (kafka:9029");
+      assertThat(failUpgrade("--set-json=nodeIdRanges=[{\"name\":\"a\",\"start\":0,\"end\":1}]"))
+          .contains("has no port for brokers [2]");
+
       // Only the running pods can reject this: their clients know which port leads to which broker.
       assertThat(
               failUpgrade(
