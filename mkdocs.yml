@@ -72,6 +72,7 @@ nav:
           - Production checklist: proxy/production.md
           - High availability: proxy/high-availability.md
           - Kubernetes: proxy/kubernetes.md
+          - Secrets on Kubernetes: proxy/kubernetes-secrets.md
           - Migrate from Kroxylicious: proxy/migrating-from-kroxylicious.md
   - Roller:
       - Get started: roller/getting-started.md
