@@ -6,7 +6,6 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.proxy.config.ManagementConfig;
-import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.io.IOException;
 import java.net.URI;
@@ -74,8 +73,9 @@ public final class ManagementClient implements AutoCloseable {
    * and the certificate that the configuration names. Blocks on file I/O.
    */
   public static ManagementClient forInstance(String address, ManagementConfig config) {
+    String host = address.contains(":") ? "[" + address + "]" : address;
     return new ManagementClient(
-        URI.create(config.scheme() + "://" + new Endpoint(address, config.port())),
+        URI.create(config.scheme() + "://" + host + ":" + config.port()),
         new ManagementAuthorizer(config.tokenFile()).readToken(),
         config.tls().flatMap(TlsConfig::key).map(ManagementClientTls::trustOnlyCertificateOf),
         true);
