@@ -257,7 +257,7 @@ class ProxyChartIT {
 
   private static byte[] largeValue(int partition, long offset) {
     var value = new byte[LARGE_RECORD_BYTES];
-    Arrays.fill(value, (byte) (partition * LARGE_RECORDS + offset));
+    Arrays.fill(value, (byte) ((long) partition * LARGE_RECORDS + offset));
     return value;
   }
 
