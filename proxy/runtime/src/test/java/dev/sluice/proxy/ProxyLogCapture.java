@@ -63,11 +63,18 @@ public final class ProxyLogCapture extends AppenderBase<ILoggingEvent> implement
     return atLeast(Level.ERROR);
   }
 
-  /** Returns Netty's warnings, which reveal uncaught exceptions in listeners and tasks. */
+  /**
+   * Returns Netty's warnings, which reveal uncaught exceptions in listeners and tasks.
+   *
+   * <p>A lookup or a login may finish on its own thread while the proxy stops. Netty usually
+   * rejects its result, which the proxy ignores. In a narrow race it drops the task and warns.
+   */
   public List<String> nettyWarnings() {
     return events.stream()
         .filter(event -> event.getLoggerName().startsWith("io.netty"))
         .filter(event -> event.getLevel().isGreaterOrEqual(Level.WARN))
+        .filter(
+            event -> !event.getFormattedMessage().contains("terminated with non-empty task queue"))
         .map(ProxyLogCapture::format)
         .toList();
   }
