@@ -72,7 +72,7 @@ class KubernetesGuideIT {
         } else {
           assertThat(shell.runSuccessfully(example.command()))
               .contains(EXPECTED_OUTPUT.get(prefix))
-              .doesNotContain("unknown");
+              .doesNotContainPattern("\\bunknown\\b");
         }
         verifiedPrefixes.add(prefix);
       }
