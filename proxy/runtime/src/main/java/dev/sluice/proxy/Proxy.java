@@ -430,23 +430,6 @@ public final class Proxy {
         task -> Thread.ofVirtual().name("crl-loader").start(task));
   }
 
-  /**
-   * Disconnects and refuses the clients that are not in these configurations' {@code logins} or
-   * users files, ahead of a {@link #reload} that may fail or never be requested.
-   */
-  public CompletionStage<Void> applyRemovals(List<VirtualClusterConfig> virtualClusters) {
-    if (virtualClusters.stream()
-        .flatMap(VirtualClusterConfig::upstreams)
-        .allMatch(config -> config.logins().isEmpty())) {
-      return CompletableFuture.allOf();
-    }
-    return controlExecutor.compose(
-        () -> {
-          reloads.applyRemovals(virtualClusters);
-          return applyRevocations();
-        });
-  }
-
   /** Returns what {@link #reload} would do, without making changes. */
   public CompletionStage<ReloadReport> planReload(List<VirtualClusterConfig> virtualClusters) {
     return controlExecutor.compose(() -> reloads.dryRun(virtualClusters));

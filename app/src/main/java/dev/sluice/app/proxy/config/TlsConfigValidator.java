@@ -4,7 +4,6 @@ import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.login.LoginRegistry;
-import dev.sluice.proxy.login.RequestedClients;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import java.time.Clock;
@@ -68,7 +67,7 @@ public final class TlsConfigValidator {
     if (cluster.discoveryProperties().isPresent()) {
       var _ = ClientProperties.load(cluster.discoveryProperties().get().path(), context);
     }
-    new LoginRegistry(cluster, Optional.empty(), new RequestedClients(), Clock.systemUTC()).close();
+    new LoginRegistry(cluster, Optional.empty(), Clock.systemUTC()).close();
   }
 
   private void check(String location, Loader loader) {

@@ -305,7 +305,7 @@ public final class ConfigReloader {
     var unconfirmed = explicit ? List.<String>of() : findUnconfirmedKeys(next);
     if (unconfirmed.isEmpty()) {
       confirmedClients = next.proxy().virtualClusters();
-      proxy.applyRemovals(confirmedClients).toCompletableFuture().join();
+
       if (!explicit) {
         unconfirmed = findUnconfirmedLogins(next);
       }

@@ -25,7 +25,6 @@ import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.listener.PortBindException;
 import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.login.LoginRegistry;
-import dev.sluice.proxy.login.RequestedClients;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.memory.MemoryManager;
 import dev.sluice.proxy.metrics.DisconnectCause;
@@ -115,7 +114,6 @@ final class GenerationFactory {
       RemovedApiVersionLogger removedApiLogger,
       ReconnectBarrier reconnectBarrier,
       ConnectionLimiter connectionLimiter,
-      RequestedClients requestedClients,
       ClusterRegistries registries) {
 
     static ClusterResources create(
@@ -136,7 +134,6 @@ final class GenerationFactory {
           new RemovedApiVersionLogger(System::nanoTime),
           new ReconnectBarrier(),
           new ConnectionLimiter(),
-          new RequestedClients(),
           registries);
     }
 
@@ -239,9 +236,7 @@ final class GenerationFactory {
     begin("loading the discovery credentials");
     var credentials = loadCredentials(tls);
     begin("loading the logins");
-    var logins =
-        new LoginRegistry(
-            config, serving.map(Generation::logins), cluster.requestedClients(), proxy.clock());
+    var logins = new LoginRegistry(config, serving.map(Generation::logins), proxy.clock());
     onFailure(logins::close);
     var upstream = onControlThread(() -> createUpstream(tls, credentials, probes));
 

@@ -4,7 +4,6 @@ import static dev.sluice.proxy.net.NettyFutures.toStage;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.GenerationFactory.ClusterResources;
-import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -201,28 +200,6 @@ public final class GenerationManager {
     if (changed) {
       recheckTrust();
     }
-  }
-
-  /** Disconnects and refuses the clients that a requested configuration has no login for. */
-  public void applyRemovals(VirtualClusterConfig requested) {
-    if (resources.requestedClients().update(requested)) {
-      recheckTrust();
-    }
-  }
-
-  /**
-   * Returns the clients that are refused, although the reload that removes them has not succeeded.
-   */
-  public List<ClientPrincipal> removedClients() {
-    return active.values().stream()
-        .map(Generation::config)
-        .flatMap(
-            config ->
-                config
-                    .mappedClients()
-                    .filter(client -> resources.requestedClients().isRemoved(client, config)))
-        .distinct()
-        .toList();
   }
 
   private void recheckTrust() {

@@ -339,8 +339,9 @@ public final class VirtualCluster {
     return apply(lifecycle().restart(setup, barrier, proxy.clock().instant()), config);
   }
 
-  /** Replaces the configuration that a drained virtual cluster is going to start with. */
-  public void reconfigureDrained(VirtualClusterConfig config) {
+  /** Replaces the configuration that a drained or failed virtual cluster is going to start with. */
+  public void reconfigureIdle(VirtualClusterConfig config) {
+    latestConfig = config;
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
     switchover.followConfig();
     updateTenantReservation();

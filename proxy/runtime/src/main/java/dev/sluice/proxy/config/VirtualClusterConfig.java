@@ -128,6 +128,12 @@ public record VirtualClusterConfig(
         logins.stream().map(login -> login.withFiles(replacement)).toList());
   }
 
+  /** Returns whether both are equal, apart from the content of their {@link #files}. */
+  public boolean hasSameSettings(VirtualClusterConfig other) {
+    UnaryOperator<FileReference> anyContent = file -> new FileReference(file.path(), "");
+    return withFiles(anyContent).equals(other.withFiles(anyContent));
+  }
+
   /** Returns the files that {@link #withFiles} replaces. */
   public List<FileReference> files() {
     var files = new ArrayList<FileReference>();

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
@@ -43,7 +42,7 @@ public final class LoginRegistry implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LoginRegistry.class);
 
   private final VirtualClusterConfig config;
-  private final RequestedClients requested;
+
   private final List<BrokerLogin> logins = new ArrayList<>();
   private final Map<ClientPrincipal, BrokerLogin> byClient = new HashMap<>();
   private final Optional<FileReference> usersFile;
@@ -51,23 +50,16 @@ public final class LoginRegistry implements AutoCloseable {
   private final boolean newIssuer;
   private volatile Optional<UsersFile> users = Optional.empty();
 
-  /** The content of another users file, if a reload that has not succeeded names one. */
-  private volatile Optional<UsersFile> requestedUsers = Optional.empty();
-
   /**
    * Loads the files without contacting anyone. Blocks on file I/O.
    *
    * @param serving the registry of the generation that is serving, whose unchanged parts are reused
    * @throws InitializationException with a message that contains no secret
    */
-  public LoginRegistry(
-      VirtualClusterConfig config,
-      Optional<LoginRegistry> serving,
-      RequestedClients requested,
-      Clock clock)
+  public LoginRegistry(VirtualClusterConfig config, Optional<LoginRegistry> serving, Clock clock)
       throws InitializationException {
     this.config = config;
-    this.requested = requested;
+
     var authentication =
         config.logins().isEmpty()
             ? Optional.<AuthenticationConfig>empty()
@@ -116,18 +108,7 @@ public final class LoginRegistry implements AutoCloseable {
     if (usersFile.isEmpty()) {
       return false;
     }
-    boolean changed = reloadOwnUsers();
-    var other = requested.usersFile().filter(path -> !path.equals(usersFile.get().path()));
-    try {
-      requestedUsers =
-          other.isPresent() ? Optional.of(UsersFile.read(other.get())) : Optional.empty();
-    } catch (IOException _) {
-      // The reload that names it reports the problem.
-    }
-    return changed || requestedUsers.isPresent();
-  }
 
-  private boolean reloadOwnUsers() {
     try {
       var previous = users.orElseThrow();
       var current = UsersFile.read(usersFile.get().path());
@@ -141,7 +122,7 @@ public final class LoginRegistry implements AutoCloseable {
       }
       return changed;
     } catch (IOException _) {
-      return false; // The reload that follows reads the same file, and reports the problem.
+      return false; // The renewal that follows reads the same file, and reports the problem.
     }
   }
 
@@ -177,9 +158,8 @@ public final class LoginRegistry implements AutoCloseable {
     return before == null || after == null || !after.hasSameCredentials(before);
   }
 
-  /** Returns whether a client has a login, and no reload has tried to remove it. */
   public boolean isMapped(ClientPrincipal client) {
-    return byClient.containsKey(client) && !requested.isRemoved(client, config);
+    return byClient.containsKey(client);
   }
 
   /** Returns why a client is not accepted, or no longer, if that is so. */
@@ -190,9 +170,7 @@ public final class LoginRegistry implements AutoCloseable {
     }
     return switch (client) {
       case VerifiedClient.ByPassword(_, var verifier) ->
-          users.isPresent()
-                  && Stream.concat(users.stream(), requestedUsers.stream())
-                      .allMatch(it -> it.verifiersOf(principal.name()).contains(verifier))
+          users.filter(it -> it.verifiersOf(principal.name()).contains(verifier)).isPresent()
               ? Optional.empty()
               : Optional.of(principal + " was removed or has another password");
       case VerifiedClient.ByToken(_, var issuer, _) ->

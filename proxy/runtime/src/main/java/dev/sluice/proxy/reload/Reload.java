@@ -13,7 +13,6 @@ import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.SwitchDecision;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
-import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.ProxyContext;
@@ -135,9 +134,22 @@ final class Reload {
     return allOf(results.values())
         .thenCompose(reports -> allOf(reports.stream().map(this::restoreIfNotReplaced).toList()))
         .thenApply(
-            reports ->
-                ReloadReport.of(
-                    reports, Stream.concat(warnings.stream(), failingLogins()).toList()));
+            reports -> {
+              reports.stream()
+                  .filter(report -> report.outcome() == Outcome.FAILED)
+                  .forEach(report -> findIgnoredRemoval(report.change()).ifPresent(warnings::add));
+              return ReloadReport.of(
+                  reports, Stream.concat(warnings.stream(), failingLogins()).toList());
+            });
+  }
+
+  /** Describes the clients that a failed change would have locked out. */
+  private Optional<String> findIgnoredRemoval(ClusterChange change) {
+    var running = clusters.cluster(change.name()).map(VirtualCluster::config);
+    var desired = change.kind() == Kind.REMOVED ? plan.successorOf(change) : Optional.of(change);
+    return running.isEmpty() || desired.isEmpty()
+        ? Optional.empty()
+        : AccessChanges.findIgnoredRemoval(running.get(), plan.config(desired.get().name()));
   }
 
   /** A login that is unchanged is not tried, so success must not suggest that it works. */
@@ -256,9 +268,18 @@ final class Reload {
       return awaitReport(change, cluster, clusters.start(config, Setup.FRESH));
     }
     if (!(cluster.state() instanceof Stopped)) {
+      var previous = cluster.config();
       return cluster
           .reconfigure(config)
-          .thenCompose(result -> awaitReport(change, cluster, result));
+          .thenCompose(result -> awaitReport(change, cluster, result))
+          .thenApply(
+              report -> {
+                // Otherwise a later retry would apply what this reload has reported as failed.
+                if (cluster.state() instanceof Failed && !previous.hasSameSettings(config)) {
+                  cluster.reconfigureIdle(previous);
+                }
+                return report;
+              });
     }
     return checkStart(change)
         .handle(
@@ -269,7 +290,7 @@ final class Reload {
                     Outcome.FAILED,
                     "Kept the previous configuration: " + failure.getMessage());
               }
-              cluster.reconfigureDrained(config);
+              cluster.reconfigureIdle(config);
               return report(change, Outcome.APPLIED, change.message() + STAYS_DRAINED);
             });
   }
@@ -286,8 +307,7 @@ final class Reload {
         .awaitOutcome(result)
         .thenApply(
             outcome -> {
-              var failure =
-                  findFailure(change, outcome).map(text -> text + describeRemovals(cluster));
+              var failure = findFailure(change, outcome);
               // Only a commit knows whether clients must reconnect.
               boolean committed = change.kind() == Kind.CHANGED && outcome.drain().isPresent();
               return new ClusterReport(
@@ -298,14 +318,6 @@ final class Reload {
                   outcome.drain(),
                   Optional.empty());
             });
-  }
-
-  private static String describeRemovals(VirtualCluster cluster) {
-    var removed = cluster.generations().removedClients();
-    return removed.isEmpty()
-        ? ""
-        : " The removal of %s has taken effect nevertheless."
-            .formatted(TruncatedListFormat.format(removed));
   }
 
   private static Optional<String> findFailure(ClusterChange change, CommandOutcome outcome) {

@@ -13,12 +13,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,7 +55,6 @@ public final class ReloadQueue {
 
   /** Queues a reload. The stage completes on the control thread. */
   public CompletionStage<ReloadReport> submit(List<VirtualClusterConfig> configs) {
-    applyRemovals(configs);
     if (waiting != null) {
       waiting.result().complete(ReloadReport.notRun(Outcome.SUPERSEDED));
     }
@@ -71,22 +68,6 @@ public final class ReloadQueue {
     return request.result();
   }
 
-  /** Removes clients from {@code logins} ahead of a reload, which may have to wait, or fail. */
-  public void applyRemovals(List<VirtualClusterConfig> configs) {
-    var byName =
-        configs.stream().collect(Collectors.toMap(VirtualClusterConfig::name, config -> config));
-    for (var cluster : clusters.clusters().values()) {
-      // A virtual cluster whose rename fails keeps serving under its previous name.
-      Optional.ofNullable(byName.get(cluster.config().name()))
-          .or(
-              () ->
-                  configs.stream()
-                      .filter(config -> ReloadPlan.shareAddress(config, cluster.config()))
-                      .findFirst())
-          .ifPresent(cluster.generations()::applyRemovals);
-    }
-  }
-
   private void startNext() {
     var request = waiting;
     if (request == null || running != null || !resumed.isDone()) {
@@ -97,7 +78,6 @@ public final class ReloadQueue {
       request.result().complete(ReloadReport.notRun(Outcome.ABORTED));
       return;
     }
-    applyRemovals(request.configs()); // The previous reload may have added a virtual cluster.
     running = new Reload(clusters, clusters.clusters().values(), request.configs(), proxy);
     UnexpectedErrors.watch(
         running

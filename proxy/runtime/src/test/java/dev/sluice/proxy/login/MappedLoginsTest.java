@@ -407,56 +407,24 @@ class MappedLoginsTest {
     }
   }
 
-  @Test
-  void shouldKeepRemovalAlthoughItsReloadFails() throws Exception {
-    start();
-    var alice = logIn("alice");
-    var bob = logIn("bob");
-    mapping.remove(user("bob"));
-    writeLogin("a", "svc-a", "secret-wrong");
-
-    assertThat(reload(Outcome.FAILED)).contains("The removal of user bob has taken effect");
-    assertDisconnects(bob::brokerUser);
-
-    writeLogin("a", "svc-c", "secret-c");
-    var renewal =
-        proxy.proxy().renew(Map.of(dir.resolve("a"), FileReference.digestOf(dir.resolve("a"))));
-    assertThat(ProxyOperations.awaitResult(renewal).outcome()).isEqualTo(Outcome.APPLIED);
-    assertDisconnects(() -> logIn("bob"));
-    assertThat(alice.brokerUser()).isEqualTo("svc-c");
-
-    mapping.put(user("bob"), "b");
-    reload(Outcome.UNCHANGED);
-    assertThat(logIn("bob").brokerUser()).isEqualTo("svc-b");
-  }
-
-  @Test
-  void shouldKeepRemovalAlthoughRenameFails() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {ProxyFixture.NAME, "renamed"})
+  void shouldNameClientsThatFailedReloadStillAdmits(String name) throws Exception {
     start();
     var bob = logIn("bob");
     mapping.remove(user("bob"));
-    writeLogin("a", "svc-a", "secret-wrong");
-    base = ProxyFixture.clusterConfig("renamed", broker.stub.endpoint(), proxy.bootstrap().port());
-
-    reload(Outcome.FAILED);
-
-    assertDisconnects(bob::brokerUser);
-  }
-
-  @Test
-  void shouldKeepRemovalFromUsersFileThatFailedReloadNames() throws Exception {
-    start();
-    var alice = logIn("alice");
-    var bob = logIn("bob");
     usersFile = "moved";
     writeUsers("alice");
     writeLogin("a", "svc-a", "secret-wrong");
+    base = ProxyFixture.clusterConfig(name, broker.stub.endpoint(), proxy.bootstrap().port());
 
-    ProxyOperations.awaitResult(proxy.proxy().applyRemovals(List.of(config())));
-    reload(Outcome.FAILED);
+    var report = ProxyOperations.awaitResult(proxy.proxy().reload(List.of(config())));
 
-    assertDisconnects(bob::brokerUser);
-    assertThat(alice.brokerUser()).isEqualTo("svc-a");
+    assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
+    assertThat(report.warnings())
+        .anyMatch(
+            it -> it.contains("still admits user bob, the passwords in " + dir.resolve("users")));
+    assertThat(bob.brokerUser()).isEqualTo("svc-b");
   }
 
   @Test

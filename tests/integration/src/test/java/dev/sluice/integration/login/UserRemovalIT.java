@@ -52,6 +52,15 @@ class UserRemovalIT {
         var result = proxy.reload();
 
         assertThat(result.path("outcome").asText()).as("%s", result).isEqualTo(outcome);
+        // The users file is renewed by itself, whereas logins changes only by a reload.
+        if (outcome.equals("failed")) {
+          assertThat(result.toString()).contains("still admits user unmapped");
+          LoginProxy.assertServed(unmapped);
+          proxy.writeLogin("app.properties", "PLAIN", brokerUser, SecuredCluster.PASSWORD);
+          assertThatThrownBy(() -> LoginProxy.assertServed(deleted))
+              .isInstanceOf(IOException.class);
+          assertThat(proxy.reload().path("outcome").asText()).isEqualTo("applied");
+        }
         for (var removed : List.of(deleted, unmapped)) {
           assertThatThrownBy(() -> LoginProxy.assertServed(removed))
               .isInstanceOf(IOException.class)
