@@ -90,10 +90,18 @@ groups:
           runbook: docs/proxy/troubleshooting.md#log-lines-are-dropped
 
       - alert: SluiceReloadFailing
-        expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required|confirmation_required"}[15m])) > 0
+        expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required"}[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "A reload of {{ $labels.instance }} was not fully applied (outcome: {{ $labels.outcome }})"
+          runbook: docs/proxy/troubleshooting.md#a-configuration-change-is-not-applied
+
+      - alert: SluiceFilesNotApplied
+        expr: sluice_unapplied_files > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not run the current content of its files, but a restart would"
           runbook: docs/proxy/troubleshooting.md#a-configuration-change-is-not-applied
 
       - alert: SluiceInstancesDiffer

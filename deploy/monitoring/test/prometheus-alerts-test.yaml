@@ -94,6 +94,20 @@ tests:
               summary: "The instances of east differ in the configuration or broker ports of ports"
               runbook: docs/proxy/troubleshooting.md#instances-differ
 
+  - name: an edit is never reloaded
+    interval: 1m
+    input_series:
+      - { series: 'sluice_unapplied_files{instance="a:9190"}', values: "0 1x20" }
+    alert_rule_test:
+      - { alertname: SluiceFilesNotApplied, eval_time: 10m, exp_alerts: [] }
+      - alertname: SluiceFilesNotApplied
+        eval_time: 17m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:9190" }
+            exp_annotations:
+              summary: "a:9190 does not run the current content of its files, but a restart would"
+              runbook: docs/proxy/troubleshooting.md#a-configuration-change-is-not-applied
+
   - name: one broker stays unreachable while another restarts
     interval: 1m
     input_series:

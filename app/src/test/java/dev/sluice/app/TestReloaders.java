@@ -1,8 +1,8 @@
 package dev.sluice.app;
 
 import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.proxy.config.ConfigDigests;
 import dev.sluice.app.proxy.config.ManagementConfig;
-import dev.sluice.app.proxy.config.ProtectedKeys;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.ReloadConfig;
@@ -29,7 +29,7 @@ public final class TestReloaders {
             new ProxyConfig(NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of()),
             Optional.empty(),
             ReloadConfig.DEFAULT,
-            ProtectedKeys.NONE);
+            ConfigDigests.NONE);
     var configFile = new ReloadableConfigFile(loader, Optional.empty());
     return new ConfigReloader(proxy, configFile, config, Clock.systemUTC());
   }

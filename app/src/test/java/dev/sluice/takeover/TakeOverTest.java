@@ -295,7 +295,7 @@ class TakeOverTest {
     Files.writeString(file, processSetting + unfiltered);
     assertThatThrownBy(() -> complete(begin(file)))
         .isInstanceOf(TakeOverException.class)
-        .hasMessageContainingAll("defaultFilters", "sluice reload");
+        .hasMessageContainingAll("virtual cluster orders", "sluice reload");
     assertThat(old.proxy().isStopping()).isFalse();
 
     Files.writeString(file, processSetting + filtered);

@@ -6,9 +6,7 @@ import com.networknt.schema.Error;
 import com.networknt.schema.InputFormat;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
-import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
-import com.networknt.schema.keyword.NonValidationKeyword;
 import com.networknt.schema.path.NodePath;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,20 +24,16 @@ import java.util.function.Predicate;
  */
 public final class ConfigSchema {
 
-  /** Marks a key that the proxy may reload without confirmation. */
-  public static final String RELOAD_KEYWORD = "x-reload";
-
   private final String json;
   private final Schema schema;
   private final JsonNode inlined;
 
   private ConfigSchema(String resource) {
     this.json = readResource(resource);
-    var dialect =
-        Dialect.builder(Dialects.getDraft202012())
-            .keyword(new NonValidationKeyword(RELOAD_KEYWORD))
-            .build();
-    this.schema = SchemaRegistry.withDefaultDialect(dialect).getSchema(json, InputFormat.JSON);
+
+    this.schema =
+        SchemaRegistry.withDefaultDialect(Dialects.getDraft202012())
+            .getSchema(json, InputFormat.JSON);
     this.inlined = inlineReferences(schema.getSchemaNode());
   }
 

@@ -8,7 +8,6 @@ import dev.sluice.app.proxy.api.LifecycleStateMetrics;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
 import dev.sluice.app.proxy.api.ManagementTlsException;
-import dev.sluice.app.proxy.config.ProtectedKeys;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ConfigWatcher;
@@ -36,7 +35,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -109,7 +107,7 @@ public final class ProxyServer implements AutoCloseable {
             config.proxy(), registry, clock, listeners, takeOverClient.map(TakeOverClient::state));
     metrics.bindTo(proxy, clock);
     this.reloader = new ConfigReloader(proxy, configFile, config, clock, connector);
-    reloader.addListener(new ReloadMetrics(registry)::onReloadCompleted);
+    reloader.addListener(new ReloadMetrics(registry, reloader)::onReloadCompleted);
     if (connector.notAfter().isPresent()) {
       CERTIFICATE_EXPIRATION.registerGauge(
           registry, () -> connector.notAfter().map(Instant::getEpochSecond).orElse(0L));
@@ -160,8 +158,8 @@ public final class ProxyServer implements AutoCloseable {
    * It accepts no connections before {@link #completeTakeOver}. Nothing is started if one of the
    * exceptions below is thrown.
    *
-   * @throws TakeOverException if the sockets cannot be obtained, or the configuration would weaken
-   *     what that proxy enforces
+   * @throws TakeOverException if the sockets cannot be obtained, or the configuration differs from
+   *     what that proxy runs
    * @throws dev.sluice.app.proxy.api.ManagementTlsException if the management TLS keys are unusable
    */
   public static ProxyServer beginTakeOver(ProxyServerConfig config, ReloadableConfigFile configFile)
@@ -172,7 +170,7 @@ public final class ProxyServer implements AutoCloseable {
     var client = TakeOverClient.request(management.bindAddress(), management.port(), token);
     try {
       if (configFile.path().isPresent()) { // Options on the command line cannot be cut off.
-        requireConfirmed(config, client.confirmedKeys());
+        requireSameConfiguration(config, client.runningDigests());
       }
       connector.inherit(client.managementSocket(), client.managementCrls());
     } catch (TakeOverException | ManagementTlsException e) {
@@ -182,26 +180,14 @@ public final class ProxyServer implements AutoCloseable {
     return new ProxyServer(config, configFile, connector, Optional.of(client));
   }
 
-  private static void requireConfirmed(ProxyServerConfig config, Map<String, String> offered) {
-    var confirmed = new LinkedHashMap<>(offered);
-    for (var login : config.loginDigests().entrySet()) {
-      var digest = confirmed.remove(login.getKey());
-      if (digest != null && !digest.equals(login.getValue())) {
-        throw new TakeOverException(
-            "The login in %s differs from the running proxy's. If that is intended, apply it with 'sluice reload' first."
-                .formatted(login.getKey()));
-      }
-    }
-    var keys = config.keys().findUnconfirmed(confirmed);
-    if (keys.stream().anyMatch(ProtectedKeys::isFromEnvironment)) {
+  /** A take-over is no reload, so that a file which has lost its end cannot expose a tenant. */
+  private static void requireSameConfiguration(
+      ProxyServerConfig config, Map<String, String> running) {
+    var changes = config.digests().findChanges(config.proxy().virtualClusters(), running);
+    if (!changes.isEmpty()) {
       throw new TakeOverException(
-          "Environment variables give other values than in the running proxy: %s. Set them as they were. To change a value, write it into the file and run 'sluice reload' first."
-              .formatted(TruncatedListFormat.format(keys)));
-    }
-    if (!keys.isEmpty()) {
-      throw new TakeOverException(
-          "The file differs from the running proxy's in %s. If that is intended, apply it with 'sluice reload' first. If a reload cannot apply it, start the file with the line '# sha256: DIGEST', where DIGEST is what sha256sum prints for the rest."
-              .formatted(TruncatedListFormat.format(keys)));
+          "The files or environment variables differ from the running proxy's in %s. Undo the difference, or apply it with 'sluice reload' first. A reload cannot change a variable, so write its new value into the file. If the running proxy cannot reload the file, start the file with the line '# sha256: DIGEST', where DIGEST is what sha256sum prints for the rest."
+              .formatted(TruncatedListFormat.format(changes)));
     }
   }
 

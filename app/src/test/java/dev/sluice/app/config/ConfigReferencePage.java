@@ -34,7 +34,7 @@ final class ConfigReferencePage {
     ## Proxy configuration
 
     A key without a value is an error. Some keys of [Kroxylicious](../proxy/migrating-from-kroxylicious.md) are ignored with a warning.
-        Unless its description says otherwise, a change to a key [waits for confirmation](../proxy/reload.md#what-is-applied-automatically).
+        A running proxy applies a change when you [reload](../proxy/reload.md) it.
         Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.
 
     """
@@ -121,16 +121,9 @@ final class ConfigReferencePage {
     var items = node.has("items") ? resolve(node.get("items")) : MAPPER.createObjectNode();
     var description = node.path("description").asText(items.path("description").asText());
     var comment = node.path("$comment").asText(items.path("$comment").asText());
-    var classification =
-        switch (node.path("x-reload").asText()) {
-          case "harmless" -> " A change needs no confirmation.";
-          case "harmless-to-add" -> " Adding it needs no confirmation.";
-          default -> "";
-        };
+
     return escapeCell(
-        ((comment.isEmpty() ? description : description + " " + toSentence(comment))
-                + classification)
-            .strip());
+        (comment.isEmpty() ? description : description + " " + toSentence(comment)).strip());
   }
 
   private static String toSentence(String comment) {

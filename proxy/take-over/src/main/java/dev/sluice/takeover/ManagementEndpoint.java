@@ -21,10 +21,9 @@ public interface ManagementEndpoint {
   AppliedCrls appliedCrls();
 
   /**
-   * Returns the configuration values that the next process may change only with confirmation, by
-   * path.
+   * Returns the digests of the parts of the running configuration, which the next process compares.
    */
-  Map<String, String> confirmedKeys();
+  Map<String, String> runningDigests();
 
   /** Starts accepting on the socket that was received from the old process. */
   void startAccepting() throws IOException;

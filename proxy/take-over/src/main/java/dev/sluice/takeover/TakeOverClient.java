@@ -179,9 +179,9 @@ public final class TakeOverClient implements AutoCloseable {
         sockets, offer.routing(), offer.clusterIds(), offer.crls(), offer.drained());
   }
 
-  /** See {@link ManagementEndpoint#confirmedKeys}. */
-  public Map<String, String> confirmedKeys() {
-    return offer.confirmedKeys();
+  /** See {@link ManagementEndpoint#runningDigests}. */
+  public Map<String, String> runningDigests() {
+    return offer.runningDigests();
   }
 
   /** See {@link ManagementEndpoint#appliedCrls}. */

@@ -57,7 +57,7 @@ record TakeOverMessage(
    * @param readyClusters the virtual clusters for which {@code /readyz/NAME} returns 200
    * @param connectedClusters the virtual clusters that can reach at least one broker
    * @param drained the virtual clusters that the operator has stopped
-   * @param confirmedKeys the values of the configuration that only an operator may change, by path
+   * @param runningDigests see {@link ManagementEndpoint#runningDigests}
    */
   record Offer(
       int socketCount,
@@ -69,9 +69,9 @@ record TakeOverMessage(
       List<String> drained,
       Map<String, AppliedCrls> crls,
       @Nullable AppliedCrls managementCrls,
-      Map<String, String> confirmedKeys) {
+      Map<String, String> runningDigests) {
 
-    /** Omits the configuration, which may contain passwords. */
+    /** Omits the digests, from which a password could be guessed. */
     @Override
     public String toString() {
       return "Offer[" + socketCount + " sockets]";

@@ -237,7 +237,7 @@ public final class TakeOverServer implements AutoCloseable {
                   state.drained(),
                   state.crls(),
                   management.appliedCrls(),
-                  management.confirmedKeys())));
+                  management.runningDigests())));
       for (var copy : copies) {
         connection.send(copy);
       }

@@ -5,6 +5,8 @@ import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ReloadJson;
+import dev.sluice.app.proxy.api.UnappliedJson;
+import dev.sluice.proxy.config.TruncatedListFormat;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -52,23 +54,21 @@ public final class ReloadTable {
     return lines;
   }
 
-  /** Formats a warning with the causes of a failed reload. Returns no lines for other reloads. */
-  static List<String> formatFailure(ReloadJson result) {
-    if (List.of("applied", "unchanged", "superseded").contains(result.outcome())) {
+  /** Formats a warning about the files that are not applied, if there are any, with the causes. */
+  static List<String> formatUnapplied(UnappliedJson unapplied) {
+    if (unapplied.files().isEmpty()) {
       return List.of();
     }
     var lines = new ArrayList<String>();
     lines.add(
-        "Warning: The last reload, from %s at %s, %s:"
-            .formatted(
-                result.source(),
-                result.at(),
-                switch (result.outcome()) {
-                  case "partially_applied" -> "was only partially applied";
-                  case "confirmation_required" -> "waits for confirmation";
-                  default -> "failed";
-                }));
-    lines.addAll(formatCauses(result));
+        "Warning: The proxy does not run the current content of %s. Apply it with 'sluice reload', or undo the change."
+            .formatted(TruncatedListFormat.format(unapplied.files())));
+    for (var failure : unapplied.failures()) {
+      lines.add(
+          "Reload %d (%s) failed at %s:"
+              .formatted(failure.number(), failure.trigger(), failure.at()));
+      lines.addAll(formatCauses(failure));
+    }
     return lines;
   }
 

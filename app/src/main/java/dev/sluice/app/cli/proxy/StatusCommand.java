@@ -11,7 +11,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TerminalRenderer;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ProxyJson;
-import dev.sluice.app.proxy.api.ReloadJson;
+import dev.sluice.app.proxy.api.UnappliedJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Clock;
 import java.time.Duration;
@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
 public final class StatusCommand implements Callable<Integer> {
 
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-  private static final String LAST_RELOAD = "lastReload";
+  private static final String UNAPPLIED = "unapplied";
 
   private final Terminal terminal;
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
@@ -82,16 +82,16 @@ public final class StatusCommand implements Callable<Integer> {
   private JsonNode fetchStatus(ManagementClient client) throws InterruptedException {
     var status = client.get(name == null ? ApiPaths.CLUSTERS : ApiPaths.cluster(name));
     if (status instanceof ObjectNode fields) {
-      client.find("/api/v1/reloads/last").ifPresent(reload -> fields.set(LAST_RELOAD, reload));
+      client.find("/api/v1/unapplied-files").ifPresent(files -> fields.set(UNAPPLIED, files));
     }
     return status;
   }
 
   private List<String> format(JsonNode status) {
     var lines = new ArrayList<>(formatClusters(status));
-    if (status.has(LAST_RELOAD)) {
+    if (status.has(UNAPPLIED)) {
       lines.addAll(
-          ReloadTable.formatFailure(Json.fromTree(status.get(LAST_RELOAD), ReloadJson.class)));
+          ReloadTable.formatUnapplied(Json.fromTree(status.get(UNAPPLIED), UnappliedJson.class)));
     }
     return lines;
   }

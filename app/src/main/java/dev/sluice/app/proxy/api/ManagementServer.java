@@ -123,8 +123,8 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
   }
 
   @Override
-  public Map<String, String> confirmedKeys() {
-    return reloader.confirmedKeysAndLogins();
+  public Map<String, String> runningDigests() {
+    return reloader.runningDigests();
   }
 
   /** Starts accepting on an {@linkplain ManagementConnector#inherit inherited} socket. */

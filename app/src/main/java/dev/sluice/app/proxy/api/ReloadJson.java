@@ -99,9 +99,7 @@ public record ReloadJson(
         result.requestedAt(),
         result.duration().toMillis(),
         report == null ? null : report.configHash().orElse(null),
-        disposition instanceof Disposition.ConfirmationRequired held
-            ? List.of(held.message())
-            : report == null ? null : report.warnings(),
+        report == null ? null : report.warnings(),
         result.issues().stream().map(Issue::of).toList(),
         disposition instanceof Disposition.RestartRequired(var sections) ? sections : List.of(),
         report == null ? null : report.clusters().stream().map(Cluster::of).toList());

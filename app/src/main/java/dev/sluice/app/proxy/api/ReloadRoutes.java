@@ -64,6 +64,8 @@ final class ReloadRoutes {
     routes.post(RELOAD_PATH, this::reload);
     routes.get(RELOADS_PATH + "last", this::getLast);
     routes.get(RELOADS_PATH + "{number}", this::getByNumber);
+    routes.get(
+        "/api/v1/unapplied-files", ctx -> respond(ctx, UnappliedJson.of(reloader.findUnapplied())));
     routes.get("/api/v1/configuration-files/{digest}", this::getFile);
   }
 

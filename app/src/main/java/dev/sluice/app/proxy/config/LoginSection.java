@@ -63,7 +63,7 @@ record LoginSection(
     // A posted configuration can name any path, and opening a pipe again could block.
     return Files.isRegularFile(propertiesFile.path())
         ? LoginConfig.read(clients(), propertiesFile.path())
-        : new LoginConfig(clients(), propertiesFile, Optional.empty());
+        : new LoginConfig(clients(), propertiesFile, Optional.empty(), Optional.empty());
   }
 
   private List<ClientPrincipal> clients() {

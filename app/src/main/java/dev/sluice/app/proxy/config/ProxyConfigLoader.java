@@ -72,16 +72,21 @@ public final class ProxyConfigLoader {
     return validate(text, YamlDocument.parseWithoutEnvironment(text), directory);
   }
 
+  /** Returns whether the text starts with the checksum of its remainder. */
+  public static boolean hasValidChecksum(String text) {
+    var checksum = CHECKSUM_LINE.matcher(text);
+    return checksum.lookingAt()
+        && checksum
+            .group(1)
+            .strip()
+            .equalsIgnoreCase(
+                FileReference.digestOf(text.substring(checksum.end()).getBytes(UTF_8)));
+  }
+
   private Result validate(String text, YamlDocument document, Path directory) {
     var checksum = CHECKSUM_LINE.matcher(text);
     boolean hasChecksum = checksum.find();
-    if (hasChecksum
-        && (checksum.start() > 0
-            || !checksum
-                .group(1)
-                .strip()
-                .equalsIgnoreCase(
-                    FileReference.digestOf(text.substring(checksum.end()).getBytes(UTF_8))))) {
+    if (hasChecksum && !hasValidChecksum(text)) {
       var message =
           checksum.start() > 0
               ? "the comment '# sha256:' is the file's checksum, and must be its first line"
@@ -101,7 +106,9 @@ public final class ProxyConfigLoader {
       return new Result.Rejected(document.issues().sorted());
     }
     var root = schema.validate(document, directory, KroxyliciousKeys::report);
-    var config = root.bind(ProxyFile.class).map(file -> file.toConfig(hasChecksum));
+    var config =
+        root.bind(ProxyFile.class)
+            .map(file -> file.toConfig(FileReference.digestOf(text.getBytes(UTF_8)), hasChecksum));
     var issues = document.issues().sorted();
     return document.issues().hasErrors()
         ? new Result.Rejected(issues)

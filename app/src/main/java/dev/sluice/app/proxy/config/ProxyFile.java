@@ -12,8 +12,11 @@ import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The top level of a proxy configuration file. */
 record ProxyFile(
@@ -39,7 +42,7 @@ record ProxyFile(
       PortConflictDetector ports) {}
 
   /** Checks what the schema cannot express. The result is unusable if an error was reported. */
-  ProxyServerConfig toConfig(boolean hasChecksum) {
+  ProxyServerConfig toConfig(String fileDigest, boolean hasChecksum) {
     var ports = new PortConflictDetector();
     checkManagement(node.child("management"), ports);
     var factories = FilterFactoryRegistry.load();
@@ -47,13 +50,39 @@ record ProxyFile(
     var filters =
         new Definitions<>("filter", filterDefinitions, item -> FilterSection.bind(item, factories));
     var _ = filters.resolveAll(defaultFilters); // Also if no virtual cluster uses them.
-    var clusters =
-        toClusters(new Shared(network, proxyProtocol, targets, filters, defaultFilters, ports));
+    var shared = new Shared(network, proxyProtocol, targets, filters, defaultFilters, ports);
+    var clusters = toClusters(shared);
     targets.warnAboutUnused();
     filters.warnAboutUnused();
     var proxy = new ProxyConfig(network, onFailure.toPolicy(), shutdown, clusters);
-    return new ProxyServerConfig(
-        management, proxy, onFailure.toWebhook(), reload, ProtectedKeys.of(node, hasChecksum));
+    var digests =
+        new ConfigDigests(
+            fileDigest,
+            hasChecksum,
+            ConfigDigests.digestOf(
+                Stream.of("management", "network", "proxy", "shutdown", "reload")
+                    .map(node::child)
+                    .toList()),
+            management
+                .tls()
+                .map(_ -> ConfigDigests.digestOf(List.of(node.child("management").child("tls")))),
+            digestClusters(clusters, shared));
+    return new ProxyServerConfig(management, proxy, onFailure.toWebhook(), reload, digests);
+  }
+
+  private Map<String, String> digestClusters(List<VirtualClusterConfig> clusters, Shared shared) {
+    var digests = new HashMap<String, String>();
+    for (int i = 0; i < clusters.size(); i++) {
+      var section = virtualClusters.get(i);
+      var nodes = new ArrayList<>(List.of(section.node(), node.child("proxyProtocol")));
+      shared.targets().nodeOf(section.targetName().value().asText()).ifPresent(nodes::add);
+      clusters
+          .get(i)
+          .filters()
+          .forEach(filter -> shared.filters().nodeOf(filter.name()).ifPresent(nodes::add));
+      digests.put(clusters.get(i).name(), ConfigDigests.digestOf(nodes));
+    }
+    return digests;
   }
 
   private List<VirtualClusterConfig> toClusters(Shared shared) {

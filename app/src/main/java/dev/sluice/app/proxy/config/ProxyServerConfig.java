@@ -1,11 +1,8 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.proxy.config.LoginConfig;
 import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -20,22 +17,12 @@ public record ProxyServerConfig(
     ProxyConfig proxy,
     Optional<FailureWebhookConfig> escalation,
     ReloadConfig reload,
-    ProtectedKeys keys) {
+    ConfigDigests digests) {
 
-  /** Returns the digest of each login's properties file by its absolute path. */
-  public Map<String, String> loginDigests() {
-    var digests = new TreeMap<String, String>();
-    proxy.virtualClusters().stream()
-        .flatMap(VirtualClusterConfig::upstreams)
-        .flatMap(target -> target.logins().stream())
-        .map(LoginConfig::propertiesFile)
-        .forEach(
-            file ->
-                digests.put(file.path().toAbsolutePath().normalize().toString(), file.digest()));
-    return digests;
-  }
-
-  /** Returns the referenced files, each with the digest of its content at load time. */
+  /**
+   * Returns the files that are renewed without a reload, each with the digest of its content at
+   * load time.
+   */
   public SortedMap<Path, String> referencedFiles() {
     var files = new TreeMap<Path, String>();
     management.tls().ifPresent(tls -> files.putAll(tls.digests()));

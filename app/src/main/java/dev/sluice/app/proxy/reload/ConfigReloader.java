@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
+import dev.sluice.app.proxy.config.ConfigDigests;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.config.NonReloadableSections;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
@@ -11,15 +12,17 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Rejected;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.reload.ClusterChange;
+import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,14 +33,21 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Loads and validates a new configuration and submits it to the running proxy.
+ * Changes a running proxy, by two rules:
+ *
+ * <ol>
+ *   <li>The configuration, including the files of its logins, changes only by a reload.
+ *   <li>The keys, trust stores, CRLs and users files that the running configuration names are
+ *       {@linkplain #renew renewed}, whatever the configuration file contains.
+ * </ol>
  *
  * <p>Thread-safe. Files are read on the calling thread; virtual clusters are reloaded
  * asynchronously.
@@ -59,14 +69,14 @@ public final class ConfigReloader {
   private final AtomicLong lastNumber = new AtomicLong();
   private final ReloadHistory history = new ReloadHistory();
 
-  /** The most recently accepted configuration, or the initial one. */
-  private volatile ProxyServerConfig requestedConfig;
+  /** The last valid configuration that was submitted, whether or not it could be applied. */
+  private volatile ProxyServerConfig desired;
 
-  /** The last confirmed content of the file, even if its management TLS settings were unusable. */
-  private volatile ProxyServerConfig watchedConfig;
+  /** The settings of the management API, with the digests of the TLS files that it uses. */
+  private volatile ManagementConfig management;
 
-  /** The last configuration whose removals were applied, even if nothing else was. */
-  private volatile List<VirtualClusterConfig> confirmedClients;
+  /** Identifies the text of the running configuration, which {@link Proxy#configs} returns. */
+  private volatile ConfigDigests running;
 
   private volatile ConfigSource activeSource;
 
@@ -78,7 +88,6 @@ public final class ConfigReloader {
 
   private record FileVersion(SortedMap<Path, String> digests, long reloadNumber) {}
 
-  private volatile boolean renewalFailed;
   private volatile Consumer<SortedMap<Path, String>> loadListener = _ -> {};
 
   /** Creates a reloader that does not reload management TLS settings. */
@@ -103,18 +112,18 @@ public final class ConfigReloader {
     this.proxy = proxy;
     this.configFile = configFile;
     this.clock = clock;
-    this.requestedConfig = initialConfig;
+    this.desired = initialConfig;
+    this.management = initialConfig.management();
+    this.running = initialConfig.digests();
     this.lastRead = new FileVersion(configFile.initialDigests(), 0);
 
-    this.watchedConfig = initialConfig;
-    this.confirmedClients = initialConfig.proxy().virtualClusters();
     this.referencedFiles = initialConfig.referencedFiles().keySet();
     this.activeSource = new ConfigSource(configFile.source(), clock.instant(), 0, true);
   }
 
-  /** Returns whether file changes trigger a reload. */
+  /** Returns whether file changes trigger a renewal or a reload. */
   public boolean isWatchEnabled() {
-    return requestedConfig.reload().watch();
+    return desired.reload().watch();
   }
 
   /** Returns the origin of the active configuration. */
@@ -168,58 +177,91 @@ public final class ConfigReloader {
 
   /** Reloads the configuration file, or the command line options if there is none. */
   public Submission reloadFile(String trigger) {
-    return submit(trigger, true);
-  }
-
-  /** Reloads the file without an operator, which {@link ProtectedKeys} may refuse. */
-  public Submission reloadChangedFile(String trigger) {
-    return submit(trigger, false);
+    return submit(trigger, () -> Optional.of(configFile.load())).orElseThrow();
   }
 
   /**
-   * Returns what a process that takes over is compared with: the {@link ProtectedKeys#values} and
-   * the {@link ProxyServerConfig#loginDigests}.
+   * Reloads the file if it has a valid checksum. Without one, it may have lost its end and still be
+   * valid.
    */
-  public Map<String, String> confirmedKeysAndLogins() {
-    var config = requestedConfig;
-    var values = new LinkedHashMap<>(config.keys().values());
-    values.putAll(config.loginDigests());
-    return values;
+  Optional<Submission> reloadIfChecksummed(String trigger) {
+    return submit(trigger, configFile::loadIfChecksummed);
   }
 
-  private Map<String, String> confirmedKeys() {
-    return requestedConfig.keys().values();
+  private Optional<Submission> submit(
+      String trigger, Supplier<Optional<ProxyConfigLoader.Result>> loader) {
+    applyRevocations();
+    synchronized (lock) {
+      var digests = FileWatcher.digests(configFile.path().stream().toList());
+      var loaded = loader.get();
+      if (loaded.isEmpty()) {
+        return Optional.empty();
+      }
+      var pending = newPendingReload(lastNumber.incrementAndGet(), trigger, configFile.source());
+      history.recordStart(pending.number());
+      lastRead = new FileVersion(digests, pending.number());
+      loadListener.accept(digests);
+      var result =
+          reload(pending, loaded.get())
+              .thenApply(disposition -> complete(pending.toResult(disposition), false));
+      return Optional.of(new Submission(pending.number(), result));
+    }
   }
 
-  /** Returns the files that the confirmed configuration or a running virtual cluster refers to. */
-  Set<Path> referencedFiles() {
-    return referencedFiles;
+  /** Comes before anything that can fail or wait, so that nothing delays a revocation. */
+  private void applyRevocations() {
+    tlsReloader.reloadCrls();
+    proxy.applyRevocations().toCompletableFuture().join();
   }
 
-  /** Returns the digests that the referenced files had when the configuration was loaded. */
-  SortedMap<Path, String> loadedDigests() {
-    return watchedConfig.referencedFiles();
+  private CompletionStage<Disposition> reload(
+      PendingReload pending, ProxyConfigLoader.Result loaded) {
+    if (!(loaded instanceof Accepted(var next, var warnings))) {
+      return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
+    }
+    var rejection = validate(next);
+    if (rejection.isPresent()) {
+      return completedFuture(rejection.get());
+    }
+    desired = next;
+    reconfigure(next.management());
+    LOG.atInfo()
+        .addKeyValue("reload", pending.number())
+        .addKeyValue("trigger", pending.trigger())
+        .addKeyValue("source", pending.source())
+        .log("Reloading");
+    return proxy
+        .reload(next.proxy().virtualClusters())
+        .thenApply(
+            report -> {
+              if (report.outcome() != Outcome.SUPERSEDED && report.outcome() != Outcome.ABORTED) {
+                var existing =
+                    proxy.configs().stream()
+                        .map(VirtualClusterConfig::name)
+                        .collect(Collectors.toSet());
+                running = running.afterReload(next.digests(), failedChanges(report), existing);
+              }
+              return new Disposition.Completed(report, warnings);
+            });
   }
 
-  /** Returns whether the last reload of the configuration file, if any, has succeeded. */
-  boolean isFileApplied() {
-    return history.isFileApplied();
+  /** Returns the virtual clusters that differ from the file after its reload. */
+  static Set<String> failedChanges(ReloadReport report) {
+    return report.clusters().stream()
+        .filter(cluster -> cluster.outcome() == Outcome.FAILED)
+        .map(ReloadReport.ClusterReport::change)
+        .filter(change -> change.kind() != ClusterChange.Kind.RETRIED)
+        .map(ClusterChange::name)
+        .collect(Collectors.toSet());
+  }
+
+  private void reconfigure(ManagementConfig next) {
+    tlsReloader.reconfigure(next);
+    management = next;
   }
 
   /**
-   * Returns whether loading the file again could change more than {@link #renew} does. Blocks on
-   * file I/O.
-   */
-  boolean isOutdated() {
-    return !isFileApplied()
-        || !CredentialChanges.findChangedLogins(
-                proxy.configs(), FileWatcher.digests(referencedFiles))
-            .isEmpty();
-  }
-
-  /**
-   * Loads changed keys, certificates, CRLs and credentials into the running configuration, whatever
-   * the configuration file contains now, except for {@link CredentialChanges}.
+   * Loads the changed files that the running configuration names, except those of its logins.
    *
    * @return the result, or empty if there was nothing to load and no error to clear
    */
@@ -229,151 +271,97 @@ public final class ConfigReloader {
     long startNanos = System.nanoTime();
     Optional<Disposition> managementError;
     synchronized (lock) {
-      var management = requestedConfig.management().withFiles(FileReference::reread);
-      managementError = validateTls(management);
+      var renewed = management.withFiles(FileReference::reread);
+      managementError = renewed.equals(management) ? Optional.empty() : validateTls(renewed);
       if (managementError.isEmpty()) {
-        tlsReloader.reconfigure(management);
+        reconfigure(renewed);
       }
     }
     return proxy
         .renew(renewableDigests())
         .thenApply(
             report -> {
-              var disposition =
-                  managementError.orElse(new Disposition.Completed(report, List.of()));
-              boolean news =
-                  managementError.isPresent()
-                      || report.outcome() != Outcome.UNCHANGED
-                      || renewalFailed;
-              if (!news) {
+              if (managementError.isEmpty()
+                  && report.outcome() == Outcome.UNCHANGED
+                  && !history.hasRenewalFailed()) {
                 return Optional.empty();
               }
-              var result =
+              var pending =
                   new PendingReload(
-                          lastNumber.incrementAndGet(),
-                          trigger,
-                          configFile.source(),
-                          requestedAt,
-                          startNanos)
-                      .toResult(disposition);
-              renewalFailed = !result.succeeded();
-              return Optional.of(complete(result, true));
+                      lastNumber.incrementAndGet(),
+                      trigger,
+                      configFile.source(),
+                      requestedAt,
+                      startNanos);
+              var disposition =
+                  managementError.orElse(new Disposition.Completed(report, List.of()));
+              return Optional.of(complete(pending.toResult(disposition), true));
             });
   }
 
-  /** Returns the current digests of the files that may be loaded without confirmation. */
   private Map<Path, String> renewableDigests() {
     var digests = new HashMap<>(FileWatcher.digests(referencedFiles));
-    var running = proxy.configs();
-    var held = new HashSet<>(CredentialChanges.findChangedLogins(running, digests));
-    if (CredentialChanges.hasChangedDiscovery(running, digests)
-        && configFile.load() instanceof Accepted(var intended, _)) {
-      held.addAll(
-          CredentialChanges.findRedirectedDiscovery(running, intended.proxy().virtualClusters()));
+    // New discovery credentials may be meant for the brokers of the edit that waits.
+    if (findEditedFile().isPresent()) {
+      proxy.configs().stream()
+          .flatMap(VirtualClusterConfig::upstreams)
+          .flatMap(target -> target.discoveryProperties().stream())
+          .forEach(file -> digests.remove(file.path()));
     }
-    digests.keySet().removeAll(held);
     return digests;
   }
 
-  /** Comes before anything that can fail or wait, so that nothing delays a revocation. */
-  private void applyRevocations() {
-    tlsReloader.reloadCrls();
-    proxy.applyRevocations().toCompletableFuture().join();
-  }
-
-  private Submission submit(String trigger, boolean explicit) {
-    applyRevocations();
-    synchronized (lock) {
-      var pending = newPendingReload(lastNumber.incrementAndGet(), trigger, configFile.source());
-      history.recordStart(pending.number());
-      var result =
-          reload(pending, explicit)
-              .thenApply(disposition -> complete(pending.toResult(disposition), false));
-      return new Submission(pending.number(), result);
-    }
-  }
-
-  private CompletionStage<Disposition> reload(PendingReload pending, boolean explicit) {
-    lastRead =
-        new FileVersion(FileWatcher.digests(configFile.path().stream().toList()), pending.number());
-    loadListener.accept(lastRead.digests());
-    var loaded = configFile.load();
-    if (!(loaded instanceof Accepted(var next, var warnings))) {
-      return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
-    }
-    var rejection = validate(next);
-    var unconfirmed = explicit ? List.<String>of() : findUnconfirmedKeys(next);
-    if (unconfirmed.isEmpty()) {
-      confirmedClients = next.proxy().virtualClusters();
-
-      if (!explicit) {
-        unconfirmed = findUnconfirmedLogins(next);
-      }
-    }
-    if (rejection.isPresent() && rejection.get() instanceof Disposition.RestartRequired) {
-      return completedFuture(rejection.get());
-    }
-    if (!unconfirmed.isEmpty()) {
-      return completedFuture(new Disposition.ConfirmationRequired(unconfirmed));
-    }
-    // Watch even if this reload fails, so that fixing a referenced file triggers a retry.
-    watchedConfig = next;
-    if (rejection.isPresent()) {
-      return completedFuture(rejection.get());
-    }
-    requestedConfig = next;
-
-    tlsReloader.reconfigure(next.management());
-    LOG.atInfo()
-        .addKeyValue("reload", pending.number())
-        .addKeyValue("trigger", pending.trigger())
-        .addKeyValue("source", pending.source())
-        .log("Reloading");
-    return proxy
-        .reload(next.proxy().virtualClusters())
-        .thenApply(report -> new Disposition.Completed(report, warnings));
-  }
-
-  private List<String> findUnconfirmedKeys(ProxyServerConfig next) {
-    var keys = next.keys().findUnconfirmed(confirmedKeys());
-    if (!keys.isEmpty() && !isRunning(next)) {
-      return keys;
-    }
-    // A removal outlasts its failed reload, so reverting that reload is a change too.
-    if (!next.keys().hasChecksum()
-        && CredentialChanges.admitsMore(next.proxy().virtualClusters(), confirmedClients)) {
-      return List.of("logins, which would admit a removed client again");
-    }
-    return List.of();
-  }
-
-  /** A login's file is confirmed only together with the configuration that it was loaded with. */
-  private List<String> findUnconfirmedLogins(ProxyServerConfig next) {
-    var digests = next.referencedFiles();
-    var changed = CredentialChanges.findChangedLogins(proxy.configs(), digests);
-    if (next.keys().values().equals(confirmedKeys()) && !(changed.isEmpty() && isRunning(next))) {
-      changed =
-          CredentialChanges.findChangedLogins(requestedConfig.proxy().virtualClusters(), digests);
-    }
-    return changed.stream().map(Path::toString).toList();
+  /** Returns the configuration file unless the proxy runs its content. Blocks on file I/O. */
+  Optional<Path> findEditedFile() {
+    return configFile.path().filter(path -> !FileReference.digestOf(path).equals(running.file()));
   }
 
   /**
-   * Returns whether a file describes what runs already, for example after a failed change was
-   * reverted.
+   * What is on disk, but not in use.
+   *
+   * @param files the files whose content differs from what the proxy runs
+   * @param failures the last reload and the last renewal, if they failed and any file differs
    */
-  private boolean isRunning(ProxyServerConfig next) {
-    UnaryOperator<FileReference> anyContent = file -> new FileReference(file.path(), "");
-    return next.management()
-            .withFiles(anyContent)
-            .equals(requestedConfig.management().withFiles(anyContent))
-        && next.proxy().virtualClusters().stream()
-            .map(cluster -> cluster.withFiles(anyContent))
-            .collect(Collectors.toSet())
-            .equals(
-                proxy.configs().stream()
-                    .map(cluster -> cluster.withFiles(anyContent))
-                    .collect(Collectors.toSet()));
+  public record Unapplied(List<Path> files, List<ReloadResult> failures) {}
+
+  /** Compares all files with what the proxy runs. Blocks on file I/O. */
+  public Unapplied findUnapplied() {
+    var inUse = new HashSet<FileReference>();
+    management.tls().ifPresent(tls -> inUse.addAll(tls.files()));
+    for (var cluster : proxy.virtualClusters()) {
+      inUse.addAll(cluster.config().loginFiles());
+      // A virtual cluster that is stopped reads the other files when it starts.
+      if (!(cluster.lifecycle().state() instanceof VirtualClusterState.Stopped)) {
+        inUse.addAll(cluster.config().files());
+      }
+    }
+    var changed =
+        inUse.stream()
+            .filter(file -> !file.reread().equals(file))
+            .map(FileReference::path)
+            .sorted();
+    var files = Stream.concat(findEditedFile().stream(), changed).distinct().toList();
+    return new Unapplied(files, files.isEmpty() ? List.of() : history.failures());
+  }
+
+  /** See {@link ConfigDigests#offer}. */
+  public Map<String, String> runningDigests() {
+    return running.offer(proxy.configs());
+  }
+
+  /** Returns the files that {@link #renew} loads. */
+  Set<Path> referencedFiles() {
+    return referencedFiles;
+  }
+
+  /** Returns the digests that the referenced files had when the configuration was loaded. */
+  SortedMap<Path, String> loadedDigests() {
+    return desired.referencedFiles();
+  }
+
+  /** Returns whether the last reload, not counting renewals, has failed. */
+  boolean hasReloadFailed() {
+    return history.hasReloadFailed();
   }
 
   /** Performs a dry run of {@link #reloadFile}. */
@@ -389,7 +377,7 @@ public final class ConfigReloader {
     var pending = newPendingReload(0, trigger, REQUEST_BODY);
     var loaded = configFile.loadPosted(text);
     if (loaded instanceof Accepted(var posted, _)) {
-      var errors = PostedCredentialsValidator.validate(posted, watchedConfig);
+      var errors = PostedCredentialsValidator.validate(posted, desired);
       loaded = errors.isEmpty() ? loaded : new Rejected(errors);
     }
     return new Submission(0, plan(loaded).thenApply(pending::toResult));
@@ -413,23 +401,23 @@ public final class ConfigReloader {
 
   /** Returns the reason to reject the whole configuration, if any. */
   private Optional<Disposition> validate(ProxyServerConfig next) {
-    var changedPaths = NonReloadableSections.changedPaths(requestedConfig, next);
+    var changedPaths = NonReloadableSections.changedPaths(desired, next);
     if (!changedPaths.isEmpty()) {
       return Optional.of(new Disposition.RestartRequired(changedPaths));
     }
     return validateTls(next.management());
   }
 
-  private Optional<Disposition> validateTls(ManagementConfig management) {
+  private Optional<Disposition> validateTls(ManagementConfig next) {
     return tlsReloader
-        .validate(management)
+        .validate(next)
         .map(error -> new ConfigIssue(Severity.ERROR, "management.tls", 1, 1, error))
         .map(error -> new Disposition.Invalid(List.of(error)));
   }
 
   private ReloadResult complete(ReloadResult result, boolean renewal) {
-    var files = new HashSet<>(watchedConfig.referencedFiles().keySet());
-    requestedConfig.management().tls().ifPresent(tls -> files.addAll(tls.digests().keySet()));
+    var files = new HashSet<Path>();
+    management.tls().ifPresent(tls -> files.addAll(tls.digests().keySet()));
     proxy.configs().forEach(cluster -> cluster.files().forEach(file -> files.add(file.path())));
     referencedFiles = files;
     history.recordResult(result, renewal);

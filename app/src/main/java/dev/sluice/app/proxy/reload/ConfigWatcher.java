@@ -2,12 +2,12 @@ package dev.sluice.app.proxy.reload;
 
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
 import dev.sluice.proxy.net.UnexpectedErrors;
-import dev.sluice.proxy.reload.ClusterChange;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -15,11 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Reloads without an operator when the configuration file or a file that it refers to changes, and
- * repeats an attempt that fails, because the cause may pass. Does nothing while {@code
- * reload.watch} is false.
+ * Reloads the configuration file when it changes and has a checksum, and renews the files that it
+ * names when they change. Repeats an attempt that fails, because the cause may pass. Does nothing
+ * while {@code reload.watch} is false.
  *
  * <p>Thread-safe.
  */
@@ -27,6 +29,8 @@ public final class ConfigWatcher implements AutoCloseable {
 
   private static final Duration FIRST_RETRY_DELAY = Duration.ofSeconds(2);
   private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(30);
+
+  private static final Logger LOG = LoggerFactory.getLogger(ConfigWatcher.class);
 
   private final ConfigReloader reloader;
   private final List<FileWatcher> watchers;
@@ -38,19 +42,18 @@ public final class ConfigWatcher implements AutoCloseable {
   /** Creates a watcher that has not started. Blocks on file I/O. */
   public ConfigWatcher(ConfigReloader reloader, ReloadableConfigFile configFile) {
     this.reloader = reloader;
-    reload =
-        new Task(
-            trigger -> reloader.reloadChangedFile(trigger).result().thenApply(Optional::of),
-            () -> !reloader.isFileApplied());
+    reload = new Task(this::reloadIfChecksummed, reloader::hasReloadFailed);
     renewal = new Task(reloader::renew, () -> true);
     var fileWatcher =
         new FileWatcher(
             () -> configFile.path().stream().toList(),
             configFile.initialDigests(),
-            () -> reload.start("configuration file change"));
+            this::onConfigFileChanged);
     var referenceWatcher =
         new FileWatcher(
-            reloader::referencedFiles, reloader.loadedDigests(), this::onReferencedFileChanged);
+            reloader::referencedFiles,
+            reloader.loadedDigests(),
+            () -> renewal.start("referenced file change"));
     // A change can be reloaded on request and reverted between two polls.
     reloader.setLoadListener(
         digests -> {
@@ -64,31 +67,43 @@ public final class ConfigWatcher implements AutoCloseable {
     watchers.forEach(FileWatcher::start);
   }
 
-  private void onReferencedFileChanged() {
-    var trigger = "referenced file change";
-    if (reloader.isOutdated()) {
-      reload.start(trigger);
+  private void onConfigFileChanged() {
+    var trigger = "configuration file change";
+    reload.start(trigger);
+    // Discovery credentials may have waited for an edit that is now undone.
+    if (reloader.findEditedFile().isEmpty()) {
+      renewal.start(trigger);
     }
-    renewal.start(trigger);
+  }
+
+  private CompletionStage<Optional<ReloadResult>> reloadIfChecksummed(String trigger) {
+    var submission = reloader.reloadIfChecksummed(trigger);
+    if (submission.isPresent()) {
+      return submission.get().result().thenApply(Optional::of);
+    }
+    reloader
+        .findEditedFile()
+        .ifPresent(
+            file ->
+                LOG.atInfo().log(
+                    "{} has changed and has no valid checksum. Apply it with 'sluice reload'.",
+                    file));
+    return CompletableFuture.completedFuture(Optional.empty());
   }
 
   /**
-   * An error in the file stays until the file changes, and a failed virtual cluster follows its
-   * failure policy. An attempt that has closed connections is not repeated, because it would do so
-   * again.
+   * A configuration can be invalid only because a file that it names is late. A virtual cluster
+   * that had already failed follows its failure policy. An attempt that has closed connections is
+   * not repeated, because it would do so again.
    */
   private static boolean isWorthRetrying(ReloadResult result) {
     if (!(result.disposition() instanceof Disposition.Completed(var report, _))) {
-      return false;
+      return result.disposition() instanceof Disposition.Invalid;
     }
-    var failures =
-        report.clusters().stream()
-            .filter(
-                cluster ->
-                    cluster.outcome() == Outcome.FAILED
-                        && cluster.change().kind() != ClusterChange.Kind.RETRIED)
-            .toList();
-    return !failures.isEmpty() && failures.stream().allMatch(cluster -> cluster.drain().isEmpty());
+    return !ConfigReloader.failedChanges(report).isEmpty()
+        && report.clusters().stream()
+            .noneMatch(
+                cluster -> cluster.outcome() == Outcome.FAILED && cluster.drain().isPresent());
   }
 
   @Override

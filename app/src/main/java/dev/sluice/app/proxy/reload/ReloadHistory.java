@@ -1,10 +1,12 @@
 package dev.sluice.app.proxy.reload;
 
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks running reloads and retains the most recent results. Thread-safe. */
@@ -15,28 +17,41 @@ final class ReloadHistory {
   private final NavigableMap<Long, ReloadResult> results = new TreeMap<>();
   private final Set<Long> inProgress = new TreeSet<>();
   private @Nullable ReloadResult last;
-  private @Nullable ReloadResult lastOfFile;
+  private Optional<ReloadResult> failedReload = Optional.empty();
+  private Optional<ReloadResult> failedRenewal = Optional.empty();
 
   synchronized void recordStart(long number) {
     inProgress.add(number);
   }
 
-  /** Records a result. A successful renewal does not hide that the file is not applied. */
+  /** Records a result. A successful reload also loads every file that a renewal would. */
   synchronized void recordResult(ReloadResult result, boolean renewal) {
     inProgress.remove(result.number());
     results.put(result.number(), result);
     if (results.size() > MAX_RESULTS) {
       results.pollFirstEntry();
     }
-    if (!renewal) {
-      lastOfFile = result;
+    last = result;
+    var failure = result.succeeded() ? Optional.<ReloadResult>empty() : Optional.of(result);
+    if (renewal || result.succeeded()) {
+      failedRenewal = failure;
     }
-    last = result.succeeded() && !isFileApplied() ? lastOfFile : result;
+    if (!renewal) {
+      failedReload = failure;
+    }
   }
 
-  /** Returns whether the last reload of the configuration file, if any, has succeeded. */
-  synchronized boolean isFileApplied() {
-    return lastOfFile == null || lastOfFile.succeeded();
+  synchronized boolean hasReloadFailed() {
+    return failedReload.isPresent();
+  }
+
+  synchronized boolean hasRenewalFailed() {
+    return failedRenewal.isPresent();
+  }
+
+  /** Returns the last reload and the last renewal, each if it has failed. */
+  synchronized List<ReloadResult> failures() {
+    return Stream.concat(failedReload.stream(), failedRenewal.stream()).toList();
   }
 
   /** Returns the most recently completed reload. */

@@ -18,7 +18,7 @@ public final class ReloadMetrics {
       MetricDefinition.counter(
           "sluice.reloads",
           "Number of configuration reloads, by outcome.",
-          "Alert on `partially_applied`, `failed`, `invalid`, `restart_required` and `confirmation_required`. `GET /api/v1/reloads/last` has the details.",
+          "Alert on `partially_applied`, `failed`, `invalid` and `restart_required`. `GET /api/v1/reloads/last` has the details.",
           Label.of("outcome", "The reload outcome", ReloadResult.outcomes().stream()));
   private static final MetricDefinition DURATION =
       MetricDefinition.summary(
@@ -39,13 +39,21 @@ public final class ReloadMetrics {
               "The outcome for the virtual cluster",
               Stream.of("unchanged", "applied", "failed", "aborted")));
 
+  private static final MetricDefinition UNAPPLIED_FILES =
+      MetricDefinition.gauge(
+          "sluice.unapplied.files",
+          "Number of files, including the configuration file, whose content differs from what the proxy runs.",
+          "A restarted process would behave differently. `sluice status` names the files.");
+
   /** The metrics that this class registers. */
-  public static final List<MetricDefinition> METRICS = List.of(RELOADS, DURATION, CLUSTERS);
+  public static final List<MetricDefinition> METRICS =
+      List.of(RELOADS, DURATION, CLUSTERS, UNAPPLIED_FILES);
 
   private final MeterRegistry registry;
   private final Timer duration;
 
-  public ReloadMetrics(MeterRegistry registry) {
+  public ReloadMetrics(MeterRegistry registry, ConfigReloader reloader) {
+    UNAPPLIED_FILES.registerGauge(registry, () -> reloader.findUnapplied().files().size());
     this.registry = registry;
     this.duration = DURATION.newTimer().register(registry);
     ReloadResult.outcomes().forEach(this::reloadCounter);

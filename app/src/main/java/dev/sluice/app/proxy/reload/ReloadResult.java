@@ -3,7 +3,6 @@ package dev.sluice.app.proxy.reload;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.console.Plurals;
-import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.reload.ReloadReport;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,7 +27,7 @@ public record ReloadResult(
 
   /**
    * Indicates whether the configuration was passed to the proxy or rejected. A rejection changes
-   * nothing, but does not hold up revocations and confirmed removals of clients.
+   * nothing, but does not hold up revocations.
    */
   public sealed interface Disposition {
 
@@ -56,23 +55,6 @@ public record ReloadResult(
         sections = List.copyOf(sections);
       }
     }
-
-    /**
-     * A watched file has changed in a way that is not known to be harmless.
-     *
-     * @param keys the paths of the keys that were added, changed or removed, or of changed logins
-     */
-    record ConfirmationRequired(List<String> keys) implements Disposition {
-      public ConfirmationRequired {
-        keys = List.copyOf(keys);
-      }
-
-      /** Describes the change and how to apply it. */
-      public String message() {
-        return "The configuration differs in %s. Review that with 'sluice reload --dry-run', and confirm it with 'sluice reload'."
-            .formatted(TruncatedListFormat.format(keys));
-      }
-    }
   }
 
   /** Returns the label used in the API and metrics, such as {@code applied}. */
@@ -81,7 +63,6 @@ public record ReloadResult(
       case Disposition.Completed(var report, _) -> report.outcome().label();
       case Disposition.Invalid _ -> "invalid";
       case Disposition.RestartRequired _ -> "restart_required";
-      case Disposition.ConfirmationRequired _ -> "confirmation_required";
     };
   }
 
@@ -96,7 +77,7 @@ public record ReloadResult(
     return switch (disposition) {
       case Disposition.Completed(_, var warnings) -> warnings;
       case Disposition.Invalid(var issues) -> issues;
-      case Disposition.RestartRequired _, Disposition.ConfirmationRequired _ -> List.of();
+      case Disposition.RestartRequired _ -> List.of();
     };
   }
 
@@ -110,9 +91,9 @@ public record ReloadResult(
         yield "The configuration from %s has %s, and was not applied."
             .formatted(source, Plurals.count(errors, "error"));
       }
-      case Disposition.ConfirmationRequired held -> "Reload not applied: " + held.message();
+
       case Disposition.RestartRequired(var sections) ->
-          "Changing %s requires a process restart. Nothing was applied, except any removal of clients."
+          "Changing %s requires a process restart. Nothing was applied."
               .formatted(String.join(", ", sections));
       case Disposition.Completed(var report, _) ->
           switch (report.outcome()) {
@@ -139,7 +120,6 @@ public record ReloadResult(
         "superseded",
         "aborted",
         "invalid",
-        "restart_required",
-        "confirmation_required");
+        "restart_required");
   }
 }

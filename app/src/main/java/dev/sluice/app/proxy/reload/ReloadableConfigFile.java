@@ -1,5 +1,6 @@
 package dev.sluice.app.proxy.reload;
 
+import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -50,6 +51,16 @@ public record ReloadableConfigFile(
   /** Loads the configuration. Blocks on file I/O. */
   public ProxyConfigLoader.Result load() {
     return path.map(loader::load).orElseGet(() -> loader.load(generatedText, Path.of("")));
+  }
+
+  /** Loads the file if it has a valid checksum. Blocks on file I/O. */
+  Optional<ProxyConfigLoader.Result> loadIfChecksummed() {
+    if (path.map(FileReadResult::read).orElse(null)
+            instanceof FileReadResult.Text(var text, var directory)
+        && ProxyConfigLoader.hasValidChecksum(text)) {
+      return Optional.of(loader.load(text, directory));
+    }
+    return Optional.empty();
   }
 
   /** Loads a posted configuration, resolving relative paths against the file's directory. */

@@ -220,23 +220,29 @@ class ClusterCommandsTest {
           failed | "virtualClusters":[{"name":"a","outcome":"failed","message":"No port."}] | a: No port.
           """)
   void shouldShowFailedReloadInStatus(String outcome, String fields, String cause) {
-    assertThat(statusAfterReload(outcome, fields))
+    var failure =
+        "{\"number\":7,\"trigger\":\"SIGHUP\",\"outcome\":\"%s\",\"source\":\"proxy.yaml\",\"at\":\"2026-01-02T00:00:00Z\",%s}"
+            .formatted(outcome, fields);
+
+    assertThat(status("{\"files\":[\"proxy.yaml\"],\"failures\":[" + failure + "]}"))
+        .isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString())
         .contains(
-            "Warning: The last reload, from proxy.yaml at 2026-01-02T00:00:00Z, failed:", cause);
+            "does not run the current content of proxy.yaml",
+            "Reload 7 (SIGHUP) failed at 2026-01-02T00:00:00Z:",
+            cause);
   }
 
   @Test
   void shouldNotWarnInStatusAfterSuccessfulReload() {
-    assertThat(statusAfterReload("applied", "\"virtualClusters\":[]")).doesNotContain("reload");
+    assertThat(status("{\"files\":[]}")).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).doesNotContain("reload");
   }
 
-  private String statusAfterReload(String outcome, String fields) {
+  private int status(String unappliedFiles) {
     responses.add(withFields(cluster("serving", "Up."), "\"since\":\"2026-01-01T00:00:00Z\""));
-    responses.add(
-        "{\"outcome\":\"%s\",\"source\":\"proxy.yaml\",\"at\":\"2026-01-02T00:00:00Z\",%s}"
-            .formatted(outcome, fields));
-    assertThat(run("status")).isEqualTo(ExitStatus.SUCCESS);
-    return out.toString();
+    responses.add(unappliedFiles);
+    return run("status");
   }
 
   @Test

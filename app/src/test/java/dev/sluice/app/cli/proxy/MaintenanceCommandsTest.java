@@ -156,15 +156,10 @@ class MaintenanceCommandsTest {
         Files.writeString(directory.resolve("next.yaml"), config(true)),
         file(),
         StandardCopyOption.ATOMIC_MOVE);
-    await()
-        .atMost(TIMEOUT)
-        .until(
-            () ->
-                status().config().filters().isEmpty()
-                    || (run("status") == 0 && output.toString().contains("sluice reload")));
+    run("status");
 
     assertThat(status().config().filters()).hasSize(1);
-    assertThat(output.toString()).contains("virtualClusters[orders].filters");
+    assertThat(output.toString()).contains("proxy.yaml", "sluice reload");
     assertThat(run("reload")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(status().config().filters()).isEmpty();
   }

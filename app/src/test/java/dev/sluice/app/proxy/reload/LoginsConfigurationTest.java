@@ -9,6 +9,7 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.TlsConfigValidator;
 import dev.sluice.proxy.login.UsersFile;
+import dev.sluice.proxy.tls.FileReference;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class LoginsConfigurationTest {
 
@@ -72,8 +72,8 @@ class LoginsConfigurationTest {
     assertThat(cluster.onTarget(Optional.empty()).mappedClients().map(Object::toString))
         .containsExactly("user bob");
     assertThat(config.referencedFiles())
-        .containsKeys(
-            dir.resolve("users.txt"), dir.resolve("c.properties"), Path.of("/keys/b.p12"));
+        .containsKeys(dir.resolve("users.txt"), Path.of("/keys/b.p12"));
+    assertThat(cluster.loginFiles()).map(FileReference::path).contains(dir.resolve("c.properties"));
     assertThat(cluster.source().sections().toString()).contains("alice").doesNotContain("hunter2");
     assertThat(load(SIDECAR, "").issues()).isEmpty();
   }
@@ -120,30 +120,6 @@ class LoginsConfigurationTest {
   void shouldWarnAboutAnonymousLoginOffLoopback() {
     assertThat(load(SIDECAR.replace("localhost", "proxy.example"), "").issues().toString())
         .contains("everyone who can reach it");
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "users: [bob], tokenSubjects: [bob]",
-    "alice, eve",
-    "a.properties, c.properties",
-    "users.txt, other.txt",
-    "audience: kafka, audience: web"
-  })
-  void shouldHoldChangeForConfirmation(String from, String to) {
-    assertThat(
-            accept(CONFIG.replace(from, to)).keys().findUnconfirmed(accept(CONFIG).keys().values()))
-        .isNotEmpty();
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"alice", "reports"})
-  void shouldHoldClientThatChangesWithEnvironment(String client) {
-    var text = CONFIG.replace(client, "'${env:CLIENT}'");
-    var before = ((Accepted) load(text, "a")).config().keys();
-    var after = ((Accepted) load(text, "b")).config().keys();
-
-    assertThat(after.findUnconfirmed(before.values())).isNotEmpty();
   }
 
   @ParameterizedTest

@@ -100,11 +100,11 @@ class WatchedReloadTest {
   }
 
   @Test
-  void shouldHoldFilterNameThatHasLostItsEndUntilItIsConfirmed() throws Exception {
+  void shouldHoldFilterNameThatHasLostItsEndUntilReload() throws Exception {
     Files.writeString(file, yaml(port).replace("- tenant-10\n", "- tenant-1"));
 
-    assertThat(awaitReload().toString())
-        .contains("confirmation_required", "virtualClusters[orders].filters");
+    awaitWatchers();
+    awaitUnapplied(file);
     assertThat(orders().config().filters()).map(FilterConfig::name).containsExactly("tenant-10");
 
     assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo("applied");
@@ -116,7 +116,7 @@ class WatchedReloadTest {
     var appended = yaml(port) + cluster("audit", port + 2);
     Files.writeString(file, appended);
 
-    assertThat(awaitReload().path("outcome").asText()).isEqualTo("confirmation_required");
+    awaitWatchers();
     assertThat(server.proxy().virtualCluster("audit")).isEmpty();
 
     Files.writeString(file, withChecksum(appended + "    filters: [ tenant-1 ]\n"));
@@ -125,10 +125,10 @@ class WatchedReloadTest {
   }
 
   @Test
-  void shouldNotStartDrainedVirtualClusterAfterHarmlessChange() throws Exception {
+  void shouldNotStartDrainedVirtualClusterAfterWatchedChange() throws Exception {
     send("POST", "/api/v1/virtual-clusters/orders/drain?wait=true");
 
-    Files.writeString(file, yaml(port) + "    drainTimeout: 3s\n");
+    Files.writeString(file, withChecksum(yaml(port) + "    drainTimeout: 3s\n"));
 
     awaitOutcome("applied");
     assertThat(orders().config().drainTimeout()).hasSeconds(3);
@@ -136,27 +136,28 @@ class WatchedReloadTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"confirmation_required", "invalid", "restart_required", "failed"})
+  @ValueSource(strings = {"waiting", "invalid", "restart_required", "failed"})
   void shouldRenewAndRevokeWhileFileIsNotApplied(String outcome) throws Exception {
     try (var _ = LoopbackPorts.occupy(port + 4);
         var client = connect()) {
       Files.writeString(
           file,
           switch (outcome) {
-            case "confirmation_required" ->
-                yaml(port).replace("filters:\n      - tenant-10\n", "filters: []\n");
-            case "invalid" -> yaml(port) + "typo";
-            case "restart_required" -> yaml(port) + "shutdown: { delay: 1s }\n";
+            case "waiting" -> yaml(port).replace("filters:\n      - tenant-10\n", "filters: []\n");
+            case "invalid" -> withChecksum(yaml(port) + "typo");
+            case "restart_required" -> withChecksum(yaml(port) + "shutdown: { delay: 1s }\n");
             default -> withChecksum(yaml(port + 4));
           });
-      awaitOutcome(outcome);
+      if (!outcome.equals("waiting")) {
+        awaitOutcome(outcome);
+      }
 
       renewCertificate("second");
       await().atMost(TIMEOUT).until(() -> subject().contains("second"));
       Files.writeString(dir.resolve("ca.crl"), ca.crl(alice));
 
       assertClosed(client);
-      awaitOutcome(outcome);
+      awaitUnapplied(file);
       assertThat(orders().config().filters()).hasSize(1);
     }
   }
@@ -173,7 +174,7 @@ class WatchedReloadTest {
       assertClosed(client);
     }
     Files.writeString(dir.resolve("server.key"), key);
-    awaitOutcome("applied");
+    awaitUnapplied();
   }
 
   @Test
@@ -190,7 +191,7 @@ class WatchedReloadTest {
     renewCertificate("second");
 
     await().atMost(TIMEOUT).until(() -> subject().equals("CN=second"));
-    awaitOutcome("failed");
+    awaitUnapplied(trust);
   }
 
   @Test
@@ -211,27 +212,31 @@ class WatchedReloadTest {
       Files.writeString(file, yaml(port + 4));
       assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo("failed");
 
+      assertThat(get("/api/v1/unapplied-files")).contains("in use");
+
       Files.writeString(file, yaml(port));
 
-      awaitOutcome("unchanged");
+      assertThat(get("/api/v1/unapplied-files")).isEqualTo("{\"files\":[],\"failures\":[]}");
       assertThat(send("GET", "/api/v1/virtual-clusters").toString()).doesNotContain("in use");
     }
   }
 
   @Test
-  void shouldHoldChangedLoginUntilItIsConfirmed() throws Exception {
-    var running = withChecksum(startWithLogin());
+  void shouldHoldChangedLoginUntilReload() throws Exception {
+    startWithLogin();
+    var loaded = orders().config().logins();
+    var login = Files.writeString(dir.resolve("a.properties"), "# for someone else, and invalid");
 
-    Files.writeString(dir.resolve("a.properties"), PLAINTEXT + "# for someone else");
-    assertThat(awaitReload().toString()).contains("confirmation_required", "a.properties");
-    Files.writeString(file, running);
-    renewCertificate("second");
-    await().atMost(TIMEOUT).until(() -> subject().contains("second"));
-    awaitOutcome("confirmation_required");
+    awaitWatchers();
+    send("POST", "/api/v1/virtual-clusters/orders/drain?wait=true");
+    send("POST", "/api/v1/virtual-clusters/orders/start?wait=true");
 
-    assertThat(send("POST", "/api/v1/reload").toString()).contains("cannot verify the login");
-    Files.writeString(dir.resolve("a.properties"), PLAINTEXT);
-    awaitOutcome("unchanged");
+    assertThat(orders().lifecycle().state()).isInstanceOf(VirtualClusterState.Serving.class);
+    assertThat(orders().config().logins()).isEqualTo(loaded);
+    awaitUnapplied(login);
+    assertThat(send("POST", "/api/v1/reload").toString()).contains("has no sasl.jaas.config");
+    Files.writeString(login, PLAINTEXT);
+    awaitUnapplied();
   }
 
   @Test
@@ -249,39 +254,10 @@ class WatchedReloadTest {
   }
 
   @Test
-  void shouldNotCombineLoginOfFailedReloadWithRevertedFile() throws Exception {
-    var running = startWithLogin();
-    Files.writeString(file, running.replace("CN=alice", "CN=alice, CN=carol"));
-    Files.writeString(dir.resolve("a.properties"), PLAINTEXT + "# for someone else");
-    assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo("failed");
-
-    Files.writeString(file, running);
-
-    awaitOutcome("confirmation_required");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"failed", "restart_required"})
-  void shouldNotReadmitClientWhenItsFailedRemovalIsReverted(String outcome) throws Exception {
-    var running = startWithLogin();
-    Files.writeString(
-        file,
-        running.replace("CN=alice", "CN=carol")
-            + (outcome.equals("failed") ? "" : "shutdown: { delay: 1s }\n"));
-    assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo(outcome);
-
-    Files.writeString(file, running);
-
-    awaitOutcome("confirmation_required");
-    assertThat(send("POST", "/api/v1/reload").path("outcome").asText()).isEqualTo("unchanged");
-  }
-
-  @Test
   void shouldNotLoadDiscoveryCredentialsThatAreMeantForOtherBrokers() throws Exception {
     var running = startWithTarget("discovery: { propertiesFile: a.properties }");
     var loaded = orders().config().discoveryProperties();
     Files.writeString(file, running.replace(":1\"", ":2\""));
-    awaitOutcome("confirmation_required");
 
     // Reading this would fail the renewal.
     Files.writeString(dir.resolve("a.properties"), "security.protocol=SASL_SSL");
@@ -357,6 +333,27 @@ class WatchedReloadTest {
 
   private VirtualClusterStatus orders() {
     return server.proxy().virtualCluster("orders").orElseThrow();
+  }
+
+  /** Gives both watchers the time to see all earlier changes. */
+  private void awaitWatchers() {
+    for (var name : List.of("polled", "polled-again")) {
+      renewCertificate(name);
+      await().atMost(TIMEOUT).until(() -> subject().equals("CN=" + name));
+    }
+  }
+
+  private void awaitUnapplied(Path... files) {
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(
+                        send("GET", "/api/v1/unapplied-files")
+                            .path("files")
+                            .valueStream()
+                            .map(it -> Path.of(it.asText())))
+                    .containsExactly(files));
   }
 
   private JsonNode awaitReload() {

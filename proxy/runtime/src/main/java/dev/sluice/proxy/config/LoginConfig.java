@@ -1,8 +1,10 @@
 package dev.sluice.proxy.config;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.sluice.proxy.tls.FileReference;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -11,39 +13,57 @@ import java.util.Properties;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.SslConfigs;
+import org.apache.kafka.common.config.types.Password;
 
 /**
  * An element of a target's {@code logins}: the credentials that brokers get for some clients.
  *
  * @param clients none of them may be in another element
  * @param propertiesFile Java client properties
- * @param keyStore the file that those name in {@code ssl.keystore.location}, so that a reload
- *     notices a renewed certificate
+ * @param properties the text of that file, or empty if it was unreadable. It is part of the
+ *     configuration, because a newer password may be meant for other clients or brokers.
+ * @param keyStore the file that the properties name in {@code ssl.keystore.location}, which is
+ *     renewed without a reload
  */
 public record LoginConfig(
-    List<ClientPrincipal> clients, FileReference propertiesFile, Optional<FileReference> keyStore) {
+    List<ClientPrincipal> clients,
+    FileReference propertiesFile,
+    Optional<Password> properties,
+    Optional<FileReference> keyStore) {
 
   public LoginConfig {
     clients = List.copyOf(clients);
   }
 
-  /** Refers to the current content of a properties file and of its key store. Blocking. */
+  /**
+   * Reads a properties file. If it is unusable, only its virtual cluster fails, later. Blocking.
+   */
   public static LoginConfig read(List<ClientPrincipal> clients, Path propertiesFile) {
-    return new LoginConfig(
-        clients,
-        FileReference.read(propertiesFile),
-        findKeyStore(propertiesFile).map(FileReference::read));
+    try (var in = Files.newInputStream(propertiesFile)) {
+      var content = in.readNBytes(FileReference.MAX_BYTES);
+      var text = new String(content, ISO_8859_1); // As Kafka's tools read it.
+      return new LoginConfig(
+          clients,
+          new FileReference(propertiesFile, FileReference.digestOf(content)),
+          Optional.of(new Password(text)),
+          findKeyStore(text).map(FileReference::read));
+    } catch (IOException _) {
+      return new LoginConfig(
+          clients,
+          new FileReference(propertiesFile, FileReference.UNREADABLE),
+          Optional.empty(),
+          Optional.empty());
+    }
   }
 
-  private static Optional<Path> findKeyStore(Path propertiesFile) {
-    try (var in = Files.newInputStream(propertiesFile)) {
+  private static Optional<Path> findKeyStore(String text) throws IOException {
+    try {
       var properties = new Properties();
-      properties.load(new ByteArrayInputStream(in.readNBytes(FileReference.MAX_BYTES)));
+      properties.load(new StringReader(text));
       return Optional.ofNullable(properties.getProperty(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG))
           .map(location -> Path.of(location.strip()));
-    } catch (IOException | IllegalArgumentException _) {
-      return Optional
-          .empty(); // Loading the login reports this, and fails only its virtual cluster.
+    } catch (IllegalArgumentException _) {
+      return Optional.empty();
     }
   }
 
@@ -52,7 +72,7 @@ public record LoginConfig(
     return Stream.concat(Stream.of(propertiesFile), keyStore.stream()).toList();
   }
 
-  LoginConfig withFiles(UnaryOperator<FileReference> replacement) {
-    return new LoginConfig(clients, replacement.apply(propertiesFile), keyStore.map(replacement));
+  LoginConfig withKeyStore(UnaryOperator<FileReference> replacement) {
+    return new LoginConfig(clients, propertiesFile, properties, keyStore.map(replacement));
   }
 }

@@ -32,7 +32,7 @@ public record SwitchoverTarget(
         bootstrapServers,
         tls.map(config -> config.withFiles(replacement)),
         discoveryProperties.map(replacement),
-        logins.stream().map(login -> login.withFiles(replacement)).toList(),
+        logins.stream().map(login -> login.withKeyStore(replacement)).toList(),
         clusterId,
         filters,
         move);

@@ -107,7 +107,8 @@ public record VirtualClusterConfig(
   }
 
   /**
-   * Returns a copy in which the files with keys, certificates, CRLs and credentials are replaced.
+   * Returns a copy in which the files that are renewed without a reload are replaced: keys,
+   * certificates, CRLs, the users file and the discovery credentials.
    */
   public VirtualClusterConfig withFiles(UnaryOperator<FileReference> replacement) {
     UnaryOperator<TlsConfig> tls = config -> config.withFiles(replacement);
@@ -125,7 +126,7 @@ public record VirtualClusterConfig(
         switchover.map(target -> target.withFiles(replacement)),
         map,
         authentication.map(it -> it.withFiles(replacement)),
-        logins.stream().map(login -> login.withFiles(replacement)).toList());
+        logins.stream().map(login -> login.withKeyStore(replacement)).toList());
   }
 
   /** Returns whether both are equal, apart from the content of their {@link #files}. */
@@ -144,6 +145,15 @@ public record VirtualClusterConfig(
               return file;
             });
     return files;
+  }
+
+  /** Returns the properties files of all logins, which only a reload reads. */
+  public List<FileReference> loginFiles() {
+    return upstreams()
+        .flatMap(target -> target.logins.stream())
+        .map(LoginConfig::propertiesFile)
+        .distinct()
+        .toList();
   }
 
   /** Returns the clients that have a login. */

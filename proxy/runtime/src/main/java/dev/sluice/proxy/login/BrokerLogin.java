@@ -64,7 +64,7 @@ public final class BrokerLogin {
             tls ? loadTls(credentials, upstreamTls.get()) : Optional.empty());
     login.error = unchanged.flatMap(it -> it.error);
     for (var earlier : serving) {
-      // A key store is renewed without confirmation, so it must not give clients another identity.
+      // A key store is renewed without a reload, so it must not give clients another identity.
       if (earlier.credentials.files().getFirst().equals(config.propertiesFile())
           && earlier.credentials.tls() == tls
           && !earlier.principal().equals(login.principal())) {
@@ -79,14 +79,9 @@ public final class BrokerLogin {
   }
 
   private static Credentials read(LoginConfig config, boolean tls) throws InitializationException {
-    var path = config.propertiesFile().path();
-    var properties = ClientProperties.loadLogin(path, tls);
+    var properties = ClientProperties.loadLogin(config, tls);
     var key = tls ? properties.loadKey() : Optional.<KeyStore.PrivateKeyEntry>empty();
-    // Newer content may be meant for the clients or brokers of a configuration that is not applied.
-    if (!LoginConfig.read(config.clients(), path).equals(config)) {
-      throw properties.invalid(
-          "or its key store has changed since the configuration was loaded. Run 'sluice reload'.");
-    }
+
     return new Credentials(
         config.files(),
         tls,

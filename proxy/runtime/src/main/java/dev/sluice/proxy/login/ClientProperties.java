@@ -1,14 +1,16 @@
 package dev.sluice.proxy.login;
 
 import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.LoginConfig;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.OAuthAllowLists;
 import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.tls.SslContextLoader;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -124,9 +126,13 @@ public final class ClientProperties {
    * Like {@link #load}, for an element of {@code logins}. Its trust store is ignored, because only
    * {@code targetCluster.tls} decides which brokers get a client's traffic.
    */
-  static ClientProperties loadLogin(Path path, boolean tls) throws InitializationException {
-    var file = new Origin(path, "targetCluster.logins", "login_unusable");
-    var properties = read(file);
+  static ClientProperties loadLogin(LoginConfig config, boolean tls)
+      throws InitializationException {
+    var file = new Origin(config.propertiesFile().path(), "targetCluster.logins", "login_unusable");
+    if (config.properties().isEmpty()) {
+      throw invalid(file, "was missing or unreadable when the configuration was loaded.");
+    }
+    var properties = parse(file, config.properties().get().value());
     properties.keySet().removeIf(key -> key.startsWith("ssl.truststore."));
     var login = new ClientProperties(file, securityProtocol(file, properties, tls), properties);
     // Kafka would fall back on the JVM's JAAS file, or silently ignore the credentials.
@@ -197,12 +203,20 @@ public final class ClientProperties {
   }
 
   private static Map<String, Object> read(Origin file) throws InitializationException {
-    var parsed = new Properties();
     try (var in = Files.newInputStream(file.path())) {
-      parsed.load(new ByteArrayInputStream(in.readNBytes(FileReference.MAX_BYTES)));
+      return parse(
+          file, new String(in.readNBytes(FileReference.MAX_BYTES), StandardCharsets.ISO_8859_1));
     } catch (IOException e) {
       throw invalid(file, e instanceof NoSuchFileException ? "does not exist." : "cannot be read.");
-    } catch (IllegalArgumentException _) {
+    }
+  }
+
+  private static Map<String, Object> parse(Origin file, String text)
+      throws InitializationException {
+    var parsed = new Properties();
+    try {
+      parsed.load(new StringReader(text));
+    } catch (IOException | IllegalArgumentException _) {
       throw invalid(file, "contains a malformed Unicode escape. Write a backslash as \\\\.");
     }
     var properties = new HashMap<String, Object>();

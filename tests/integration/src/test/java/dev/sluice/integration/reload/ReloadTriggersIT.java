@@ -3,6 +3,7 @@ package dev.sluice.integration.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.app.ConfigChecksums;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
@@ -127,7 +128,8 @@ class ReloadTriggersIT {
   }
 
   private Path writeConfig(Path file, int drainTimeout, boolean watch) throws IOException {
-    return Files.writeString(file, yaml(drainTimeout, watch));
+    var text = yaml(drainTimeout, watch);
+    return Files.writeString(file, watch ? ConfigChecksums.withChecksum(text) : text);
   }
 
   private String yaml(int drainTimeout, boolean watch) {

@@ -76,7 +76,7 @@ final class DemoReload {
         new ProxyConfig(proxy.network(), proxy.onFailure(), proxy.shutdown(), clusters),
         current.escalation(),
         current.reload(),
-        current.keys());
+        current.digests());
   }
 
   private static VirtualClusterConfig withChanges(VirtualClusterConfig cluster) {

@@ -1,8 +1,8 @@
 package dev.sluice.tools.demo;
 
 import dev.sluice.app.proxy.PortInUseException;
+import dev.sluice.app.proxy.config.ConfigDigests;
 import dev.sluice.app.proxy.config.ManagementConfig;
-import dev.sluice.app.proxy.config.ProtectedKeys;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.ReloadConfig;
 import dev.sluice.lifecycle.Readiness;
@@ -105,7 +105,7 @@ public record Playground(int basePort, int managementPort) {
         new ProxyConfig(NetworkConfig.DEFAULT, policy, clusters),
         Optional.empty(),
         new ReloadConfig(false),
-        ProtectedKeys.NONE);
+        ConfigDigests.NONE);
   }
 
   private VirtualClusterConfig virtualCluster(int clusterIndex, List<Endpoint> servers) {

@@ -7,7 +7,6 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -18,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ProtectedKeysTest {
+class ConfigDigestsTest {
 
   private static final ProxyConfigLoader LOADER =
       new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
@@ -102,11 +101,11 @@ class ProtectedKeysTest {
 
   /**
    * The file is either running already, or is being written over one that has only its start. The
-   * oracle compares what the proxy would run, so it does not depend on the classification of keys.
+   * oracle compares what the proxy would run, so it does not depend on the digests.
    */
   @ParameterizedTest
   @MethodSource("files")
-  void shouldApplyNoCutThatChangesAccess(String file) {
+  void shouldTakeOverWithNoCutThatChangesAccess(String file) {
     var cuts =
         IntStream.rangeClosed(0, file.length())
             .mapToObj(length -> tryLoad(file.substring(0, length)))
@@ -115,9 +114,9 @@ class ProtectedKeysTest {
     int held = 0;
     for (var running : cuts) {
       for (var cut : cuts) {
-        if (cut.keys().findUnconfirmed(running.keys().values()).isEmpty()) {
+        if (changes(running, cut).isEmpty()) {
           assertThat(access(cut)).isEqualTo(access(running));
-          assertThat(cut.management().prometheus()).isEqualTo(running.management().prometheus());
+
           running
               .management()
               .tls()
@@ -153,7 +152,7 @@ class ProtectedKeysTest {
   void shouldAcceptFileWithChecksumOnlyIfItIsComplete(String file) {
     var text = withChecksum(file);
 
-    assertThat(tryLoad(text).orElseThrow().keys().findUnconfirmed(Map.of())).isEmpty();
+    assertThat(changes(tryLoad(HEAD).orElseThrow(), tryLoad(text).orElseThrow())).isEmpty();
     assertThat(IntStream.range(0, text.length()))
         .allMatch(length -> tryLoad(text.substring(0, length)).isEmpty());
     assertThat(LOADER.load(text + "# edited\n", Path.of("")).issues().toString())
@@ -181,12 +180,8 @@ class ProtectedKeysTest {
         new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of("ten."))
             .load(text, Path.of(""));
 
-    assertThat(
-            tryLoad(text)
-                .orElseThrow()
-                .keys()
-                .findUnconfirmed(((Accepted) running).config().keys().values()))
-        .containsExactly("filterDefinitions[tenant-10].config.prefix.(environment)");
+    assertThat(changes(((Accepted) running).config(), tryLoad(text).orElseThrow()))
+        .containsExactly("virtual cluster orders");
   }
 
   @ParameterizedTest
@@ -194,21 +189,28 @@ class ProtectedKeysTest {
       delimiter = '|',
       textBlock =
           """
-      1m30s           | 20s                          |
+      1m30s           | 20s                          | virtual cluster orders
       readiness: any  | readiness: all               |
       '- rules'       | '- rules # A comment.'       |
-      ten.a.          | ten.b.                       | filterDefinitions[tenant-10].config.prefix
-      10.0.0.12       | 10.0.0.1                     | virtualClusters[orders].gateways[public].portIdentifiesNode.bindAddress
-      name: public    | name: other                  | virtualClusters[orders].gateways[other] virtualClusters[orders].gateways[public]
+      ten.a.          | ten.b.                       | virtual cluster orders
+      10.0.0.12       | 10.0.0.1                     | virtual cluster orders
+      operators.pem   | others.pem                   | management.tls
       """)
-  void shouldNameKeysThatNeedConfirmation(String text, String replacement, @Nullable String keys) {
+  void shouldNameWhatDiffers(String text, String replacement, @Nullable String keys) {
     var file = MANAGEMENT + DEFINITIONS + HEAD + TAILS.get(1);
-    var confirmed = tryLoad(file).orElseThrow().keys().values();
+    var running = tryLoad(file).orElseThrow();
 
     var next = tryLoad(file.replace(text, replacement)).orElseThrow();
 
-    assertThat(String.join(" ", next.keys().findUnconfirmed(confirmed)))
+    assertThat(String.join(" ", changes(running, next)))
         .isEqualTo(Objects.requireNonNullElse(keys, ""));
+  }
+
+  private static List<String> changes(ProxyServerConfig running, ProxyServerConfig next) {
+    return next.digests()
+        .findChanges(
+            next.proxy().virtualClusters(),
+            running.digests().offer(running.proxy().virtualClusters()));
   }
 
   private static Optional<ProxyServerConfig> tryLoad(String text) {
