@@ -195,6 +195,25 @@ class WatchedReloadTest {
   }
 
   @Test
+  void shouldRenewGatewayWhileAnotherWithSameKeyHasUnusableCrl() throws Exception {
+    var crl = Files.writeString(dir.resolve("other.crl"), ca.crl());
+    var other =
+        cluster("orders", port + 2)
+            .replaceFirst("(?s).*gateways:\n", "")
+            .replace("local", "other")
+            .replace("ca.crl", "other.crl");
+    stopServer();
+    Files.writeString(file, yaml(port).replace("gateways:\n", "gateways:\n" + other));
+    startServer();
+    Files.writeString(crl, "broken");
+
+    renewCertificate("second");
+
+    await().atMost(TIMEOUT).until(() -> subject().equals("CN=second"));
+    await().atMost(TIMEOUT).until(() -> get("/api/v1/unapplied-files").contains("gateway other"));
+  }
+
+  @Test
   void shouldRetryReloadUntilPortIsFree() throws Exception {
     try (var _ = LoopbackPorts.occupy(port + 4)) {
       Files.writeString(file, withChecksum(yaml(port + 4)));

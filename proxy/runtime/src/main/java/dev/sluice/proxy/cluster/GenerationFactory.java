@@ -35,6 +35,7 @@ import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
+import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.ClusterIdentity;
@@ -230,7 +231,11 @@ final class GenerationFactory {
     }
 
     begin("loading the TLS files");
-    var probes = cluster.registries().probes().subscribe(config, createdNanos, credentialsOwner());
+    var probes =
+        cluster
+            .registries()
+            .probes()
+            .subscribe(config, createdNanos, serving.map(Generation::upstream));
     var tls = TlsContextsFactory.load(config, serving, cluster.registries().crls());
 
     begin("loading the discovery credentials");
@@ -287,10 +292,14 @@ final class GenerationFactory {
       }
     }
     // A revocation since the files were loaded has not reached this generation.
-    var _ = tls.reloadCrls();
+    var _ = newContexts(tls).reloadCrls();
     var _ = logins.reloadUsers();
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
     return new Generation(connections, endpoints, listenerKeys, bypasses);
+  }
+
+  private TlsContexts newContexts(TlsContexts tls) {
+    return tls.without(serving.map(Generation::tlsContexts).orElse(TlsContexts.PLAINTEXT));
   }
 
   /** Unverified addresses fail only a new bypass, and not the startup or an unrelated change. */
@@ -440,19 +449,16 @@ final class GenerationFactory {
     }
   }
 
-  /**
-   * Newer content of the file may be meant for the brokers of a configuration that is not applied.
-   */
-  private Optional<UpstreamCluster> credentialsOwner() {
-    return serving
-        .filter(
-            current -> current.config().discoveryProperties().equals(config.discoveryProperties()))
-        .map(Generation::upstream);
-  }
-
   private Optional<ClientProperties> loadCredentials(TlsContexts tls)
       throws InitializationException {
-    var loaded = credentialsOwner().flatMap(UpstreamCluster::credentials);
+    // Newer content of the file may be meant for the brokers of a configuration that is not
+    // applied.
+    var loaded =
+        serving
+            .filter(
+                current ->
+                    current.config().discoveryProperties().equals(config.discoveryProperties()))
+            .flatMap(current -> current.upstream().credentials());
     if (loaded.isPresent()) {
       return Optional.of(loaded.get().withTls(tls.upstreamContext()));
     }
@@ -543,7 +549,7 @@ final class GenerationFactory {
   private Optional<InitializationException> findUpstreamError(SharedConnectionContext context) {
     var upstream = context.upstream();
     // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
-    var tls = context.tlsContexts().upstreamContext();
+    var tls = newContexts(context.tlsContexts()).upstreamContext();
     if (tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate()) {
       return Optional.empty();
     }
@@ -626,22 +632,29 @@ final class GenerationFactory {
                         + ". Check targetCluster.tls."));
   }
 
-  /** Credentials that were revoked while in use must not block an unrelated change. */
+  /**
+   * Credentials that were revoked while in use must not block an unrelated change. New content of
+   * the same file replaces working credentials only after a broker has accepted it.
+   */
   private Optional<InitializationException> rejection(UpstreamCluster upstream) {
-    boolean unchanged =
+    var inUse =
         serving
             .map(Generation::config)
-            .filter(current -> current.discoveryProperties().equals(config.discoveryProperties()))
             .filter(current -> current.bootstrapServers().equals(config.bootstrapServers()))
-            .isPresent();
-    if (unchanged || !upstream.credentialsRejected()) {
+            .flatMap(VirtualClusterConfig::discoveryProperties);
+    var next = config.discoveryProperties();
+    if (inUse.equals(next)) {
       return Optional.empty();
     }
-    return upstream
-        .discoveryError()
-        .map(
-            cause ->
-                new InitializationException(
-                    "discovery_rejected", "Cannot discover the brokers: " + cause + "."));
+    boolean renewed = inUse.map(FileReference::path).equals(next.map(FileReference::path));
+    if (!upstream.credentialsRejected() && (!renewed || upstream.hasDiscovered())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new InitializationException(
+            "discovery_rejected",
+            "Cannot discover the brokers: "
+                + upstream.discoveryError().orElse("no broker has responded")
+                + "."));
   }
 }

@@ -13,6 +13,7 @@ import dev.sluice.proxy.tls.TlsMaterialException;
 import io.netty.handler.ssl.SslContext;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,9 @@ final class TlsContextsFactory {
   private TlsContextsFactory() {}
 
   /**
-   * Loads the files. Blocking.
+   * Loads the files, but keeps each context of the serving generation whose settings and files are
+   * the same in both configurations. A file that is unusable now then fails only its own renewal.
+   * Blocking.
    *
    * @param serving the generation that is serving, if any
    */
@@ -46,7 +49,10 @@ final class TlsContextsFactory {
       var gatewayContexts = new HashMap<String, ServerTlsContext>();
       for (var gateway : config.gateways()) {
         location = "gateway " + gateway.name();
-        if (gateway.tls().isPresent()) {
+        var unchanged = serving.flatMap(current -> findContext(current, gateway));
+        if (unchanged.isPresent()) {
+          gatewayContexts.put(gateway.name(), unchanged.get());
+        } else if (gateway.tls().isPresent()) {
           var context =
               SslContextLoader.forGateway(gateway.tls().get(), jdkEngineLogger(config, location));
           var rejection =
@@ -67,20 +73,21 @@ final class TlsContextsFactory {
   private static SslContext loadTarget(
       VirtualClusterConfig config, Optional<Generation> serving, CrlRegistry crls)
       throws TlsMaterialException {
-    try {
-      var context =
-          SslContextLoader.forBrokers(
-              config.upstreamTls().orElseThrow(), jdkEngineLogger(config, "targetCluster"));
-      crls.checkTarget(config, context);
-      return context;
-    } catch (TlsMaterialException e) {
-      // A renewal of the gateways alone does not ask for the target's new files.
-      return serving
-          .filter(current -> current.config().upstreamTls().equals(config.upstreamTls()))
-          .filter(current -> !current.config().gateways().equals(config.gateways()))
-          .map(current -> current.tlsContexts().upstreamContext())
-          .orElseThrow(() -> e);
+    if (serving.isPresent() && serving.get().config().upstreamTls().equals(config.upstreamTls())) {
+      return Objects.requireNonNull(serving.get().tlsContexts().upstreamContext());
     }
+    var context =
+        SslContextLoader.forBrokers(
+            config.upstreamTls().orElseThrow(), jdkEngineLogger(config, "targetCluster"));
+    crls.checkTarget(config, context);
+    return context;
+  }
+
+  private static Optional<ServerTlsContext> findContext(Generation serving, GatewayConfig gateway) {
+    return serving.config().gateways().stream()
+        .filter(it -> it.name().equals(gateway.name()) && it.tls().equals(gateway.tls()))
+        .findFirst()
+        .map(it -> serving.tlsContexts().gatewayContexts().get(it.name()));
   }
 
   /** Records the current CRLs of a virtual cluster that has no generation. Blocking. */

@@ -41,8 +41,10 @@ import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.metrics.LogRateLimiter;
 import dev.sluice.proxy.metrics.TrafficTotals;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
+import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
 import io.netty.util.concurrent.Future;
@@ -326,7 +328,7 @@ public final class VirtualCluster {
    */
   void initialize(boolean later) {
     startedLater = later;
-    prepare(lifecycle().generation(), 1);
+    prepare(lifecycle().generation(), 1, switchover.choose(latestConfig, false));
   }
 
   /** Starts a stopped virtual cluster with the given configuration, or retries a failed one. */
@@ -339,7 +341,9 @@ public final class VirtualCluster {
     return apply(lifecycle().restart(setup, barrier, proxy.clock().instant()), config);
   }
 
-  /** Replaces the configuration that a drained or failed virtual cluster is going to start with. */
+  /**
+   * Replaces the configuration that a virtual cluster without a generation is going to start with.
+   */
   public void reconfigureIdle(VirtualClusterConfig config) {
     latestConfig = config;
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
@@ -558,7 +562,7 @@ public final class VirtualCluster {
   private void execute(LifecycleAction action) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
-          prepare(generation, attempt);
+          prepare(generation, attempt, chooseConfig());
       // Deferred so that the remaining actions of this transition run first.
       case LifecycleAction.InstallGeneration(int generation) ->
           proxy.controlExecutor().execute(() -> install(generation));
@@ -596,12 +600,34 @@ public final class VirtualCluster {
     }
   }
 
-  private void prepare(int generation, int attempt) {
+  /**
+   * A start or a retry loads the keys and users that are on disk now. The configuration must say
+   * so, because later renewals compare the files with it.
+   */
+  private Future<VirtualClusterConfig> chooseConfig() {
+    var requested = latestConfig;
+    if (state() instanceof Serving || requested.files().isEmpty()) {
+      return switchover.choose(requested, false);
+    }
+    return NettyFutures.then(
+        NettyFutures.runBlocking(
+            "read-" + requested.name(),
+            proxy.controlExecutor(),
+            () -> requested.withFiles(FileReference::reread)),
+        proxy.controlExecutor(),
+        current -> {
+          if (config().equals(requested)) {
+            reconfigureIdle(current);
+          }
+          return switchover.choose(current, false);
+        });
+  }
+
+  private void prepare(int generation, int attempt, Future<VirtualClusterConfig> config) {
     var serving =
         state() instanceof Serving
             ? generations.find(lifecycle().generation())
             : Optional.<Generation>empty();
-    var config = switchover.choose(latestConfig, false);
     generations.prepare(
         generation,
         config,

@@ -3,6 +3,7 @@ package dev.sluice.proxy.config;
 import dev.sluice.proxy.tls.FileReference;
 import java.net.URI;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -21,7 +22,7 @@ public record AuthenticationConfig(Optional<FileReference> usersFile, Optional<O
    */
   public record OAuth(URI jwksUrl, String issuer, String audience) {}
 
-  AuthenticationConfig withFiles(UnaryOperator<FileReference> replacement) {
-    return new AuthenticationConfig(usersFile.map(replacement), oauth);
+  AuthenticationConfig withFiles(Function<String, UnaryOperator<FileReference>> byPart) {
+    return new AuthenticationConfig(usersFile.map(byPart.apply("users")), oauth);
   }
 }

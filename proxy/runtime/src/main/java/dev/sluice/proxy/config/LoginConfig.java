@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.SslConfigs;
@@ -72,7 +73,11 @@ public record LoginConfig(
     return Stream.concat(Stream.of(propertiesFile), keyStore.stream()).toList();
   }
 
-  LoginConfig withKeyStore(UnaryOperator<FileReference> replacement) {
-    return new LoginConfig(clients, propertiesFile, properties, keyStore.map(replacement));
+  LoginConfig withKeyStore(Function<String, UnaryOperator<FileReference>> byPart) {
+    return new LoginConfig(
+        clients,
+        propertiesFile,
+        properties,
+        keyStore.map(byPart.apply("login " + propertiesFile.path())));
   }
 }

@@ -5,6 +5,7 @@ import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -27,12 +28,12 @@ public record SwitchoverTarget(
     logins = List.copyOf(logins);
   }
 
-  SwitchoverTarget withFiles(UnaryOperator<FileReference> replacement) {
+  SwitchoverTarget withFiles(Function<String, UnaryOperator<FileReference>> byPart) {
     return new SwitchoverTarget(
         bootstrapServers,
-        tls.map(config -> config.withFiles(replacement)),
-        discoveryProperties.map(replacement),
-        logins.stream().map(login -> login.withKeyStore(replacement)).toList(),
+        tls.map(config -> config.withFiles(byPart.apply("tls"))),
+        discoveryProperties.map(byPart.apply("discovery")),
+        logins.stream().map(login -> login.withKeyStore(byPart)).toList(),
         clusterId,
         filters,
         move);

@@ -7,9 +7,11 @@ import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -111,22 +113,52 @@ public record VirtualClusterConfig(
    * certificates, CRLs, the users file and the discovery credentials.
    */
   public VirtualClusterConfig withFiles(UnaryOperator<FileReference> replacement) {
-    UnaryOperator<TlsConfig> tls = config -> config.withFiles(replacement);
+    return withFilesByPart(_ -> replacement);
+  }
+
+  /** Like {@link #withFiles(UnaryOperator)}, for only one of the {@link #renewableParts}. */
+  public VirtualClusterConfig withFiles(String part, UnaryOperator<FileReference> replacement) {
+    return withFilesByPart(name -> name.equals(part) ? replacement : UnaryOperator.identity());
+  }
+
+  /**
+   * Names the groups of {@link #files} that must be loaded together, such as a gateway's key and
+   * certificate. Those of the gateways come first, because loading them never waits for a broker.
+   */
+  public List<String> renewableParts() {
+    var parts = new LinkedHashSet<String>();
+    var _ =
+        withFilesByPart(
+            part ->
+                file -> {
+                  parts.add(part);
+                  return file;
+                });
+    return List.copyOf(parts);
+  }
+
+  private VirtualClusterConfig withFilesByPart(
+      Function<String, UnaryOperator<FileReference>> byPart) {
     return new VirtualClusterConfig(
         name,
         drain,
         bootstrapServers,
-        gateways.stream().map(gateway -> gateway.withTls(gateway.tls().map(tls))).toList(),
+        gateways.stream()
+            .map(
+                it ->
+                    it.withTls(
+                        it.tls().map(tls -> tls.withFiles(byPart.apply("gateway " + it.name())))))
+            .toList(),
         limits,
         filters,
-        upstreamTls.map(tls),
-        discoveryProperties.map(replacement),
+        upstreamTls.map(tls -> tls.withFiles(byPart.apply("tls"))),
+        discoveryProperties.map(byPart.apply("discovery")),
         clusterId,
         source,
-        switchover.map(target -> target.withFiles(replacement)),
+        switchover.map(target -> target.withFiles(part -> byPart.apply("switchover " + part))),
         map,
-        authentication.map(it -> it.withFiles(replacement)),
-        logins.stream().map(login -> login.withKeyStore(replacement)).toList());
+        authentication.map(it -> it.withFiles(byPart)),
+        logins.stream().map(login -> login.withKeyStore(byPart)).toList());
   }
 
   /** Returns whether both are equal, apart from the content of their {@link #files}. */

@@ -32,11 +32,16 @@ public final class BrokerLogin {
 
   private final List<ClientPrincipal> clients;
   private final Credentials credentials;
+  private final Optional<TlsConfig> upstreamTls;
   private final Optional<SslContext> tls;
   private volatile Optional<String> error = Optional.empty();
 
   private BrokerLogin(
-      List<ClientPrincipal> clients, Credentials credentials, Optional<SslContext> tls) {
+      List<ClientPrincipal> clients,
+      Credentials credentials,
+      Optional<TlsConfig> upstreamTls,
+      Optional<SslContext> tls) {
+    this.upstreamTls = upstreamTls;
     this.clients = clients;
     this.credentials = credentials;
     this.tls = tls;
@@ -57,11 +62,13 @@ public final class BrokerLogin {
                 it -> it.credentials.files().equals(config.files()) && it.credentials.tls() == tls)
             .findFirst();
     var credentials = unchanged.isPresent() ? unchanged.get().credentials : read(config, tls);
-    var login =
-        new BrokerLogin(
-            config.clients(),
-            credentials,
-            tls ? loadTls(credentials, upstreamTls.get()) : Optional.empty());
+    Optional<SslContext> context = Optional.empty();
+    if (unchanged.isPresent() && unchanged.get().upstreamTls.equals(upstreamTls)) {
+      context = unchanged.get().tls;
+    } else if (tls) {
+      context = loadTls(credentials, upstreamTls.get());
+    }
+    var login = new BrokerLogin(config.clients(), credentials, upstreamTls, context);
     login.error = unchanged.flatMap(it -> it.error);
     for (var earlier : serving) {
       // A key store is renewed without a reload, so it must not give clients another identity.

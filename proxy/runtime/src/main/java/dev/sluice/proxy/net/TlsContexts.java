@@ -10,7 +10,9 @@ import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import javax.security.auth.x500.X500Principal;
@@ -30,6 +32,14 @@ public record TlsContexts(
 
   public TlsContexts {
     gatewayContexts = Map.copyOf(gatewayContexts);
+  }
+
+  /** Returns the contexts that another generation does not have too. */
+  public TlsContexts without(TlsContexts other) {
+    var own = new HashMap<>(gatewayContexts);
+    own.entrySet().removeAll(other.gatewayContexts.entrySet());
+    return new TlsContexts(
+        own, Objects.equals(upstreamContext, other.upstreamContext) ? null : upstreamContext);
   }
 
   /** Returns the name under which brokers know the proxy, if it presents a certificate. */

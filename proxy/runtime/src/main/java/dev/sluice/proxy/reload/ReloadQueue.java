@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.UnaryOperator;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +41,9 @@ public final class ReloadQueue {
   private CompletableFuture<Boolean> resumed = CompletableFuture.completedFuture(true);
 
   private boolean portsHandedOver;
+
+  /** The digests of the latest renewal. An earlier one that is still waiting uses them too. */
+  private Map<Path, String> currentDigests = Map.of();
 
   /** The request of the last dry run and its name. A real hash would expose secrets to guessing. */
   private List<VirtualClusterConfig> plannedConfigs = List.of();
@@ -93,19 +96,18 @@ public final class ReloadQueue {
   }
 
   /**
-   * Reloads each running virtual cluster whose files have changed, with the settings that it has.
-   * This bypasses the queue, because a reload of other virtual clusters can last as long as their
-   * drains.
+   * Loads the changed files of each running virtual cluster, with the settings that it has. Each
+   * part gets a generation of its own, so an unusable file holds up no other part.
+   *
+   * <p>This bypasses the queue, because a reload of other virtual clusters can last as long as
+   * their drains.
    */
   public CompletionStage<ReloadReport> renew(Map<Path, String> digests) {
-    UnaryOperator<FileReference> current =
-        file -> new FileReference(file.path(), digests.getOrDefault(file.path(), file.digest()));
+    currentDigests = digests;
     var reports = new ArrayList<ReloadReport>();
     var renewals =
         clusters.clusters().values().stream()
-            .filter(cluster -> isOutdated(cluster, current))
-            .map(cluster -> renewWhenFree(cluster, current))
-            .map(renewal -> renewal.thenAccept(reports::add).toCompletableFuture())
+            .map(cluster -> renew(cluster, reports::add))
             .toArray(CompletableFuture<?>[]::new);
     return CompletableFuture.allOf(renewals)
         .thenApply(
@@ -120,46 +122,43 @@ public final class ReloadQueue {
                         List.of()));
   }
 
-  /** A virtual cluster that is stopping reads its files when it starts again. */
-  private static boolean isOutdated(VirtualCluster cluster, UnaryOperator<FileReference> current) {
+  private CompletableFuture<?> renew(VirtualCluster cluster, Consumer<ReloadReport> onReport) {
+    CompletableFuture<?> done = CompletableFuture.completedFuture(true);
+    for (var part : cluster.config().renewableParts()) {
+      done = done.thenCompose(_ -> renewWhenFree(cluster, part).thenAccept(onReport));
+    }
+    return done;
+  }
+
+  private CompletionStage<ReloadReport> renewWhenFree(VirtualCluster cluster, String part) {
+    var config = cluster.config();
+    var renewed =
+        config.withFiles(
+            part,
+            file ->
+                new FileReference(
+                    file.path(), currentDigests.getOrDefault(file.path(), file.digest())));
     var state = cluster.state();
-    boolean stopping =
-        state instanceof VirtualClusterState.Stopped
-            || (state instanceof VirtualClusterState.Draining && !state.isReloading());
-    return !stopping && !cluster.config().withFiles(current).equals(cluster.config());
-  }
-
-  private CompletionStage<ReloadReport> renewWhenFree(
-      VirtualCluster cluster, UnaryOperator<FileReference> current) {
-    return cluster.when(
-        () -> !cluster.isReserved() && !cluster.state().isReloading(),
-        () -> renew(cluster, current));
-  }
-
-  private CompletionStage<ReloadReport> renew(
-      VirtualCluster cluster, UnaryOperator<FileReference> current) {
+    // A virtual cluster that is stopping reads its files when it starts again.
+    if (renewed.equals(config)
+        || state instanceof VirtualClusterState.Stopped
+        || (state instanceof VirtualClusterState.Draining && !state.isReloading())) {
+      return CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.UNCHANGED));
+    }
     if (portsHandedOver || clusters.isShuttingDown()) {
       return CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.ABORTED));
     }
     if (!resumed.isDone()) {
-      return resumed.thenCompose(_ -> renew(cluster, current));
+      return resumed.thenCompose(_ -> renewWhenFree(cluster, part));
     }
-    if (!isOutdated(cluster, current)) {
-      return CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.UNCHANGED));
+    if (!isFree(cluster)) {
+      return cluster.when(() -> isFree(cluster), () -> renewWhenFree(cluster, part));
     }
-    // The gateways go first and alone, so that an unusable file of the target cannot delay them.
-    var all = cluster.config().withFiles(current);
-    var gatewaysOnly = cluster.config().withGateways(all.gateways());
-    if (gatewaysOnly.equals(all) || gatewaysOnly.equals(cluster.config())) {
-      return new Reload(clusters, List.of(cluster), List.of(all), proxy).run();
-    }
-    return new Reload(clusters, List.of(cluster), List.of(gatewaysOnly), proxy)
-        .run()
-        .thenCompose(
-            report ->
-                report.outcome() == Outcome.APPLIED
-                    ? renewWhenFree(cluster, current)
-                    : CompletableFuture.completedFuture(report));
+    return new Reload(clusters, List.of(cluster), List.of(renewed), proxy).run();
+  }
+
+  private static boolean isFree(VirtualCluster cluster) {
+    return !cluster.isReserved() && !cluster.state().isReloading();
   }
 
   /** Returns what a reload would do. Does not wait for other reloads. */

@@ -52,20 +52,25 @@ public final class SharedProbes {
      * Blocks on file I/O. Call just before the files are loaded.
      *
      * @param createdNanos when the generation was requested, by {@link System#nanoTime}
-     * @param credentialsOwner the cluster whose discovery credentials are used instead of the file
+     * @param serving the cluster of the serving generation, whose unchanged TLS context and
+     *     credentials are used instead of the files
      */
     public Subscription subscribe(
-        VirtualClusterConfig config,
-        long createdNanos,
-        Optional<UpstreamCluster> credentialsOwner) {
-      var settings =
-          new Settings(
-              config.bootstrapServers(),
-              config.upstreamTls().map(tls -> tls.withFiles(FileReference::reread)),
-              credentialsOwner.isPresent()
-                  ? credentialsOwner.get().sharedProbes().settings.discoveryProperties()
-                  : config.discoveryProperties().map(FileReference::reread));
-      return new Subscription(find(settings), createdNanos);
+        VirtualClusterConfig config, long createdNanos, Optional<UpstreamCluster> serving) {
+      var tls = config.upstreamTls().map(it -> it.withFiles(FileReference::reread));
+      var credentials = config.discoveryProperties().map(FileReference::reread);
+      if (serving.isPresent()) {
+        var running = serving.get().identity().config();
+        var loaded = serving.get().sharedProbes().settings;
+        if (running.upstreamTls().equals(config.upstreamTls())) {
+          tls = loaded.tls();
+        }
+        if (running.discoveryProperties().equals(config.discoveryProperties())) {
+          credentials = loaded.discoveryProperties();
+        }
+      }
+      return new Subscription(
+          find(new Settings(config.bootstrapServers(), tls, credentials)), createdNanos);
     }
 
     private synchronized SharedProbes find(Settings settings) {

@@ -261,6 +261,11 @@ public final class UpstreamCluster {
     return discovery.error();
   }
 
+  /** Returns whether a broker of the right cluster answered the last discovery. Thread-safe. */
+  public boolean hasDiscovered() {
+    return discovery.result().accepted();
+  }
+
   /** Returns whether the last discovery failed because of its credentials. Thread-safe. */
   public boolean credentialsRejected() {
     return discovery.credentialsRejected();
