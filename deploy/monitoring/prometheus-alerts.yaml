@@ -118,6 +118,15 @@ groups:
           summary: "The instances of {{ $labels.job }} differ in the configuration or broker ports of {{ $labels.virtual_cluster }}"
           runbook: docs/proxy/troubleshooting.md#instances-differ
 
+      - alert: SluiceLoginsFailing
+        expr: sluice_login_problems > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "Some clients of {{ $labels.virtual_cluster }} cannot log in"
+          description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the clients and the cause."
+          runbook: docs/proxy/logins.md#check-that-logins-work
+
       - alert: SluiceBrokerUnreachable
         expr: sluice_upstream_broker_reachable == 0
         for: 3m

@@ -108,6 +108,21 @@ tests:
               summary: "a:9190 does not run the current content of its files, but a restart would"
               runbook: docs/proxy/troubleshooting.md#a-configuration-change-is-not-applied
 
+  - name: a broker login is revoked
+    interval: 1m
+    input_series:
+      - { series: 'sluice_login_problems{instance="a:9190",virtual_cluster="orders"}', values: "0 1x10" }
+    alert_rule_test:
+      - { alertname: SluiceLoginsFailing, eval_time: 2m, exp_alerts: [] }
+      - alertname: SluiceLoginsFailing
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: "a:9190", virtual_cluster: orders }
+            exp_annotations:
+              summary: "Some clients of orders cannot log in"
+              description: "Run `sluice status orders` to see the clients and the cause."
+              runbook: docs/proxy/logins.md#check-that-logins-work
+
   - name: one broker stays unreachable while another restarts
     interval: 1m
     input_series:

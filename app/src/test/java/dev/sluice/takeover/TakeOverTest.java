@@ -422,6 +422,7 @@ class TakeOverTest {
                     List.of("audit"),
                     Map.of(),
                     null,
+                    Map.of(),
                     Map.of())));
   }
 

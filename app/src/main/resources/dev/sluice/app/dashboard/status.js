@@ -69,11 +69,8 @@ export function findProblems(cluster) {
   if (upstream?.discoveryError) {
     add("warning", `Cannot discover the brokers: ${upstream.discoveryError}`);
   }
-  const failedLogins = cluster.logins?.filter(({ error }) => error) ?? [];
-  if (failedLogins.length > 0) {
-    const [{ propertiesFile, error }] = failedLogins;
-    const others = failedLogins.length > 1 ? ` (and ${failedLogins.length - 1} more)` : "";
-    add("warning", escapeControls(`The last broker login with ${propertiesFile}${others} failed: ${error}`));
+  for (const problem of cluster.loginProblems ?? []) {
+    add("warning", escapeControls(`${cluster.name} ${problem}`));
   }
   if (cluster.switchover?.error && state !== "failed") {
     add(cluster.switchover.serving ? "warning" : "error", cluster.switchover.error);

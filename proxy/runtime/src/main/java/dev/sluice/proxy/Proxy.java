@@ -128,6 +128,7 @@ public final class Proxy {
             registries,
             inherited.map(TakeOverControl.State::routing),
             inherited.map(state -> Set.copyOf(state.drained())).orElse(Set.of()),
+            inherited.map(TakeOverControl.State::failingClients).orElse(Map.of()),
             this::terminate);
     this.reloads = new ReloadQueue(clusterManager, context);
     this.shutdownDelay = config.shutdown().delay();

@@ -3,6 +3,7 @@ package dev.sluice.proxy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
+import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.listener.ListeningSockets;
 import dev.sluice.proxy.net.ControlExecutor;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 
 /**
  * The steps of a proxy in a take-over, in which a new process replaces a running one and receives
@@ -31,13 +33,15 @@ public final class TakeOverControl {
    *     ones
    * @param crls the CRLs that they have applied
    * @param drained the virtual clusters that an operator has stopped
+   * @param failingClients the clients that have a login problem, by virtual cluster
    */
   public record State(
       List<FileDescriptor> sockets,
       List<RoutingSnapshot> routing,
       Map<String, String> clusterIds,
       Map<String, AppliedCrls> crls,
-      List<String> drained) {}
+      List<String> drained,
+      Map<String, List<String>> failingClients) {}
 
   private final ControlExecutor executor;
   private final VirtualClusterManager clusters;
@@ -78,7 +82,12 @@ public final class TakeOverControl {
                   all.stream()
                       .filter(cluster -> cluster.state() instanceof VirtualClusterState.Stopped)
                       .map(cluster -> cluster.config().name())
-                      .toList()));
+                      .toList(),
+                  all.stream()
+                      .collect(
+                          Collectors.toMap(
+                              cluster -> cluster.config().name(),
+                              TakeOverControl::failingClients))));
         });
   }
 
@@ -90,6 +99,13 @@ public final class TakeOverControl {
   private List<RoutingSnapshot> currentRouting() {
     return clusters.clusters().values().stream()
         .flatMap(cluster -> cluster.generations().routing().stream())
+        .toList();
+  }
+
+  private static List<String> failingClients(VirtualCluster cluster) {
+    return cluster.status().loginProblems().stream()
+        .flatMap(problem -> problem.clients().stream())
+        .map(ClientPrincipal::toString)
         .toList();
   }
 

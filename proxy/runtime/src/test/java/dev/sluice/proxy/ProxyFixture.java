@@ -118,7 +118,8 @@ public final class ProxyFixture implements AutoCloseable {
                 TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
             (_, _, _) -> {},
             Optional.of(
-                new TakeOverControl.State(List.of(), routing, clusterIds, Map.of(), List.of())),
+                new TakeOverControl.State(
+                    List.of(), routing, clusterIds, Map.of(), List.of(), Map.of())),
             Clock.systemUTC());
     var takeOver = fixture.proxy.takeOver();
     takeOver

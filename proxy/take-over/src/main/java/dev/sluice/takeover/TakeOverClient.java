@@ -176,7 +176,12 @@ public final class TakeOverClient implements AutoCloseable {
   /** Returns the state for {@link Proxy#start}, which takes ownership of the sockets. */
   public TakeOverControl.State state() {
     return new TakeOverControl.State(
-        sockets, offer.routing(), offer.clusterIds(), offer.crls(), offer.drained());
+        sockets,
+        offer.routing(),
+        offer.clusterIds(),
+        offer.crls(),
+        offer.drained(),
+        offer.failingClients());
   }
 
   /** See {@link ManagementEndpoint#runningDigests}. */

@@ -57,6 +57,7 @@ record TakeOverMessage(
    * @param readyClusters the virtual clusters for which {@code /readyz/NAME} returns 200
    * @param connectedClusters the virtual clusters that can reach at least one broker
    * @param drained the virtual clusters that the operator has stopped
+   * @param failingClients the clients that have a login problem, by virtual cluster
    * @param runningDigests see {@link ManagementEndpoint#runningDigests}
    */
   record Offer(
@@ -69,7 +70,8 @@ record TakeOverMessage(
       List<String> drained,
       Map<String, AppliedCrls> crls,
       @Nullable AppliedCrls managementCrls,
-      Map<String, String> runningDigests) {
+      Map<String, String> runningDigests,
+      Map<String, List<String>> failingClients) {
 
     /** Omits the digests, from which a password could be guessed. */
     @Override

@@ -237,7 +237,8 @@ public final class TakeOverServer implements AutoCloseable {
                   state.drained(),
                   state.crls(),
                   management.appliedCrls(),
-                  management.runningDigests())));
+                  management.runningDigests(),
+                  state.failingClients())));
       for (var copy : copies) {
         connection.send(copy);
       }

@@ -15,6 +15,7 @@ import dev.sluice.app.proxy.api.UnappliedJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -27,7 +28,10 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code sluice status}. */
 @Command(
     name = "status",
-    description = "Show the state of each virtual cluster in a running proxy.",
+    description = {
+      "Show the state of each virtual cluster in a running proxy.",
+      "The exit status is 5 if a virtual cluster is not serving, a broker is unreachable, a configured client cannot log in, a certificate is about to expire, or a file is not applied."
+    },
     footer = {
       "",
       "Examples:",
@@ -65,8 +69,18 @@ public final class StatusCommand implements Callable<Integer> {
       }
       var status = fetchStatus(client);
       output.print(terminal, status, format(status));
+      return isHealthy(status) ? ExitStatus.SUCCESS : ExitStatus.WARNING;
     }
-    return ExitStatus.SUCCESS;
+  }
+
+  private boolean isHealthy(JsonNode status) {
+    var clusters =
+        name == null
+            ? Json.fromTree(status, ProxyJson.class).virtualClusters()
+            : List.of(Json.fromTree(status, VirtualClusterJson.class));
+    return status.path(UNAPPLIED).path("files").isEmpty()
+        && !status.path("shuttingDown").asBoolean()
+        && clusters.stream().allMatch(cluster -> StatusWarnings.isHealthy(cluster, Instant.now()));
   }
 
   /** Polls until the process is terminated or the proxy stops responding. */

@@ -17,8 +17,30 @@ final class StatusWarnings {
 
   private StatusWarnings() {}
 
-  /** Returns one line per problem. */
+  /** Returns one line for each problem, and for each fact that needs no action yet. */
   static List<String> format(VirtualClusterJson cluster, Instant now) {
+    var lines = problems(cluster, now);
+    if (!cluster.retiredPorts().isEmpty()) {
+      lines.add(cluster.name() + ": " + retiredPorts(cluster.retiredPorts()));
+    }
+    if (cluster.removedApiRequests() > 0) {
+      // Omits the number of requests, so that --watch does not print every increase.
+      lines.add(
+          "%1$s: since the proxy started, clients have used API versions that Kafka 4.0 removed (KIP-896). List those that are connected with 'sluice connections %1$s --removed-api-versions'."
+              .formatted(cluster.name()));
+    }
+    return lines;
+  }
+
+  /** Returns whether the virtual cluster serves all its clients, and needs no action. */
+  static boolean isHealthy(VirtualClusterJson cluster, Instant now) {
+    return cluster.state().equals("serving")
+        && (cluster.upstream() == null || !cluster.upstream().status().equals("refused"))
+        && (cluster.switchover() == null || cluster.switchover().error() == null)
+        && problems(cluster, now).isEmpty();
+  }
+
+  private static List<String> problems(VirtualClusterJson cluster, Instant now) {
     var name = cluster.name();
     var lines = new ArrayList<String>();
     var upstream = cluster.upstream();
@@ -30,27 +52,11 @@ final class StatusWarnings {
           .filter(broker -> Boolean.FALSE.equals(broker.reachable()))
           .forEach(broker -> lines.add(name + ": " + unreachable(broker)));
     }
-    for (var login : cluster.logins()) {
-      if (login.error() != null) {
-        lines.add(
-            LogEscaper.escape(
-                "%s: the last broker login with %s failed: %s"
-                    .formatted(name, login.propertiesFile(), login.error())));
-      }
-    }
-    if (!cluster.retiredPorts().isEmpty()) {
-      lines.add(name + ": " + retiredPorts(cluster.retiredPorts()));
-    }
+    cluster.loginProblems().forEach(problem -> lines.add(LogEscaper.escape(name + ": " + problem)));
     for (int nodeId : cluster.unmappedNodeIds()) {
       lines.add(
           "%s: broker %d has no port, so clients cannot use the partitions it leads. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the ID at their end."
               .formatted(name, nodeId));
-    }
-    if (cluster.removedApiRequests() > 0) {
-      // Omits the number of requests, so that --watch does not print every increase.
-      lines.add(
-          "%1$s: since the proxy started, clients have used API versions that Kafka 4.0 removed (KIP-896). List those that are connected with 'sluice connections %1$s --removed-api-versions'."
-              .formatted(name));
     }
     for (var gateway : cluster.gateways()) {
       var certificate = gateway.tls() == null ? null : gateway.tls().certificate();

@@ -1,8 +1,8 @@
 package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Json;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.upstream.BrokerHealth;
-import dev.sluice.proxy.upstream.DiscoveryStatus;
 import dev.sluice.proxy.upstream.UpstreamHealth;
 import java.time.Instant;
 import java.util.List;
@@ -35,13 +35,26 @@ public record UpstreamJson(
     }
   }
 
-  static UpstreamJson of(UpstreamHealth health, DiscoveryStatus discovery) {
+  static UpstreamJson of(VirtualClusterStatus status) {
+    var discovery = status.discovery();
     return new UpstreamJson(
-        discovery.overlap().or(discovery::departure).isPresent()
-            ? "refused"
-            : Json.label(health.status()),
+        summarize(status),
         discovery.clusterId().orElse(null),
-        health.brokers().stream().map(Broker::of).toList(),
+        status.upstream().brokers().stream().map(Broker::of).toList(),
         discovery.error().orElse(null));
+  }
+
+  /** A broker answers the health probes without a login, so they alone cannot show health. */
+  private static String summarize(VirtualClusterStatus status) {
+    var discovery = status.discovery();
+    if (discovery.overlap().or(discovery::departure).isPresent()) {
+      return "refused";
+    }
+    var health = status.upstream().status();
+    boolean loginFails = discovery.error().isPresent() || !status.loginProblems().isEmpty();
+    return Json.label(
+        health == UpstreamHealth.Status.HEALTHY && loginFails
+            ? UpstreamHealth.Status.DEGRADED
+            : health);
   }
 }

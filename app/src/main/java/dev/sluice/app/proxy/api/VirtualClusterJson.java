@@ -17,6 +17,7 @@ import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.drain.DrainReport;
+import dev.sluice.proxy.login.LoginProblem;
 import dev.sluice.proxy.login.LoginStatus;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
 import java.time.Instant;
@@ -42,6 +43,7 @@ public record VirtualClusterJson(
     @Nullable String targetMap,
     @Nullable UpstreamJson upstream,
     @JsonInclude(Include.NON_EMPTY) List<Login> logins,
+    @JsonInclude(Include.NON_EMPTY) List<String> loginProblems,
     @Nullable SwitchoverJson switchover,
     long connections,
     long requestsInFlight,
@@ -92,18 +94,13 @@ public record VirtualClusterJson(
 
   /** An element of {@code logins}. See {@link LoginStatus} for the fields. */
   public record Login(
-      List<String> clients,
-      String propertiesFile,
-      @Nullable String principal,
-      String mechanism,
-      @Nullable String error) {
+      List<String> clients, String propertiesFile, @Nullable String principal, String mechanism) {
     static Login of(LoginStatus login) {
       return new Login(
           login.clients().stream().map(Object::toString).toList(),
           login.propertiesFile().toString(),
           login.principal().orElse(null),
-          login.mechanism(),
-          login.error().orElse(null));
+          login.mechanism());
     }
   }
 
@@ -213,8 +210,9 @@ public record VirtualClusterJson(
         config.bootstrapServers().stream().map(Object::toString).toList(),
         config.upstreamTls().isPresent(),
         status.config().map().map(MapFile::id).orElse(null),
-        UpstreamJson.of(status.upstream(), status.discovery()),
+        UpstreamJson.of(status),
         status.logins().stream().map(Login::of).toList(),
+        status.loginProblems().stream().map(LoginProblem::toString).toList(),
         status.switchover().map(SwitchoverJson::of).orElse(null),
         status.connections(),
         status.requestsInFlight(),

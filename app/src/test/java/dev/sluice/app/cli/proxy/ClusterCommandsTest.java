@@ -225,7 +225,7 @@ class ClusterCommandsTest {
             .formatted(outcome, fields);
 
     assertThat(status("{\"files\":[\"proxy.yaml\"],\"failures\":[" + failure + "]}"))
-        .isEqualTo(ExitStatus.SUCCESS);
+        .isEqualTo(ExitStatus.WARNING);
     assertThat(out.toString())
         .contains(
             "does not run the current content of proxy.yaml",

@@ -156,7 +156,7 @@ class MaintenanceCommandsTest {
         Files.writeString(directory.resolve("next.yaml"), config(true)),
         file(),
         StandardCopyOption.ATOMIC_MOVE);
-    run("status");
+    assertThat(run("status")).isEqualTo(ExitStatus.WARNING);
 
     assertThat(status().config().filters()).hasSize(1);
     assertThat(output.toString()).contains("proxy.yaml", "sluice reload");

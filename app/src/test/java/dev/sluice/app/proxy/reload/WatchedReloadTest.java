@@ -291,6 +291,23 @@ class WatchedReloadTest {
     assertThat(orders().config().discoveryProperties()).isEqualTo(loaded);
   }
 
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void shouldTakeOverWithLoginThatFailsInBothProcesses() throws Exception {
+    var running = startWithLogin();
+    stopServer();
+    Files.writeString(file, running.replace("port: 0", "port: " + (port + 5)));
+    startServer();
+    await().atMost(TIMEOUT).until(() -> !orders().loginProblems().isEmpty());
+    var source = configFile();
+
+    try (var old = server) {
+      server = ProxyServer.beginTakeOver(((Accepted) source.load()).config(), source);
+      server.completeTakeOver();
+      assertThat(old.awaitShutdown()).isPresent();
+    }
+  }
+
   private String startWithLogin() throws Exception {
     return startWithTarget(
         "logins: [ { certificates: [ CN=alice, CN=bob ], propertiesFile: a.properties } ]");

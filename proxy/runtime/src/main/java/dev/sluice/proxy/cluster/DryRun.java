@@ -83,7 +83,13 @@ public final class DryRun {
             NettyFutures.then(
                 chosen,
                 proxy.controlExecutor(),
-                it -> prepare(it, generations.resources(), Optional.of(current), replaced)))
+                it ->
+                    prepare(
+                        it,
+                        generations.resources(),
+                        Optional.of(current),
+                        Baseline.of(current.config()),
+                        replaced)))
         .handle(
             (next, failure) ->
                 failure != null
@@ -110,7 +116,7 @@ public final class DryRun {
   }
 
   /**
-   * Checks a virtual cluster that is not serving, as its start would.
+   * Checks a change to a virtual cluster that is not serving.
    *
    * @param replaced the virtual clusters that are changed or removed first
    * @return whether a broker has reported the expected cluster ID, without which the tenant may not
@@ -118,6 +124,7 @@ public final class DryRun {
    */
   public static CompletionStage<Boolean> start(
       VirtualClusterConfig requested,
+      Baseline baseline,
       Set<String> replaced,
       ClusterRegistries registries,
       ProxyContext proxy) {
@@ -127,7 +134,7 @@ public final class DryRun {
         NettyFutures.then(
             SwitchoverController.predict(requested, registries.clusterIds(), proxy),
             control,
-            config -> prepare(config, resources, Optional.empty(), replaced));
+            config -> prepare(config, resources, Optional.empty(), baseline, replaced));
     return toStage(
         NettyFutures.map(
             prepared,
@@ -174,6 +181,7 @@ public final class DryRun {
             generations.resources(),
             Optional.empty(),
             Optional.empty(),
+            Baseline.NONE,
             GenerationFactory.Purpose.REHEARSAL);
     var report =
         NettyFutures.then(
@@ -231,6 +239,7 @@ public final class DryRun {
       VirtualClusterConfig config,
       GenerationFactory.ClusterResources resources,
       Optional<Generation> serving,
+      Baseline baseline,
       Set<String> replaced) {
     var control = resources.proxy().controlExecutor();
     var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
@@ -242,6 +251,7 @@ public final class DryRun {
             resources,
             serving,
             serving.map(Generation::routing),
+            baseline,
             GenerationFactory.Purpose.DRY_RUN);
     return NettyFutures.then(
         factory.start(),

@@ -91,12 +91,8 @@ final class GenerationFactory {
 
   /** Why a generation is prepared. */
   enum Purpose {
-    /**
-     * The process starts, or must follow a committed switchover. There is nothing to fall back on.
-     */
-    STARTUP,
-    /** Someone waits for a verdict on a reload, start or take-over. */
-    CHANGE,
+    /** The generation is going to serve clients. */
+    SERVE,
     /** A switchover's attempt; see {@link SwitchoverController#onLoginsChecked}. */
     ATTEMPT,
     /** The filters and ports are omitted, so the generation must never serve. */
@@ -164,6 +160,7 @@ final class GenerationFactory {
   private final ClusterResources cluster;
   private final Optional<Generation> serving;
   private final Optional<RoutingSnapshot> previous;
+  private final Baseline baseline;
   private final Purpose purpose;
   private final boolean dryRun;
   private final ProxyContext proxy;
@@ -192,7 +189,9 @@ final class GenerationFactory {
       ClusterResources cluster,
       Optional<Generation> serving,
       Optional<RoutingSnapshot> previous,
+      Baseline baseline,
       Purpose purpose) {
+    this.baseline = baseline;
     this.number = number;
     this.config = config;
     this.gateways = gateways;
@@ -316,12 +315,15 @@ final class GenerationFactory {
     }
     failIfPresent(obstacle.map(reason -> bypassRefused(gateway, reason)));
     var bypass = new GatewayBypass(config.name(), gateway, upstream, proxy);
-    boolean unchanged = serving.isPresent() && onControlThread(() -> bypass.inherit(serving.get()));
+    boolean unchanged =
+        serving.isPresent()
+            ? onControlThread(() -> bypass.inherit(serving.get()))
+            : baseline.hasBypass(gateway.config());
     try {
       await(
           () -> toStage(bypass.lookUp(serving.stream().flatMap(it -> it.connections().stream()))));
     } catch (IOException e) {
-      if (purpose != Purpose.STARTUP && !unchanged) {
+      if (!unchanged) {
         throw bypassRefused(gateway, e.getMessage());
       }
       proxy.controlExecutor().execute(() -> bypass.warn(e));
@@ -335,19 +337,8 @@ final class GenerationFactory {
         "bypass_refused", "Cannot bypass %s: %s.".formatted(gateway, reason));
   }
 
-  /** At startup, one revoked login or an outage must not keep all other clients out. */
+  /** The {@link LoginMonitor} tries the unchanged logins later, and only warns about them. */
   private void verifyLogins(SharedConnectionContext context) throws Exception {
-    if (purpose == Purpose.STARTUP) {
-      findLoginErrors(context)
-          .thenAccept(
-              errors ->
-                  errors.forEach(
-                      error ->
-                          LOG.atWarn()
-                              .addKeyValue("virtualCluster", config.name())
-                              .log("Some clients cannot be served: {}", error)));
-      return;
-    }
     var errors = await(() -> findLoginErrors(context));
     if (!errors.isEmpty()) {
       throw new InitializationException(
@@ -356,22 +347,26 @@ final class GenerationFactory {
   }
 
   private CompletionStage<List<String>> findLoginErrors(SharedConnectionContext context) {
-    // A login that was revoked while in use must not block an unrelated change.
-    var inUse =
+    // Only the loaded key shows whether the proxy's own certificate has another subject.
+    boolean newSubject =
         serving
-            .map(current -> current.connections().context())
-            .filter(context::hasSameUpstreamSettings)
-            .map(SharedConnectionContext::logins);
-    var untried =
-        config
-            .mappedClients()
-            .filter(client -> inUse.isEmpty() || context.logins().changesLogin(client, inUse.get()))
-            .flatMap(client -> context.logins().loginOf(client).stream())
-            .distinct()
-            .toList();
-    return toStage(LoginTrial.run(context.upstream(), untried, proxy.workerGroup().next()))
+            .filter(
+                current -> current.config().bootstrapServers().equals(config.bootstrapServers()))
+            .filter(current -> !context.hasSameUpstreamSettings(current.connections().context()))
+            .isPresent();
+    var changed =
+        (newSubject ? Baseline.NONE : baseline)
+            .findChangedClients(config).stream()
+                .flatMap(client -> context.logins().loginOf(client).stream())
+                .distinct()
+                .toList();
+    var issuerError =
+        baseline.changesIssuer(config)
+            ? context.logins().fetchSigningKeys()
+            : CompletableFuture.completedFuture(Optional.<String>empty());
+    return toStage(LoginTrial.run(context.upstream(), changed, proxy.workerGroup().next()))
         .thenCombine(
-            context.logins().checkNewIssuer(),
+            issuerError,
             (logins, issuer) -> Stream.concat(logins.values().stream(), issuer.stream()).toList());
   }
 

@@ -86,14 +86,14 @@ public final class GenerationManager {
    *
    * @param config see {@link SwitchoverController#choose}
    * @param serving the generation that is serving meanwhile, if any
-   * @param atStartup whether this is the configuration that the process has started with
+   * @param baseline what the clients had before, if no generation is serving
    * @param onResult receives the result, unless the preparation is cancelled
    */
   void prepare(
       int number,
       Future<VirtualClusterConfig> config,
       Optional<Generation> serving,
-      boolean atStartup,
+      Baseline baseline,
       Consumer<Future<Generation>> onResult) {
     var control = resources.proxy().controlExecutor();
     Runnable proceed =
@@ -101,7 +101,7 @@ public final class GenerationManager {
           if (config.equals(choosing)) {
             choosing = null;
             if (config.isSuccess()) {
-              startFactory(number, config.getNow(), serving, atStartup, onResult);
+              startFactory(number, config.getNow(), serving, baseline, onResult);
             } else {
               onResult.accept(control.newFailedFuture(config.cause()));
             }
@@ -120,7 +120,7 @@ public final class GenerationManager {
       int number,
       VirtualClusterConfig config,
       Optional<Generation> serving,
-      boolean atStartup,
+      Baseline baseline,
       Consumer<Future<Generation>> onResult) {
     var process = Optional.ofNullable(inherited);
     var previous =
@@ -139,17 +139,16 @@ public final class GenerationManager {
       mapping.sniHosts().ifPresent(listenerManager::addKnownHosts);
       gateways.add(mapping);
     }
-    boolean noFallback =
-        (atStartup && previous.isEmpty())
-            || (serving.isPresent() && resources.clusterIds().hasLeft(serving.get().config()));
-    var purpose = GenerationFactory.Purpose.CHANGE;
-    if (noFallback) {
-      purpose = GenerationFactory.Purpose.STARTUP;
+    var purpose = GenerationFactory.Purpose.SERVE;
+    var before = serving.map(it -> Baseline.of(it.config())).orElse(baseline);
+    if (serving.isPresent() && resources.clusterIds().hasLeft(serving.get().config())) {
+      before = Baseline.of(config); // The switchover is committed, so there is no way back.
     } else if (config.hasMoved() && serving.filter(it -> !it.config().hasMoved()).isPresent()) {
       purpose = GenerationFactory.Purpose.ATTEMPT;
     }
     var factory =
-        new GenerationFactory(number, config, gateways, resources, serving, previous, purpose);
+        new GenerationFactory(
+            number, config, gateways, resources, serving, previous, before, purpose);
     preparing = factory;
     var result = factory.start();
 

@@ -96,6 +96,7 @@ public final class VirtualCluster {
   private final CertificateMetrics certificateMetrics;
   private final BrokerPortMetrics portMetrics;
   private final UpstreamHealthMonitor healthMonitor;
+  private final LoginMonitor loginMonitor;
   private final LogRateLimiter<DisconnectCause> logLimiter;
   private final ClusterIdRegistry clusterIds;
   private final ListenerManager listenerManager;
@@ -110,6 +111,9 @@ public final class VirtualCluster {
 
   /** The configuration of the newest accepted generation. */
   private VirtualClusterConfig latestConfig;
+
+  /** What the next preparation is compared with, if no generation is serving. */
+  private Baseline baseline = Baseline.NONE;
 
   /** Whether the last commit was that of a restart. */
   private boolean restarting;
@@ -145,6 +149,7 @@ public final class VirtualCluster {
     this.certificateMetrics = new CertificateMetrics(proxy.meterRegistry(), config.name());
     this.portMetrics = new BrokerPortMetrics(proxy.meterRegistry(), config.name());
     this.healthMonitor = new UpstreamHealthMonitor(config.name(), proxy);
+    this.loginMonitor = new LoginMonitor(config.name(), proxy);
     this.listenerManager = new ListenerManager(config.name(), proxy, listenerContext);
     var resources =
         GenerationFactory.ClusterResources.create(
@@ -255,6 +260,7 @@ public final class VirtualCluster {
         generation
             .map(it -> it.logins().all().stream().map(BrokerLogin::status).toList())
             .orElse(List.of()),
+        generation.map(it -> it.logins().problems()).orElse(List.of()),
         startedLater,
         generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty(),
         switchover.progress(current.lifecycle));
@@ -267,6 +273,8 @@ public final class VirtualCluster {
     generations.checkTimeouts();
     generations.releaseSwitched();
     healthMonitor.poll();
+    loginMonitor.poll(
+        state() instanceof Serving(int number, _) ? generations.find(number) : Optional.empty());
     generations.find(lifecycle().generation()).ifPresent(Generation::pollBypasses);
     switchover.poll();
     updatePortMetrics();
@@ -326,7 +334,8 @@ public final class VirtualCluster {
    *
    * @param later see {@link VirtualClusterStatus#startedLater}
    */
-  void initialize(boolean later) {
+  void initialize(boolean later, Baseline before) {
+    baseline = before;
     startedLater = later;
     prepare(lifecycle().generation(), 1, switchover.choose(latestConfig, false));
   }
@@ -336,6 +345,7 @@ public final class VirtualCluster {
     if (!(state() instanceof VirtualClusterState.Stopped)) {
       return handle(new LifecycleEvent.StartRequested());
     }
+    baseline = Baseline.of(config);
     startedLater = true;
     latestConfig = config;
     return apply(lifecycle().restart(setup, barrier, proxy.clock().instant()), config);
@@ -345,6 +355,7 @@ public final class VirtualCluster {
    * Replaces the configuration that a virtual cluster without a generation is going to start with.
    */
   public void reconfigureIdle(VirtualClusterConfig config) {
+    baseline = Baseline.of(config);
     latestConfig = config;
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
     switchover.followConfig();
@@ -415,6 +426,7 @@ public final class VirtualCluster {
     var accepted = new LifecycleEvent.ConfigurationAccepted(lifecycle().nextGeneration());
     var update = lifecycle().handle(accepted, proxy.clock().instant());
     if (!(update.result() instanceof TransitionResult.Rejected)) {
+      baseline = Baseline.of(config());
       latestConfig = config;
     }
     return apply(update);
@@ -555,6 +567,7 @@ public final class VirtualCluster {
     proxy.memoryManager().deregister(memory);
     portMetrics.update(Map.of());
     switchover.removeMetrics();
+    loginMonitor.poll(Optional.empty());
     healthMonitor.stop();
     certificateMetrics.update(Map.of());
   }
@@ -628,11 +641,13 @@ public final class VirtualCluster {
         state() instanceof Serving
             ? generations.find(lifecycle().generation())
             : Optional.<Generation>empty();
+    var before = baseline;
+    baseline = Baseline.of(latestConfig); // A retry changes nothing.
     generations.prepare(
         generation,
         config,
         serving,
-        generation == 1 && !startedLater,
+        before,
         result -> handle(onPrepared(generation, attempt, config, result)));
   }
 

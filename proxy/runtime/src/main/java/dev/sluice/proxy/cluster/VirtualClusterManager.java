@@ -70,6 +70,8 @@ public final class VirtualClusterManager {
    */
   private final boolean takingOver;
 
+  private final Map<String, List<String>> failingClients;
+
   private final CompletableFuture<Boolean> prepared = new CompletableFuture<>();
   private final CompletableFuture<Boolean> shutdownStarted = new CompletableFuture<>();
 
@@ -81,6 +83,7 @@ public final class VirtualClusterManager {
    *
    * @param inherited the routing of the previous process, if this one takes over from it
    * @param drained the virtual clusters that were drained in that process, and stay so
+   * @param failingClients the clients the previous process cannot serve, by virtual cluster
    * @param onShutdownComplete called during shutdown, possibly more than once, when all clusters
    *     have stopped and released their resources
    */
@@ -92,7 +95,9 @@ public final class VirtualClusterManager {
       ClusterRegistries registries,
       Optional<List<RoutingSnapshot>> inherited,
       Set<String> drained,
+      Map<String, List<String>> failingClients,
       Runnable onShutdownComplete) {
+    this.failingClients = failingClients;
     this.registries = registries;
     this.config = config;
     this.proxy = proxy;
@@ -158,10 +163,16 @@ public final class VirtualClusterManager {
   public void start() {
     clusters.values().stream()
         .filter(cluster -> !(cluster.state() instanceof Stopped))
-        .forEach(cluster -> cluster.initialize(false));
+        .forEach(cluster -> cluster.initialize(false, initialBaseline(cluster.config())));
     if (takingOver) {
       maybeCompleteStartupOrShutdown(); // There may be no virtual clusters.
     }
+  }
+
+  private Baseline initialBaseline(VirtualClusterConfig cluster) {
+    return takingOver
+        ? new Baseline(Optional.empty(), failingClients.getOrDefault(cluster.name(), List.of()))
+        : Baseline.of(cluster);
   }
 
   /**
@@ -205,6 +216,16 @@ public final class VirtualClusterManager {
    * @param setup what happens if an added or stopped virtual cluster cannot start
    */
   public TransitionResult start(VirtualClusterConfig clusterConfig, Setup setup) {
+    return start(clusterConfig, setup, Baseline.of(clusterConfig));
+  }
+
+  /**
+   * Like {@link #start(VirtualClusterConfig, Setup)}, for a virtual cluster that a reload adds.
+   *
+   * @param baseline the virtual cluster that it replaces, if any
+   */
+  public TransitionResult start(
+      VirtualClusterConfig clusterConfig, Setup setup, Baseline baseline) {
     if (isShuttingDown()) {
       return CommandRejections.shuttingDown();
     }
@@ -215,7 +236,7 @@ public final class VirtualClusterManager {
     }
     var initial = newLifecycle(name, setup);
     var added = createCluster(clusterConfig, initial.snapshot());
-    added.initialize(true);
+    added.initialize(true, baseline);
     var updated = new LinkedHashMap<>(clusters);
     updated.put(name, added);
     clusters = updated;

@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
+import dev.sluice.proxy.login.LoginProblem;
 import dev.sluice.proxy.login.LoginStatus;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
@@ -40,6 +41,7 @@ import java.util.SortedSet;
  * @param upstream the health of the brokers
  * @param discovery the status of broker discovery
  * @param logins the logins of the current generation; none if logins pass through
+ * @param loginProblems why clients that are listed in {@code logins} cannot be served
  * @param startedLater whether a reload or a command started the virtual cluster, rather than the
  *     start of the process
  * @param configHash the {@link ConfigHash} of {@code config}, or empty if it is not running
@@ -60,6 +62,7 @@ public record VirtualClusterStatus(
     UpstreamHealth upstream,
     DiscoveryStatus discovery,
     List<LoginStatus> logins,
+    List<LoginProblem> loginProblems,
     boolean startedLater,
     OptionalLong configHash,
     Optional<SwitchoverProgress> switchover) {}

@@ -10,12 +10,16 @@ import dev.sluice.proxy.tls.TlsMaterialException;
 import io.netty.handler.ssl.SslContext;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
 
 /** The loaded credentials of one element of {@code logins}. Thread-safe. */
 public final class BrokerLogin {
+
+  private static final Duration TRIAL_INTERVAL = Duration.ofMinutes(5);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
 
   /**
    * What later generations reuse while the files are unchanged.
@@ -34,7 +38,11 @@ public final class BrokerLogin {
   private final Credentials credentials;
   private final Optional<TlsConfig> upstreamTls;
   private final Optional<SslContext> tls;
-  private volatile Optional<String> error = Optional.empty();
+
+  /** The latest attempt to log in, at a time of {@link System#nanoTime}. */
+  private record Attempt(long nanos, Optional<String> error) {}
+
+  private volatile Optional<Attempt> lastAttempt = Optional.empty();
 
   private BrokerLogin(
       List<ClientPrincipal> clients,
@@ -69,7 +77,7 @@ public final class BrokerLogin {
       context = loadTls(credentials, upstreamTls.get());
     }
     var login = new BrokerLogin(config.clients(), credentials, upstreamTls, context);
-    login.error = unchanged.flatMap(it -> it.error);
+    login.lastAttempt = unchanged.flatMap(it -> it.lastAttempt);
     for (var earlier : serving) {
       // A key store is renewed without a reload, so it must not give clients another identity.
       if (earlier.credentials.files().getFirst().equals(config.propertiesFile())
@@ -152,12 +160,23 @@ public final class BrokerLogin {
 
   /** Records the result of an attempt to log in. The text must contain no secret. */
   public void setError(Optional<String> latest) {
-    error = latest;
+    lastAttempt = Optional.of(new Attempt(System.nanoTime(), latest));
+  }
+
+  /** Returns whether the login was never tried, or so long ago that the result may be outdated. */
+  public boolean isDueForTrial() {
+    return lastAttempt
+        .map(
+            it ->
+                System.nanoTime() - it.nanos()
+                    >= (it.error().isPresent() ? RETRY_INTERVAL : TRIAL_INTERVAL).toNanos())
+        .orElse(true);
   }
 
   public LoginStatus status() {
     var mechanism =
         sasl().map(JaasLogin::mechanism).orElse(credentials.tls() ? "SSL" : "PLAINTEXT");
-    return new LoginStatus(clients, file(), principal(), mechanism, error);
+    return new LoginStatus(
+        clients, file(), principal(), mechanism, lastAttempt.flatMap(Attempt::error));
   }
 }

@@ -57,6 +57,16 @@ public final class JaasLogin {
     CompletableFuture<Optional<byte[]>> respond(byte[] challenge);
   }
 
+  /** The login module could not get a token or a ticket. No broker is involved in that. */
+  public static final class ProviderException extends IOException {
+
+    private static final long serialVersionUID = 1L;
+
+    ProviderException(Throwable cause) {
+      super(cause);
+    }
+  }
+
   private record LoggedIn(
       Login login,
       AuthenticateCallbackHandler loginCallbacks,
@@ -213,7 +223,7 @@ public final class JaasLogin {
       return result;
     } catch (LoginException | RuntimeException e) {
       Utils.closeQuietly(result::close, "failed login");
-      throw new CompletionException(e);
+      throw new CompletionException(new ProviderException(e));
     }
   }
 

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
@@ -47,7 +47,7 @@ public final class LoginRegistry implements AutoCloseable {
   private final Map<ClientPrincipal, BrokerLogin> byClient = new HashMap<>();
   private final Optional<FileReference> usersFile;
   private final Optional<OAuthServerExchange> oauth;
-  private final boolean newIssuer;
+
   private volatile Optional<UsersFile> users = Optional.empty();
 
   /**
@@ -73,7 +73,7 @@ public final class LoginRegistry implements AutoCloseable {
     var issuer = authentication.flatMap(AuthenticationConfig::oauth);
     var unchanged =
         serving.flatMap(it -> it.oauth).filter(it -> issuer.equals(Optional.of(it.config())));
-    newIssuer = issuer.isPresent() && unchanged.isEmpty();
+
     oauth =
         unchanged.or(
             () ->
@@ -132,12 +132,47 @@ public final class LoginRegistry implements AutoCloseable {
   }
 
   /**
-   * Fetches the signing keys unless the serving generation has them, and returns the error if any.
+   * Fetches the signing keys of {@code authentication.oauth}, and returns their problem, if any.
    */
-  public CompletionStage<Optional<String>> checkNewIssuer() {
-    return newIssuer
-        ? oauth.orElseThrow().keys().refresh(0).thenApply(SigningKeys.Fetched::error)
-        : CompletableFuture.completedFuture(Optional.empty());
+  public CompletionStage<Optional<String>> fetchSigningKeys() {
+    return oauth.orElseThrow().keys().refresh(0).thenApply(SigningKeys.Fetched::problem);
+  }
+
+  /** Fetches the signing keys in the background if they are old, or if the last fetch failed. */
+  public void pollSigningKeys() {
+    oauth.ifPresent(it -> it.keys().poll());
+  }
+
+  /** Returns why configured clients cannot be served, as far as the latest attempts show. */
+  public List<LoginProblem> problems() {
+    var problems = new ArrayList<LoginProblem>();
+    for (var login : logins) {
+      var status = login.status();
+      status.error().ifPresent(error -> problems.add(new LoginProblem(status.clients(), error)));
+    }
+    oauth
+        .flatMap(it -> it.keys().problem())
+        .ifPresent(
+            cause ->
+                problems.add(
+                    new LoginProblem(
+                        clientsOf(ClientPrincipal.Type.TOKEN_SUBJECT).toList(), cause)));
+    var known = users;
+    if (known.isPresent()) {
+      problems.add(
+          new LoginProblem(
+              clientsOf(ClientPrincipal.Type.USER)
+                  .filter(user -> known.get().verifiersOf(user.name()).isEmpty())
+                  .toList(),
+              "%s has no password for that name. Add it with 'sluice users add', or remove the name from logins"
+                  .formatted(usersFile.orElseThrow().path())));
+    }
+    problems.removeIf(problem -> problem.clients().isEmpty());
+    return problems;
+  }
+
+  private Stream<ClientPrincipal> clientsOf(ClientPrincipal.Type type) {
+    return config.mappedClients().filter(client -> client.type() == type);
   }
 
   /** Returns the logins in the order of the configuration. */

@@ -26,6 +26,8 @@ final class SigningKeys {
   /** How long a key that the provider has withdrawn is still accepted. */
   private static final Duration MAX_AGE = Duration.ofMinutes(5);
 
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
+
   /** Anyone can cause a fetch, with a token that names an unknown key. */
   private static final long MIN_FETCH_INTERVAL_MS = 1_000;
 
@@ -44,7 +46,15 @@ final class SigningKeys {
    *
    * @param keys after an error, the last known keys
    */
-  record Fetched(List<JsonWebKey> keys, Optional<String> error, Instant at) {}
+  record Fetched(List<JsonWebKey> keys, Optional<String> error, Instant at) {
+
+    /** An empty key set is no error, because a provider withdraws its last key that way. */
+    Optional<String> problem() {
+      return error.isEmpty() && keys.isEmpty()
+          ? Optional.of("authentication.oauth.jwksUrl lists no public key")
+          : error;
+    }
+  }
 
   private final URI url;
   private final Clock clock;
@@ -61,6 +71,20 @@ final class SigningKeys {
   SigningKeys(URI url, Clock clock) {
     this.url = url;
     this.clock = clock;
+  }
+
+  /** Returns why the last fetch has given no keys, or empty before the first one. */
+  Optional<String> problem() {
+    var known = latest;
+    return known.at().equals(Instant.EPOCH) ? Optional.empty() : known.problem();
+  }
+
+  /** Starts a fetch if one is due, so that {@link #problem} stays current without any client. */
+  synchronized void poll() {
+    var age = Duration.between(latest.at(), clock.instant()).abs();
+    if (idle.isDone() && age.compareTo(problem().isPresent() ? RETRY_INTERVAL : MAX_AGE) >= 0) {
+      var _ = refresh(0);
+    }
   }
 
   /** Returns the keys, after a {@link #refresh} if they are old. */
@@ -113,9 +137,7 @@ final class SigningKeys {
       var keys =
           new JsonWebKeySet(request.get(url.toString()).getBody())
               .getJsonWebKeys().stream().filter(PublicJsonWebKey.class::isInstance).toList();
-      return keys.isEmpty()
-          ? failed("it lists no public key")
-          : new Fetched(keys, Optional.empty(), clock.instant());
+      return new Fetched(keys, Optional.empty(), clock.instant());
     } catch (IOException e) {
       return failed(e.toString().replace(url.toString(), "that URL")); // Its query may be a secret.
     } catch (JoseException | RuntimeException _) {

@@ -213,6 +213,13 @@ public final class ProxyMetricDefinitions {
               Label.dynamic("gateway", "the gateway name"))
           .withUnit("seconds");
 
+  static final MetricDefinition LOGIN_PROBLEMS =
+      MetricDefinition.gauge(
+          "sluice.login.problems",
+          "Number of problems with the credentials of a serving virtual cluster: failing broker logins, unavailable signing keys, users without a password, and rejected discovery credentials.",
+          "The brokers are reachable, but some clients are refused. `sluice status NAME` names them.",
+          CLUSTER_LABEL);
+
   static final MetricDefinition BROKER_REACHABLE =
       MetricDefinition.gauge(
           "sluice.upstream.broker.reachable",

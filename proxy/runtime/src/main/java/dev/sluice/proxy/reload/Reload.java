@@ -7,6 +7,7 @@ import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.proxy.cluster.Baseline;
 import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.DryRun;
 import dev.sluice.proxy.cluster.DryRunResult;
@@ -159,12 +160,10 @@ final class Reload {
         .filter(cluster -> cluster.config().upstreams().anyMatch(it -> !it.logins().isEmpty()))
         .flatMap(
             cluster ->
-                cluster.status().logins().stream()
-                    .flatMap(login -> login.error().stream())
+                cluster.status().loginProblems().stream()
                     .map(
-                        error ->
-                            "A login of virtual cluster %s is failing: %s."
-                                .formatted(cluster.config().name(), error)));
+                        problem ->
+                            "Virtual cluster %s %s.".formatted(cluster.config().name(), problem)));
   }
 
   /** Ends the reload at once, because the proxy shuts down. */
@@ -194,7 +193,9 @@ final class Reload {
       return CompletableFuture.completedFuture(
           report(change, Outcome.FAILED, "Not added: " + check.resultNow().get()));
     }
-    var added = clusters.start(plan.config(name), new Setup.Tentative(StopReason.REMOVED));
+    var added =
+        clusters.start(
+            plan.config(name), new Setup.Tentative(StopReason.REMOVED), baseline(change));
     return awaitReport(change, clusters.cluster(name).orElseThrow(), added);
   }
 
@@ -297,7 +298,15 @@ final class Reload {
 
   private CompletionStage<Boolean> checkStart(ClusterChange change) {
     return DryRun.start(
-        plan.config(change.name()), change.portOwners(), clusters.registries(), proxy);
+        plan.config(change.name()),
+        baseline(change),
+        change.portOwners(),
+        clusters.registries(),
+        proxy);
+  }
+
+  private Baseline baseline(ClusterChange change) {
+    return plan.predecessorOf(change.name()).map(Baseline::of).orElse(Baseline.NONE);
   }
 
   /** Waits until the virtual cluster has settled and has released its previous ports. */

@@ -140,8 +140,26 @@ final class ReloadPlan {
         .findFirst();
   }
 
+  /**
+   * Returns what the clients of a desired virtual cluster have used so far: the existing one of the
+   * same name, or else the one with the same address.
+   */
+  Optional<VirtualClusterConfig> predecessorOf(String name) {
+    return Optional.ofNullable(existing.get(name))
+        .map(Existing::config)
+        .or(() -> withAddressOf(name).stream().findFirst());
+  }
+
+  /** Returns the existing virtual clusters whose clients will reach a desired one. */
+  List<VirtualClusterConfig> withAddressOf(String name) {
+    return existing.values().stream()
+        .map(Existing::config)
+        .filter(it -> shareAddress(it, config(name)))
+        .toList();
+  }
+
   /** Returns whether the clients of one virtual cluster would bootstrap from the other. */
-  static boolean shareAddress(VirtualClusterConfig first, VirtualClusterConfig second) {
+  private static boolean shareAddress(VirtualClusterConfig first, VirtualClusterConfig second) {
     return !Collections.disjoint(addresses(first), addresses(second));
   }
 

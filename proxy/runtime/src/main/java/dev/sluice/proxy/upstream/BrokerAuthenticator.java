@@ -199,6 +199,15 @@ public final class BrokerAuthenticator {
   }
 
   private void fail(Throwable cause) {
+    // The provider's retries can outlast the connection that has waited for them.
+    if (cause.getCause() instanceof JaasLogin.ProviderException) {
+      var message =
+          "the identity provider has issued no token or ticket for the login in %s: %s"
+              .formatted(login.file(), login.describe(cause));
+      login.setError(Optional.of(message));
+      result.tryFailure(new IOException(message));
+      return;
+    }
     if (result.isDone()) {
       return;
     }

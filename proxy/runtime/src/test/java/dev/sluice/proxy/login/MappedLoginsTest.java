@@ -383,21 +383,44 @@ class MappedLoginsTest {
   }
 
   @Test
+  void shouldReportEachKindOfProblemWithoutAnyClient() throws Exception {
+    try (var issuer = new StubTokenIssuer()) {
+      oauth = Optional.of(issuer.config());
+      clock = issuer.clock;
+      issuer.down = true;
+      mapping.put(ClientPrincipal.tokenSubject("reports"), "a");
+      mapping.put(user("dave"), "a");
+      writeOAuthLogin("b", FreePorts.allocate());
+
+      start();
+
+      await().until(() -> proxy.status().loginProblems().size() == 3);
+      assertThat(proxy.status().loginProblems().toString())
+          .contains(
+              "user bob: the identity provider has issued no token",
+              "token subject reports: cannot get the signing keys",
+              "user dave: " + dir.resolve("users") + " has no password");
+      await().ignoreExceptions().until(() -> proxy.metricValue("sluice.login.problems") == 3);
+
+      issuer.down = false;
+      issuer.clockOffset = Duration.ofMinutes(1);
+      await().until(() -> proxy.metricValue("sluice.login.problems") == 2);
+    }
+  }
+
+  @Test
+  void shouldRenameDespiteUnchangedLoginThatBrokerRejects() throws Exception {
+    start();
+    broker.passwords.remove("svc-b");
+    base = ProxyFixture.clusterConfig("renamed", broker.stub.endpoint(), proxy.bootstrap().port());
+
+    reload(Outcome.APPLIED);
+  }
+
+  @Test
   void shouldServeOthersWhileTokenEndpointHangs() throws Exception {
     try (var endpoint = new ServerSocket(0)) {
-      Files.writeString(
-          dir.resolve("b"),
-          """
-          sasl.mechanism=OAUTHBEARER
-          sasl.jaas.config=%1$sLoginModule required;
-          sasl.login.callback.handler.class=%1$sLoginCallbackHandler
-          sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:%2$d
-          sasl.oauthbearer.client.credentials.client.id=sluice
-          sasl.oauthbearer.client.credentials.client.secret=secret-b
-          """
-              .formatted(
-                  "org.apache.kafka.common.security.oauthbearer.OAuthBearer",
-                  endpoint.getLocalPort()));
+      writeOAuthLogin("b", endpoint.getLocalPort());
       start();
       try (var _ = endpoint.accept()) {
         writeLogin("a", "svc-c", "secret-c");
@@ -528,6 +551,21 @@ class MappedLoginsTest {
         dir.resolve(file),
         "sasl.mechanism=PLAIN\nsasl.jaas.config=%s required username=\"%s\" password=\"%s\";"
             .formatted(PlainLoginModule.class.getName(), user, password));
+  }
+
+  private void writeOAuthLogin(String file, int tokenPort) throws IOException {
+    Files.writeString(
+        dir.resolve(file),
+        """
+        sasl.mechanism=OAUTHBEARER
+        sasl.jaas.config=%1$sLoginModule required;
+        sasl.login.callback.handler.class=%1$sLoginCallbackHandler
+        sasl.login.retry.backoff.max.ms=200
+        sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:%2$d
+        sasl.oauthbearer.client.credentials.client.id=sluice
+        sasl.oauthbearer.client.credentials.client.secret=secret-b
+        """
+            .formatted("org.apache.kafka.common.security.oauthbearer.OAuthBearer", tokenPort));
   }
 
   private void useTls(TlsConfig tls) {

@@ -1,0 +1,78 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.proxy.config.AuthenticationConfig;
+import dev.sluice.proxy.config.ClientPrincipal;
+import dev.sluice.proxy.config.GatewayConfig;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.FileReference;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What the clients of a virtual cluster had before a generation is prepared. A preparation fails
+ * for a login, an identity provider or a bypass only if it differs from the baseline. A process
+ * start, {@code sluice start} and a retry change nothing, so they tolerate the same failures.
+ *
+ * @param config the previous configuration, or empty for a new virtual cluster or a take-over
+ * @param failingClients in a take-over, the clients that the old process cannot serve either
+ */
+public record Baseline(Optional<VirtualClusterConfig> config, List<String> failingClients) {
+
+  /** Tolerates nothing. */
+  public static final Baseline NONE = new Baseline(Optional.empty(), List.of());
+
+  public static Baseline of(VirtualClusterConfig config) {
+    return new Baseline(Optional.of(config), List.of());
+  }
+
+  /** Returns the previous configuration of a target, if it had the same listener. */
+  Optional<VirtualClusterConfig> findTarget(VirtualClusterConfig next) {
+    return config.stream()
+        .flatMap(VirtualClusterConfig::upstreams)
+        .filter(it -> it.bootstrapServers().equals(next.bootstrapServers()))
+        .filter(it -> it.upstreamTlsSettings().equals(next.upstreamTlsSettings()))
+        .findFirst();
+  }
+
+  /** Returns the clients whose logins the brokers must accept. */
+  List<ClientPrincipal> findChangedClients(VirtualClusterConfig next) {
+    var previous = new HashMap<ClientPrincipal, List<FileReference>>();
+    for (var login : findTarget(next).map(VirtualClusterConfig::logins).orElse(List.of())) {
+      login.clients().forEach(client -> previous.put(client, login.files()));
+    }
+    return next.logins().stream()
+        .flatMap(
+            login ->
+                login.clients().stream()
+                    .filter(client -> !login.files().equals(previous.get(client))))
+        .filter(client -> !failingClients.contains(client.toString()))
+        .toList();
+  }
+
+  /** Returns whether the signing keys of the identity provider must be available. */
+  boolean changesIssuer(VirtualClusterConfig next) {
+    var previous =
+        config.filter(it -> it.upstreams().anyMatch(target -> !target.logins().isEmpty()));
+    return !previous.flatMap(Baseline::issuerOf).equals(issuerOf(next))
+        && next.mappedClients()
+            .anyMatch(
+                client ->
+                    client.type() == ClientPrincipal.Type.TOKEN_SUBJECT
+                        && !failingClients.contains(client.toString()));
+  }
+
+  private static Optional<AuthenticationConfig.OAuth> issuerOf(VirtualClusterConfig config) {
+    return config.authentication().flatMap(AuthenticationConfig::oauth);
+  }
+
+  /** Returns whether the gateway has sent its clients to the same addresses before. */
+  boolean hasBypass(GatewayConfig gateway) {
+    return config.stream()
+        .flatMap(it -> it.gateways().stream())
+        .anyMatch(
+            it ->
+                it.name().equals(gateway.name())
+                    && it.bypassServers().equals(gateway.bypassServers()));
+  }
+}

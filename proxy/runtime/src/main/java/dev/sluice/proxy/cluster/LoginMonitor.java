@@ -1,0 +1,66 @@
+package dev.sluice.proxy.cluster;
+
+import dev.sluice.proxy.config.ClientPrincipal;
+import dev.sluice.proxy.login.BrokerLogin;
+import dev.sluice.proxy.login.LoginProblem;
+import dev.sluice.proxy.metrics.LoginMetrics;
+import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.upstream.LoginTrial;
+import io.netty.util.concurrent.Future;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tries the logins and signing keys of a virtual cluster that no client has used lately, so that a
+ * problem appears and disappears without a client. Logs and counts the problems.
+ *
+ * <p>Use only on the control thread.
+ */
+final class LoginMonitor {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LoginMonitor.class);
+
+  private final String virtualCluster;
+  private final ProxyContext proxy;
+  private final LoginMetrics metrics;
+
+  private Future<?> trial;
+
+  /** The clients of each problem that was logged. A cause may differ in every attempt. */
+  private List<List<ClientPrincipal>> logged = List.of();
+
+  LoginMonitor(String virtualCluster, ProxyContext proxy) {
+    this.virtualCluster = virtualCluster;
+    this.proxy = proxy;
+    this.metrics = new LoginMetrics(proxy.meterRegistry(), virtualCluster);
+    this.trial = proxy.controlExecutor().newSucceededFuture(true);
+  }
+
+  /** Call periodically with the serving generation, if there is one. */
+  void poll(Optional<Generation> serving) {
+    if (serving.isEmpty()) {
+      metrics.remove();
+      return;
+    }
+    var logins = serving.get().logins();
+    var upstream = serving.get().upstream();
+    logins.pollSigningKeys();
+    var due = logins.all().stream().filter(BrokerLogin::isDueForTrial).toList();
+    if (trial.isDone() && !due.isEmpty()) {
+      trial = LoginTrial.run(upstream, due, proxy.workerGroup().next());
+    }
+
+    var problems = logins.problems();
+    metrics.update(problems.size() + (upstream.credentialsRejected() ? 1 : 0));
+    for (var problem : problems) {
+      if (!logged.contains(problem.clients())) {
+        LOG.atWarn()
+            .addKeyValue("virtualCluster", virtualCluster)
+            .log("Virtual cluster {} {}", virtualCluster, problem);
+      }
+    }
+    logged = problems.stream().map(LoginProblem::clients).toList();
+  }
+}
