@@ -81,7 +81,7 @@ public record ReloadJson(
           cluster.message(),
           cluster.duration().toMillis(),
           cluster.drain().map(DrainReport::counts).orElse(null),
-          cluster.dryRun().orElse(null) instanceof DryRunResult.Planned(_, var impact)
+          cluster.dryRun().orElse(null) instanceof DryRunResult.Planned(_, var impact, _)
               ? ImpactJson.of(impact)
               : null);
     }

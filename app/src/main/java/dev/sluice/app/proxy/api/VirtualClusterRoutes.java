@@ -170,7 +170,7 @@ final class VirtualClusterRoutes {
   private void dryRun(Context ctx, Operation<DryRunResult> operation) {
     var name = ctx.pathParam("name");
     switch (await(operation.submit(name).orElseThrow(() -> notFound(name)))) {
-      case DryRunResult.Planned(_, var impact) -> respond(ctx, ImpactJson.of(impact));
+      case DryRunResult.Planned(_, var impact, _) -> respond(ctx, ImpactJson.of(impact));
       case DryRunResult.Rejected(var message) ->
           throw new ProblemException(409, name + ": " + message);
     }

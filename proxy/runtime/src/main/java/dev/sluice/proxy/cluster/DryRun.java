@@ -14,6 +14,7 @@ import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import io.netty.util.concurrent.Future;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +51,7 @@ public final class DryRun {
 
   /** Predicts an operation that stops the virtual cluster, with one impact on all connections. */
   public CompletionStage<DryRunResult> stop(ConnectionImpact impact) {
-    return predict(Optional.empty(), _ -> impact, Optional.empty());
+    return predict(Optional.empty(), _ -> impact, Optional.empty(), List.of());
   }
 
   /** Predicts {@link VirtualCluster#restart}. */
@@ -112,17 +113,26 @@ public final class DryRun {
                 predict(
                     Optional.of(planned),
                     impact,
-                    errors.map(text -> "No bootstrap server responds: " + text + ".")));
+                    errors.map(text -> "No bootstrap server responds: " + text + "."),
+                    next.warnings()));
   }
+
+  /**
+   * What the check of a virtual cluster that is not serving has found.
+   *
+   * @param confirmed whether a broker has reported the expected cluster ID, without which the
+   *     tenant may not have been checked either
+   * @param warnings the permissions that clients would lose
+   */
+  public record StartCheck(boolean confirmed, List<String> warnings) {}
 
   /**
    * Checks a change to a virtual cluster that is not serving.
    *
    * @param replaced the virtual clusters that are changed or removed first
-   * @return whether a broker has reported the expected cluster ID, without which the tenant may not
-   *     have been checked either; fails with the reason why the start would
+   * @return a stage that fails with the reason why the change would
    */
-  public static CompletionStage<Boolean> start(
+  public static CompletionStage<StartCheck> start(
       VirtualClusterConfig requested,
       Baseline baseline,
       Set<String> replaced,
@@ -141,7 +151,7 @@ public final class DryRun {
             control,
             generation -> {
               generation.release();
-              return generation.upstream().isConfirmed();
+              return new StartCheck(generation.upstream().isConfirmed(), generation.warnings());
             }));
   }
 
@@ -270,7 +280,8 @@ public final class DryRun {
   private CompletionStage<DryRunResult> predict(
       Optional<SwitchDecision> decision,
       Function<ClientConnection, ConnectionImpact> impact,
-      Optional<String> warning) {
+      Optional<String> warning,
+      List<String> losses) {
     var clients =
         cluster
             .generations()
@@ -289,7 +300,7 @@ public final class DryRun {
                 throw new IllegalStateException("Cannot inspect the connections", failure);
               }
               var impacts = clients.stream().map(CompletableFuture::resultNow);
-              return new DryRunResult.Planned(decision, ImpactPreview.of(impacts, warning));
+              return new DryRunResult.Planned(decision, ImpactPreview.of(impacts, warning), losses);
             },
             proxy.controlExecutor());
   }

@@ -28,12 +28,15 @@ public final class Generation {
   private final GatewayEndpoints endpoints;
   private final Set<ListenerKey> listenerKeys;
   private final List<GatewayBypass> bypasses;
+  private final List<String> warnings;
 
   Generation(
       ConnectionRegistry connections,
       GatewayEndpoints endpoints,
       Set<ListenerKey> listenerKeys,
-      List<GatewayBypass> bypasses) {
+      List<GatewayBypass> bypasses,
+      List<String> warnings) {
+    this.warnings = List.copyOf(warnings);
     this.context = connections.context();
     this.connections = connections;
     this.endpoints = endpoints;
@@ -67,6 +70,11 @@ public final class Generation {
 
   List<GatewayBypass> bypasses() {
     return bypasses;
+  }
+
+  /** Returns the permissions that clients lose with this generation's logins, as sentences. */
+  List<String> warnings() {
+    return warnings;
   }
 
   void pollBypasses() {

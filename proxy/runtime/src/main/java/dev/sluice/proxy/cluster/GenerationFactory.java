@@ -279,9 +279,12 @@ final class GenerationFactory {
       failIfPresent(await(() -> findDeparture(upstream)));
     }
 
+    var warnings = List.<String>of();
     if (!config.logins().isEmpty() && purpose != Purpose.ATTEMPT) {
       begin("trying the logins, which needs every broker and the identity provider");
       verifyLogins(context);
+      begin("comparing the permissions of the previous and the new logins");
+      warnings = comparePermissions(context);
     }
     var bypasses = new ArrayList<GatewayBypass>();
     for (var gateway : gateways) {
@@ -294,7 +297,7 @@ final class GenerationFactory {
     var _ = newContexts(tls).reloadCrls();
     var _ = logins.reloadUsers();
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
-    return new Generation(connections, endpoints, listenerKeys, bypasses);
+    return new Generation(connections, endpoints, listenerKeys, bypasses, warnings);
   }
 
   private TlsContexts newContexts(TlsContexts tls) {
@@ -368,6 +371,25 @@ final class GenerationFactory {
         .thenCombine(
             issuerError,
             (logins, issuer) -> Stream.concat(logins.values().stream(), issuer.stream()).toList());
+  }
+
+  private List<String> comparePermissions(SharedConnectionContext context) throws Exception {
+    if (serving.isPresent()) {
+      var current = serving.get();
+      return current.clusterId().equals(context.upstream().clusterId())
+          ? await(
+              () -> new PermissionComparison(current.upstream(), current.logins(), context).run())
+          : List.of();
+    }
+    var before = baseline.findTarget(config).filter(it -> !it.logins().equals(config.logins()));
+    var logins = before.flatMap(it -> LoginRegistry.tryLoadBrokerLogins(it, proxy.clock()));
+    if (logins.isEmpty()) {
+      return List.of();
+    }
+    try (var previousLogins = logins.get()) {
+      return await(
+          () -> new PermissionComparison(context.upstream(), previousLogins, context).run());
+    }
   }
 
   private void finish(Future<? super Generation> prepared) {

@@ -81,6 +81,11 @@ public final class GenerationManager {
     return Optional.ofNullable(active.lastEntry()).map(entry -> entry.getValue().routing());
   }
 
+  /** Returns the {@link Generation#warnings} of the newest generation. */
+  public List<String> warnings() {
+    return active.isEmpty() ? List.of() : active.lastEntry().getValue().warnings();
+  }
+
   /**
    * Starts preparing a generation. Only one is prepared at a time.
    *

@@ -5,7 +5,6 @@ import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.IdentitySource;
-import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.login.ScramVerifier;
@@ -16,18 +15,14 @@ import dev.sluice.proxy.upstream.PermissionProbe;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import org.apache.kafka.common.acl.AclOperation;
 
 /**
  * Finds the clients of a switchover's source that the target's logins would not serve, or would
@@ -288,31 +283,10 @@ final class TargetLoginCheck {
 
   private void require(
       SourceAccess.Need need, Set<Permission> granted, BrokerLogin login, ClientPrincipal client) {
-    var missing = new TreeMap<String, Set<AclOperation>>();
-    for (var permission : need.permissions()) {
-      if (!granted.contains(permission)) {
-        missing
-            .computeIfAbsent(
-                permission.type() + " " + permission.name(),
-                _ -> EnumSet.noneOf(AclOperation.class))
-            .add(permission.operation());
-      }
-    }
+    var missing = need.permissions().stream().filter(it -> !granted.contains(it)).toList();
     if (missing.isEmpty()) {
       return;
     }
-    var resourcesByOperations = new TreeMap<String, List<String>>();
-    missing.forEach(
-        (resource, operations) ->
-            resourcesByOperations
-                .computeIfAbsent(
-                    operations.stream().map(AclOperation::name).collect(Collectors.joining(", ")),
-                    _ -> new ArrayList<>())
-                .add(resource));
-    var permissions =
-        resourcesByOperations.entrySet().stream()
-            .map(it -> it.getKey() + " on " + TruncatedListFormat.format(it.getValue()))
-            .collect(Collectors.joining("; "));
     // Granting what a client is only assumed to have could show it other clients' data.
     var advice =
         need.doubt()
@@ -321,7 +295,8 @@ final class TargetLoginCheck {
                     "The source may allow %s that, because %s. Grant it on the target only if the client has it today"
                         .formatted(client, it))
             .orElse("Grant that on the target: %s has it on the source".formatted(client));
-    refusals.add("Login %s lacks %s. %s.".formatted(login.name(), permissions, advice));
+    refusals.add(
+        "Login %s lacks %s. %s.".formatted(login.name(), Permission.describe(missing), advice));
   }
 
   private boolean keepsPrincipal(BrokerLogin login) {

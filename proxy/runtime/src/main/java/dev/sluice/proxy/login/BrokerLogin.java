@@ -153,6 +153,12 @@ public final class BrokerLogin {
     return credentials.files().equals(other.credentials.files());
   }
 
+  /** Returns whether brokers are known to give both logins the same permissions. */
+  public boolean hasSamePrincipal(BrokerLogin other) {
+    return hasSameCredentials(other)
+        || (principal().isPresent() && principal().equals(other.principal()));
+  }
+
   /** See {@link ClientProperties#describe}. */
   public String describe(Throwable failure) {
     return credentials.properties().describe(failure);

@@ -58,12 +58,20 @@ public final class LoginRegistry implements AutoCloseable {
    */
   public LoginRegistry(VirtualClusterConfig config, Optional<LoginRegistry> serving, Clock clock)
       throws InitializationException {
-    this.config = config;
+    this(
+        config,
+        config.logins().isEmpty() ? Optional.empty() : config.authentication(),
+        serving,
+        clock);
+  }
 
-    var authentication =
-        config.logins().isEmpty()
-            ? Optional.<AuthenticationConfig>empty()
-            : config.authentication();
+  private LoginRegistry(
+      VirtualClusterConfig config,
+      Optional<AuthenticationConfig> authentication,
+      Optional<LoginRegistry> serving,
+      Clock clock)
+      throws InitializationException {
+    this.config = config;
     usersFile = authentication.flatMap(AuthenticationConfig::usersFile);
     if (serving.isPresent() && serving.get().usersFile.equals(usersFile)) {
       users = serving.get().users; // A damaged file must not block the renewal of a certificate.
@@ -87,6 +95,16 @@ public final class LoginRegistry implements AutoCloseable {
       entry.clients().forEach(client -> byClient.put(client, login));
     }
     logins.forEach(login -> login.sasl().ifPresent(JaasLogin::retain));
+  }
+
+  /** Returns a registry that accepts no client, or empty if a login is unusable. Blocking. */
+  public static Optional<LoginRegistry> tryLoadBrokerLogins(
+      VirtualClusterConfig config, Clock clock) {
+    try {
+      return Optional.of(new LoginRegistry(config, Optional.empty(), Optional.empty(), clock));
+    } catch (InitializationException _) {
+      return Optional.empty();
+    }
   }
 
   private static UsersFile readUsers(FileReference file) throws InitializationException {

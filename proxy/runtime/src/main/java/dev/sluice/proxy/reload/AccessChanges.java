@@ -6,12 +6,48 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Explains what the difference between two configurations means for their clients. Pure. */
 final class AccessChanges {
 
   private AccessChanges() {}
+
+  /** Describes what the clients of {@code before} lose when they reach {@code after}. */
+  static List<String> findLosses(VirtualClusterConfig before, VirtualClusterConfig after) {
+    var losses = new ArrayList<String>();
+    if (!before.topicPrefix().equals(after.topicPrefix())) {
+      losses.add(
+          "With this change, the clients of virtual cluster %s reach other data: their topics and groups get %s instead of %s. Restart them once it is applied, because their offsets are not valid there."
+              .formatted(before.name(), describePrefix(after), describePrefix(before)));
+    }
+    if (!before.logins().isEmpty() && after.logins().isEmpty()) {
+      losses.add(
+          "With this change, the clients of virtual cluster %s lose their broker logins. The brokers then check the clients' own credentials."
+              .formatted(before.name()));
+    }
+    for (var gateway : after.gateways()) {
+      if (gateway.isBypassed()
+          && before.gateways().stream()
+              .noneMatch(it -> it.name().equals(gateway.name()) && it.isBypassed())) {
+        before
+            .findBypassObstacle(gateway)
+            .ifPresent(
+                loss ->
+                    losses.add(
+                        "With this change, gateway %s sends the clients of virtual cluster %s directly to the brokers, where %s."
+                            .formatted(gateway.name(), before.name(), loss)));
+      }
+    }
+    return losses;
+  }
+
+  private static String describePrefix(VirtualClusterConfig config) {
+    return config.topicPrefix().isEmpty()
+        ? "no prefix"
+        : "the prefix '" + config.topicPrefix() + "'";
+  }
 
   /** Names the clients that {@code running} admits, and that {@code desired} would lock out. */
   static Optional<String> findIgnoredRemoval(

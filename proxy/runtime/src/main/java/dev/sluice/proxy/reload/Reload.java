@@ -96,6 +96,13 @@ final class Reload {
             .clusterIds()
             .changeWarning(plan.config(change.name()))
             .ifPresent(warnings::add);
+        Stream.concat(
+                plan.predecessorOf(change.name()).stream(),
+                plan.withAddressOf(change.name()).stream())
+            .distinct()
+            .forEach(
+                before ->
+                    warnings.addAll(AccessChanges.findLosses(before, plan.config(change.name()))));
       }
     }
   }
@@ -284,19 +291,20 @@ final class Reload {
     }
     return checkStart(change)
         .handle(
-            (_, failure) -> {
+            (check, failure) -> {
               if (failure != null) {
                 return report(
                     change,
                     Outcome.FAILED,
                     "Kept the previous configuration: " + failure.getMessage());
               }
+              check.warnings().forEach(this::warn);
               cluster.reconfigureIdle(config);
               return report(change, Outcome.APPLIED, change.message() + STAYS_DRAINED);
             });
   }
 
-  private CompletionStage<Boolean> checkStart(ClusterChange change) {
+  private CompletionStage<DryRun.StartCheck> checkStart(ClusterChange change) {
     return DryRun.start(
         plan.config(change.name()),
         baseline(change),
@@ -317,6 +325,9 @@ final class Reload {
         .thenApply(
             outcome -> {
               var failure = findFailure(change, outcome);
+              if (failure.isEmpty()) {
+                cluster.generations().warnings().forEach(this::warn);
+              }
               // Only a commit knows whether clients must reconnect.
               boolean committed = change.kind() == Kind.CHANGED && outcome.drain().isPresent();
               return new ClusterReport(
@@ -343,6 +354,11 @@ final class Reload {
     }
     var prefix = change.kind() == Kind.ADDED ? "Not added: " : "Failed to start: ";
     return Optional.of(prefix + lifecycle.reason().message());
+  }
+
+  private void warn(String warning) {
+    LOG.atWarn().log("{}", warning);
+    warnings.add(warning);
   }
 
   private ClusterReport onUnexpectedError(ClusterChange change, Throwable error) {
@@ -417,15 +433,17 @@ final class Reload {
     }
     return checkStart(change)
         .handle(
-            (confirmed, failure) -> {
+            (check, failure) -> {
               if (failure != null) {
                 return report(change, Outcome.FAILED, String.valueOf(failure.getMessage()));
               }
+              warnings.addAll(check.warnings());
               var message = change.message();
               if (cluster.isPresent() && cluster.get().state() instanceof Stopped) {
                 message += STAYS_DRAINED;
               }
-              if (!confirmed && (config.clusterId().isPresent() || !config.filters().isEmpty())) {
+              if (!check.confirmed()
+                  && (config.clusterId().isPresent() || !config.filters().isEmpty())) {
                 message +=
                     " Its clusterId and prefix are unchecked, because no broker has reported its cluster ID.";
               }
@@ -437,9 +455,12 @@ final class Reload {
     var message =
         switch (result) {
           case DryRunResult.Rejected(var reason) -> reason;
-          case DryRunResult.Planned(var decision, _) ->
+          case DryRunResult.Planned(var decision, _, _) ->
               decision.map(SwitchDecision::message).orElse(change.message());
         };
+    if (result instanceof DryRunResult.Planned planned) {
+      warnings.addAll(planned.warnings());
+    }
     var outcome = result instanceof DryRunResult.Rejected ? Outcome.FAILED : Outcome.PLANNED;
     return new ClusterReport(
         change, outcome, message, elapsed(), Optional.empty(), Optional.of(result));

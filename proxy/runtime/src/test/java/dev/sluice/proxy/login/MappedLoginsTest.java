@@ -349,6 +349,31 @@ class MappedLoginsTest {
     assertThat(bob.brokerUser()).isEqualTo("svc-b");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldNameLostPermissionsAndFailIfNoneRemain(boolean drained) throws Exception {
+    broker.readableTopics.put("svc-a", List.of("orders", "refunds"));
+    start();
+    if (drained) {
+      ProxyOperations.awaitResult(
+          proxy.proxy().runToCompletion(ProxyFixture.NAME, proxy.proxy()::drain).orElseThrow());
+    }
+    writeLogin("a", "svc-c", "secret-c");
+    assertThat(reload(Outcome.FAILED))
+        .contains("READ on TOPIC orders, TOPIC refunds", "may do nothing");
+
+    broker.readableTopics.put("svc-c", List.of("orders"));
+    var plan = ProxyOperations.awaitResult(proxy.proxy().planReload(List.of(config())));
+    var report = ProxyOperations.awaitResult(proxy.proxy().reload(List.of(config())));
+
+    assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
+    assertThat(report.warnings())
+        .isEqualTo(plan.warnings())
+        .singleElement()
+        .asString()
+        .contains("user alice", "of svc-a: READ on TOPIC refunds.");
+  }
+
   @Test
   void shouldFailReloadUnlessEveryBrokerAcceptsLogin() throws Exception {
     try (var second = new PlainStubBroker()) {

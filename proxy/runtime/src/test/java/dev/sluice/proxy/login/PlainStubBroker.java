@@ -18,7 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
@@ -35,6 +37,7 @@ final class PlainStubBroker implements AutoCloseable {
   final Map<String, String> passwords =
       new ConcurrentHashMap<>(
           Map.of("svc-a", "secret-a", "svc-b", "secret-b", "svc-c", "secret-c"));
+  final Map<String, List<String>> readableTopics = new ConcurrentHashMap<>();
   final List<Endpoint> peers = new CopyOnWriteArrayList<>();
   final Queue<String> tokens = new ConcurrentLinkedQueue<>();
 
@@ -75,7 +78,9 @@ final class PlainStubBroker implements AutoCloseable {
         beforeLogin.add(api);
         return;
       } else if (api == ApiKeys.METADATA) {
-        socket.write(KafkaFrames.response(api, version, id, metadata()));
+        socket.write(KafkaFrames.response(api, version, id, metadata(user, version >= 8)));
+      } else if (api == ApiKeys.LIST_GROUPS) {
+        socket.write(KafkaFrames.response(api, version, id, new ListGroupsResponseData()));
       } else if (api == ApiKeys.PRODUCE) {
         produced.add(id);
       } else {
@@ -118,8 +123,17 @@ final class PlainStubBroker implements AutoCloseable {
     return response;
   }
 
-  private MetadataResponseData metadata() {
+  private MetadataResponseData metadata(String user, boolean reportsOperations) {
     var response = new MetadataResponseData().setClusterId("cluster");
+    for (var topic : readableTopics.getOrDefault(user, List.of())) {
+      response
+          .topics()
+          .add(
+              new MetadataResponseData.MetadataResponseTopic()
+                  .setName(topic)
+                  .setTopicAuthorizedOperations(
+                      reportsOperations ? 1 << AclOperation.READ.code() : Integer.MIN_VALUE));
+    }
     for (var broker : peers.isEmpty() ? List.of(stub.endpoint()) : peers) {
       response
           .brokers()

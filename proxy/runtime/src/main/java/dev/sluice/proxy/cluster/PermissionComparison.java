@@ -1,0 +1,143 @@
+package dev.sluice.proxy.cluster;
+
+import static dev.sluice.proxy.net.NettyFutures.toStage;
+
+import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.proxy.config.ClientPrincipal;
+import dev.sluice.proxy.config.InitializationException;
+import dev.sluice.proxy.config.TruncatedListFormat;
+import dev.sluice.proxy.connection.state.SharedConnectionContext;
+import dev.sluice.proxy.login.BrokerLogin;
+import dev.sluice.proxy.login.LoginRegistry;
+import dev.sluice.proxy.net.NettyFutures;
+import dev.sluice.proxy.upstream.Permission;
+import dev.sluice.proxy.upstream.PermissionProbe;
+import dev.sluice.proxy.upstream.ResourceListing;
+import dev.sluice.proxy.upstream.UpstreamCluster;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.Future;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Asks the brokers what the clients whose login changes may do on the existing topics and groups,
+ * before and afterwards. The probes run one at a time, because managed services limit the rate of
+ * new connections.
+ *
+ * <p>Use an instance once.
+ */
+final class PermissionComparison {
+
+  /** Leaves time for the other steps of a preparation. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+
+  private record LoginChange(BrokerLogin before, BrokerLogin after) {}
+
+  private final UpstreamCluster previousUpstream;
+  private final SharedConnectionContext next;
+  private final EventLoop loop;
+  private final Map<LoginChange, List<ClientPrincipal>> changes = new LinkedHashMap<>();
+
+  /** Creates a comparison of two generations of the same Kafka cluster. */
+  PermissionComparison(
+      UpstreamCluster previousUpstream,
+      LoginRegistry previousLogins,
+      SharedConnectionContext next) {
+    this.previousUpstream = previousUpstream;
+    this.next = next;
+    this.loop = next.proxy().workerGroup().next();
+    for (var client : next.config().mappedClients().toList()) {
+      var after = next.logins().loginOf(client).orElseThrow();
+      previousLogins
+          .loginOf(client)
+          .filter(before -> !before.hasSamePrincipal(after))
+          .ifPresent(
+              before ->
+                  changes
+                      .computeIfAbsent(new LoginChange(before, after), _ -> new ArrayList<>())
+                      .add(client));
+    }
+  }
+
+  /**
+   * Returns a warning for each login that loses permissions, or that cannot be compared.
+   *
+   * @return fails with an {@link InitializationException} if a new login may do nothing at all
+   */
+  CompletionStage<List<String>> run() {
+    var warnings = new ArrayList<String>();
+    var done = loop.newSucceededFuture(true);
+    for (var change : changes.keySet()) {
+      done =
+          NettyFutures.then(
+              done, loop, _ -> NettyFutures.map(compare(change), loop, warnings::addAll));
+    }
+    var timedOut =
+        "Cannot compare the permissions of the previous and the new logins of virtual cluster %s within %s. Check their ACLs yourself."
+            .formatted(next.name(), DurationFormat.format(TIMEOUT));
+    return toStage(done)
+        .thenApply(_ -> List.copyOf(warnings))
+        .completeOnTimeout(List.of(timedOut), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private Future<List<String>> compare(LoginChange change) {
+    var before = probe(previousUpstream, change.before());
+    return NettyFutures.handle(
+        before,
+        loop,
+        _ ->
+            NettyFutures.handle(
+                probe(next.upstream(), change.after()),
+                loop,
+                after -> judge(change, before, after)));
+  }
+
+  private Future<Set<Permission>> probe(UpstreamCluster upstream, BrokerLogin login) {
+    return NettyFutures.then(
+        ResourceListing.run(upstream, login, next.config().topicPrefix(), loop),
+        loop,
+        wanted -> PermissionProbe.run(upstream, Optional.of(login), wanted, loop));
+  }
+
+  private Future<List<String>> judge(
+      LoginChange change, Future<Set<Permission>> before, Future<Set<Permission>> after) {
+    var subject =
+        "login %s (%s) of %s in virtual cluster %s"
+            .formatted(
+                change.after().name(),
+                change.after().file(),
+                TruncatedListFormat.format(Objects.requireNonNull(changes.get(change))),
+                next.name());
+    if (!before.isSuccess() || !after.isSuccess()) {
+      var cause = (before.isSuccess() ? after : before).cause().getMessage();
+      return loop.newSucceededFuture(
+          List.of(
+              "Cannot compare the new %s with the previous login: %s. Check its ACLs yourself."
+                  .formatted(subject, cause)));
+    }
+    var lost = new HashSet<>(before.getNow());
+    lost.removeAll(after.getNow());
+    if (lost.isEmpty()) {
+      return loop.newSucceededFuture(List.of());
+    }
+    var loss =
+        "The new %s lacks these permissions of %s: %s."
+            .formatted(subject, change.before().name(), Permission.describe(lost));
+    if (after.getNow().isEmpty()) {
+      return loop.newFailedFuture(
+          new InitializationException(
+              "login_unauthorized",
+              loss + " It may do nothing on any existing topic or group. Grant it ACLs first."));
+    }
+    return loop.newSucceededFuture(List.of(loss));
+  }
+}
