@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import javax.security.auth.Subject;
 import javax.security.auth.login.LoginException;
 import javax.security.sasl.Sasl;
@@ -81,6 +82,7 @@ public final class JaasLogin {
   private final Map<String, Object> config;
   private final JaasContext jaas;
   private final String mechanism;
+  private final Optional<ScramLogin> scram;
   private int references;
   private @Nullable CompletableFuture<LoggedIn> current;
 
@@ -88,6 +90,25 @@ public final class JaasLogin {
     config = properties.values();
     jaas = JaasContext.loadClientContext(config);
     mechanism = String.valueOf(config.get(SaslConfigs.SASL_MECHANISM));
+    scram = findScramLogin();
+  }
+
+  /** A delegation token or a custom class needs Kafka's own SCRAM client. */
+  private Optional<ScramLogin> findScramLogin() {
+    var entry = jaas.configurationEntries().getFirst();
+    boolean custom =
+        Stream.of(
+                SaslConfigs.SASL_LOGIN_CLASS,
+                SaslConfigs.SASL_LOGIN_CALLBACK_HANDLER_CLASS,
+                SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS)
+            .anyMatch(key -> config.get(key) != null);
+    if (ScramMechanism.isScram(mechanism)
+        && !custom
+        && entry.getLoginModuleName().equals(ScramLoginModule.class.getName())
+        && entry.getOptions().get("password") instanceof String password) {
+      return userName().map(user -> new ScramLogin(mechanism, user, password, BLOCKING));
+    }
+    return Optional.empty();
   }
 
   public String mechanism() {
@@ -123,6 +144,9 @@ public final class JaasLogin {
    * @param host the broker's host name, to which Kerberos and {@code AWS_MSK_IAM} bind their tokens
    */
   public Conversation start(String host) {
+    if (scram.isPresent()) {
+      return scram.get().newExchange()::respond;
+    }
     return new Conversation() {
       private @Nullable SaslClient client;
 
