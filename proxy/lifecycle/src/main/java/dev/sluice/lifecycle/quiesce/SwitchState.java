@@ -9,8 +9,13 @@ package dev.sluice.lifecycle.quiesce;
  */
 public sealed interface SwitchState {
 
-  /** A new broker connection is being opened. Requests are forwarded on the old one meanwhile. */
-  record Connecting() implements SwitchState {}
+  /**
+   * A new broker connection is being opened. Requests are forwarded on the old one meanwhile.
+   *
+   * @param until when requests start to wait instead, because the old login may be deleted as soon
+   *     as the reload has ended
+   */
+  record Connecting(long until) implements SwitchState {}
 
   /** No further request starts, so waiting for the switch gains a client nothing. */
   record AwaitingResponses(long since) implements SwitchState {}
@@ -31,9 +36,9 @@ public sealed interface SwitchState {
   default Step<SwitchState> advance(ConnectionSnapshot connection, boolean connecting) {
     var alarm = new Alarm(connection);
     return switch (this) {
-      case Connecting _ when !connecting ->
-          new AwaitingResponses(connection.now()).advance(connection, false);
-      case AwaitingResponses _ when connection.hasNothingInFlight() ->
+      case Connecting(long until) when !connecting || alarm.isPast(until) ->
+          new AwaitingResponses(connection.now()).advance(connection, connecting);
+      case AwaitingResponses _ when !connecting && connection.hasNothingInFlight() ->
           alarm.step(new Ready(), false);
       case Connecting _, AwaitingResponses _ when alarm.isPast(connection.deadline().end()) ->
           alarm.step(new TimedOut(), false);

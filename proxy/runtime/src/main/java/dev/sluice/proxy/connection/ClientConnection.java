@@ -176,16 +176,18 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
    * connection is not switched, and a newer switch replaces a pending one.
    *
    * @param next the connections of the successor
+   * @param graceEnd the last time at which the previous broker connection gets a new request
    */
   public void switchTo(
-      ConnectionRegistry next, Successor.InPlace successor, DrainDeadline deadline) {
+      ConnectionRegistry next, Successor.InPlace successor, long graceEnd, DrainDeadline deadline) {
     eventLoop()
         .execute(
             () -> {
               if (!isClosing() && !next.equals(registry)) {
                 cancelSwitch();
 
-                new GenerationSwitch(path, successor, deadline, new SwitchListener(next)).start();
+                new GenerationSwitch(path, successor, graceEnd, deadline, new SwitchListener(next))
+                    .start();
               }
             });
   }

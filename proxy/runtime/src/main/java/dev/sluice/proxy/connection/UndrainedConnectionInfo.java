@@ -2,6 +2,7 @@ package dev.sluice.proxy.connection;
 
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.connection.forward.ForwardingPath;
+import dev.sluice.proxy.connection.quiesce.GenerationSwitch;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Locale;
@@ -70,7 +71,8 @@ public record UndrainedConnectionInfo(
     long sinceNanos =
         inFlight.isEmpty() ? path.timeouts().lastActivityNanos() : inFlight.receivedNanos(position);
     BlockedBy blockedBy;
-    if (path.broker().isConnecting()) {
+    if (path.broker().isConnecting()
+        || (inFlight.isEmpty() && path.state().interceptor() instanceof GenerationSwitch)) {
       blockedBy = BlockedBy.BROKER_CONNECT;
     } else if (!inFlight.isEmpty()) {
       blockedBy = awaitingResponse ? BlockedBy.BROKER_RESPONSE : BlockedBy.CLIENT_READ;

@@ -118,6 +118,7 @@ public final class DrainOperation
     connection.switchTo(
         Objects.requireNonNull(scope.next()),
         (Successor.InPlace) scope.successor(),
+        deadline.graceEnd(),
         scope.outlivesDeadline() ? DrainDeadline.never(System.nanoTime()) : deadline);
     return true;
   }

@@ -45,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -372,6 +373,28 @@ class MappedLoginsTest {
         .singleElement()
         .asString()
         .contains("user alice", "of svc-a: READ on TOPIC refunds.");
+  }
+
+  @Test
+  void shouldKeepConnectionWhoseNewLoginIsLate() throws Exception {
+    base =
+        ProxyFixture.clusterConfig(
+            ProxyFixture.NAME,
+            base.bootstrapServers(),
+            base.gateways().getFirst().bootstrapAddress().port(),
+            base.limits(),
+            Duration.ofMillis(100));
+    start();
+    var alice = logIn("alice");
+    broker.clientLogins = new CompletableFuture<>();
+    writeLogin("a", "svc-c", "secret-c");
+
+    reload(Outcome.APPLIED);
+    alice.socket().write(KafkaFrames.heartbeat(1));
+    proxy.awaitPendingTasks();
+    broker.clientLogins.complete(true);
+
+    assertThat(new String(alice.socket().readFrame(), UTF_8)).endsWith("svc-c");
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -47,19 +48,28 @@ final class PlainStubBroker implements AutoCloseable {
   final Queue<ApiKeys> beforeLogin = new ConcurrentLinkedQueue<>();
   final AtomicInteger renewals = new AtomicInteger();
   final StubBroker stub = new StubBroker(this::serve, _ -> {});
+
+  /** Each login waits for this, unless it is on a connection without ApiVersions. */
+  volatile CompletableFuture<Boolean> clientLogins = CompletableFuture.completedFuture(true);
+
   volatile long lifetimeMs;
   volatile boolean refusesRenewal;
 
   private void serve(TestSocket socket) throws IOException {
     var user = "";
+    boolean ofClient = false;
     for (var frame = socket.tryReadFrame(); frame.isPresent(); frame = socket.tryReadFrame()) {
       var header = ByteBuffer.wrap(frame.get());
       var api = ApiKeys.forId(header.getShort(4));
       short version = header.getShort(6);
       int id = header.getInt(8);
       if (api == ApiKeys.API_VERSIONS) {
+        ofClient = true;
         socket.write(KafkaFrames.response(api, version, id, apiVersions()));
       } else if (api == ApiKeys.SASL_HANDSHAKE) {
+        if (ofClient) {
+          clientLogins.join();
+        }
         renewals.addAndGet(user.isEmpty() ? 0 : 1);
         socket.write(KafkaFrames.response(api, version, id, new SaslHandshakeResponseData()));
       } else if (api == ApiKeys.SASL_AUTHENTICATE) {

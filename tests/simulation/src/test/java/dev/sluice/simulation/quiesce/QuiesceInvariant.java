@@ -25,6 +25,10 @@ enum QuiesceInvariant {
   HALF_CLOSE_FOLLOWS_ACKS_ZERO_REQUEST,
   /** The switch happens with no requests in flight. */
   NOTHING_IN_FLIGHT_AT_SWITCH,
+  /**
+   * However late the new broker connection is, the old one gets no request after the grace period.
+   */
+  NO_REQUEST_WITH_PREVIOUS_LOGIN,
   /** Neither a pipelining client's backlog nor a long poll makes a drain time out. */
   NO_AVOIDABLE_TIMEOUT,
   /** A client that has not logged in holds up a switch or close only while it is new. */

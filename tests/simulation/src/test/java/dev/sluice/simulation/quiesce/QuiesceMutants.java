@@ -142,6 +142,18 @@ final class QuiesceMutants {
                         ? new CloseState.HalfClosed(connection.now())
                         : next)),
         new Mutant<>(
+            "forwards until the new login is ready",
+            QuiesceInvariant.NO_REQUEST_WITH_PREVIOUS_LOGIN,
+            new QuiesceUnderTest() {
+              @Override
+              public Step<SwitchState> advance(
+                  SwitchState state, ConnectionSnapshot connection, boolean connecting) {
+                return connecting
+                    ? new Step<>(state, false, connection.deadline().end())
+                    : state.advance(connection, false);
+              }
+            }),
+        new Mutant<>(
             "switches at once",
             QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH,
             new QuiesceUnderTest() {

@@ -59,6 +59,7 @@ final class SimConnection {
   private @Nullable CloseState closeState;
   private @Nullable SwitchState switchState;
   private long connectedAt;
+  private long graceEnd;
   private boolean closed;
   private long timerId;
 
@@ -84,8 +85,12 @@ final class SimConnection {
 
   void startSwitch() {
     deadline = DrainDeadline.after(now(), scenario.drainTimeout());
-    switchState = new SwitchState.Connecting();
+    switchState = new SwitchState.Connecting(deadline.graceEnd());
+    graceEnd = deadline.graceEnd();
     var connectTime = simulation.random().durationMs(0, 50);
+    if (scenario.type() == QuiesceScenario.Type.FAULTS && connectTime.toMillis() % 2 == 0) {
+      connectTime = Duration.ofNanos((graceEnd + deadline.end()) / 2 - now()); // A late login.
+    }
     connectedAt = now() + connectTime.toNanos();
     time.schedule(connectTime, this::advance);
     advance();
@@ -133,6 +138,8 @@ final class SimConnection {
       nextCommitAt = lastCommitAt < 0 ? nextCommitAt : OptionalLong.of(2 * now() - lastCommitAt);
       lastCommitAt = now();
     }
+    QuiesceInvariant.NO_REQUEST_WITH_PREVIOUS_LOGIN.require(
+        switchState == null || now() <= graceEnd, request::toString);
     var before = closeState;
     if (before != null) {
       forwardingPartial = logic.forwards(before, snapshot(), kind);
@@ -249,7 +256,7 @@ final class SimConnection {
     switchState = next;
     if (next instanceof SwitchState.Ready) {
       QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH.require(
-          !hasInFlight(), () -> snapshot().toString());
+          !hasInFlight() && now() >= connectedAt, () -> snapshot().toString());
       switchState = null;
       read();
     } else if (next instanceof SwitchState.TimedOut) {

@@ -51,24 +51,34 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   /** False for a client that logs in during the switch, whose first request replaces the login. */
   private final boolean replacesLogin;
 
-  private SwitchState state = new SwitchState.Connecting();
+  private SwitchState state;
 
   /** The attempt to replace the broker connection, if there is one. */
   private @Nullable Future<Channel> newBroker;
 
+  /**
+   * Starts to open the new broker connection, if one is needed.
+   *
+   * @param graceEnd see {@link SwitchState.Connecting#until}
+   */
   public GenerationSwitch(
-      ForwardingPath path, Successor.InPlace successor, DrainDeadline deadline, Listener listener) {
+      ForwardingPath path,
+      Successor.InPlace successor,
+      long graceEnd,
+      DrainDeadline deadline,
+      Listener listener) {
     super(path, deadline);
+    this.state = new SwitchState.Connecting(graceEnd);
     this.successor = successor;
     this.listener = listener;
     this.replacesLogin = path.broker().isConnected() && successor.changesLogin(path);
     if (wantsNewBroker()) {
-      newBroker = connect(deadline);
+      newBroker = connect(graceEnd);
       newBroker.addListener(this::onConnectComplete);
     }
   }
 
-  private Future<Channel> connect(DrainDeadline deadline) {
+  private Future<Channel> connect(long graceEnd) {
     var next = successor.context();
     if (path.clientInfo().verified().isEmpty()) {
       return path.broker().open(next);
@@ -76,8 +86,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
     var eventLoop = connection.eventLoop();
     long delayNanos =
         next.upstream()
-            .nextLoginDelayNanos(
-                connection.nodeId(), (deadline.graceEnd() - System.nanoTime()) / 2);
+            .nextLoginDelayNanos(connection.nodeId(), (graceEnd - System.nanoTime()) / 2);
     return NettyFutures.then(
         eventLoop.schedule(() -> true, delayNanos, TimeUnit.NANOSECONDS),
         eventLoop,

@@ -94,13 +94,6 @@ public record SharedConnectionContext(
     return !keptFilters.toList().equals(config.filters())
         || !hasSameUpstreamSettings(earlier)
         || limits().maxFrameSize() < earlier.limits().maxFrameSize()
-        || earlier
-            .config
-            .mappedClients()
-            .anyMatch(
-                client ->
-                    logins.loginOf(client).isPresent()
-                        && logins.changesLogin(client, earlier.logins))
         || earlier.gateways.stream()
             .anyMatch(
                 gateway ->
