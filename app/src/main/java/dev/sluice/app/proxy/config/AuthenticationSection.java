@@ -12,11 +12,17 @@ import java.util.Optional;
 record AuthenticationSection(Optional<FileReference> usersFile, Optional<OAuth> oauth) {
 
   AuthenticationConfig toConfig() {
-    return new AuthenticationConfig(usersFile, oauth.flatMap(OAuth::toConfig));
+    return new AuthenticationConfig(
+        usersFile, oauth.flatMap(OAuth::toConfig), oauth.flatMap(OAuth::jwksCaFile));
   }
 
   /** The URL is bound as text, because the binder's message would repeat a password in it. */
-  record OAuth(ConfigNode node, String jwksUrl, String issuer, String audience) {
+  record OAuth(
+      ConfigNode node,
+      String jwksUrl,
+      String issuer,
+      String audience,
+      Optional<FileReference> jwksCaFile) {
 
     /** Returns empty after reporting an error. */
     Optional<AuthenticationConfig.OAuth> toConfig() {

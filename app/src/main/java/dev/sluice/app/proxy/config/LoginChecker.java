@@ -75,6 +75,23 @@ final class LoginChecker {
               + where
               + ", because every gateway identifies clients by their certificates");
     }
+    var trustStores =
+        config.gateways().stream()
+            .filter(gateway -> config.identitySource(gateway) == IdentitySource.CERTIFICATE)
+            .map(
+                gateway ->
+                    ((TrustConfig.Store) gateway.tls().orElseThrow().trust())
+                        .store()
+                        .file()
+                        .path()
+                        .normalize())
+            .distinct();
+    if (trustStores.count() > 1) {
+      logins.error(
+          "certificates does not say which CA must have issued a subject, because the gateways trust different stores"
+              + where
+              + "; give each CA its own virtual cluster, or use one tls.trust.storeFile if all its CAs may issue every subject");
+    }
     for (var gateway : config.gateways()) {
       var name = "gateway " + gateway.name() + where;
       var source = config.identitySource(gateway);

@@ -57,8 +57,17 @@ final class PostedCredentialsValidator {
     var jwksUrl =
         cluster
             .authentication()
-            .flatMap(AuthenticationConfig::oauth)
-            .map(oauth -> new Use("only an authentication.oauth.jwksUrl", oauth.jwksUrl()));
+            .flatMap(
+                it ->
+                    it.oauth()
+                        .map(
+                            oauth ->
+                                List.of(
+                                    oauth.jwksUrl(),
+                                    it.jwksCaFile().map(file -> file.path().toAbsolutePath()))))
+            .map(
+                settings ->
+                    new Use("only an authentication.oauth.jwksUrl and jwksCaFile", settings));
     return Stream.concat(
         Stream.concat(usersFile.stream(), jwksUrl.stream()),
         cluster.upstreams().flatMap(PostedCredentialsValidator::usesOfTarget));

@@ -116,6 +116,17 @@ class LoginsConfigurationTest {
     assertThat(result.issues().toString()).doesNotContain("hunter2");
   }
 
+  @ParameterizedTest
+  @CsvSource({"ca.p12, true", "partners.p12, false"})
+  void shouldRequireOneTrustStoreForCertificateSubjects(String store, boolean accepted) {
+    var text =
+        CONFIG.replace(
+            "9192\" }",
+            "9192\" }, tls: { key: { storeFile: k.p12 }, trust: { storeFile: " + store + " } }");
+
+    assertThat(load(text, "") instanceof Accepted).isEqualTo(accepted);
+  }
+
   @Test
   void shouldWarnAboutAnonymousLoginOffLoopback() {
     assertThat(load(SIDECAR.replace("localhost", "proxy.example"), "").issues().toString())

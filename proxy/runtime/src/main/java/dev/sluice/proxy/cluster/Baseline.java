@@ -1,6 +1,5 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.proxy.config.AuthenticationConfig;
 import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -62,8 +61,8 @@ public record Baseline(Optional<VirtualClusterConfig> config, List<String> faili
                         && !failingClients.contains(client.toString()));
   }
 
-  private static Optional<AuthenticationConfig.OAuth> issuerOf(VirtualClusterConfig config) {
-    return config.authentication().flatMap(AuthenticationConfig::oauth);
+  private static Optional<List<?>> issuerOf(VirtualClusterConfig config) {
+    return config.authentication().map(it -> List.of(it.oauth(), it.jwksCaFile()));
   }
 
   /** Returns whether the gateway has sent its clients to the same addresses before. */

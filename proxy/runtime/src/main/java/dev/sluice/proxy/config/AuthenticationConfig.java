@@ -12,8 +12,11 @@ import java.util.function.UnaryOperator;
  *
  * @param usersFile the verifiers for SCRAM and PLAIN
  * @param oauth the issuer of OAUTHBEARER tokens
+ * @param jwksCaFile the CAs for {@link OAuth#jwksUrl} in PEM, in place of the JVM's. It is not part
+ *     of {@code oauth}, because its renewal must not disconnect the clients.
  */
-public record AuthenticationConfig(Optional<FileReference> usersFile, Optional<OAuth> oauth) {
+public record AuthenticationConfig(
+    Optional<FileReference> usersFile, Optional<OAuth> oauth, Optional<FileReference> jwksCaFile) {
 
   /**
    * What a JWT must satisfy (KIP-768).
@@ -23,6 +26,7 @@ public record AuthenticationConfig(Optional<FileReference> usersFile, Optional<O
   public record OAuth(URI jwksUrl, String issuer, String audience) {}
 
   AuthenticationConfig withFiles(Function<String, UnaryOperator<FileReference>> byPart) {
-    return new AuthenticationConfig(usersFile.map(byPart.apply("users")), oauth);
+    return new AuthenticationConfig(
+        usersFile.map(byPart.apply("users")), oauth, jwksCaFile.map(byPart.apply("jwks")));
   }
 }

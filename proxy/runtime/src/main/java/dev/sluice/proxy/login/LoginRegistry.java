@@ -4,7 +4,13 @@ import dev.sluice.proxy.config.AuthenticationConfig;
 import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.tls.AllowDenyList;
 import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.KeyStoreConfig;
+import dev.sluice.proxy.tls.SslContextLoader;
+import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.tls.TrustConfig;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.ArrayList;
@@ -17,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
 import org.apache.kafka.common.security.plain.internals.PlainSaslServer;
@@ -46,6 +53,7 @@ public final class LoginRegistry implements AutoCloseable {
   private final List<BrokerLogin> logins = new ArrayList<>();
   private final Map<ClientPrincipal, BrokerLogin> byClient = new HashMap<>();
   private final Optional<FileReference> usersFile;
+  private final Optional<FileReference> jwksCaFile;
   private final Optional<OAuthServerExchange> oauth;
 
   private volatile Optional<UsersFile> users = Optional.empty();
@@ -79,15 +87,18 @@ public final class LoginRegistry implements AutoCloseable {
       users = Optional.of(readUsers(usersFile.get()));
     }
     var issuer = authentication.flatMap(AuthenticationConfig::oauth);
+    jwksCaFile = authentication.flatMap(AuthenticationConfig::jwksCaFile);
     var unchanged =
-        serving.flatMap(it -> it.oauth).filter(it -> issuer.equals(Optional.of(it.config())));
-
-    oauth =
-        unchanged.or(
-            () ->
-                issuer.map(
-                    it ->
-                        new OAuthServerExchange(it, new SigningKeys(it.jwksUrl(), clock), clock)));
+        serving
+            .filter(it -> it.jwksCaFile.equals(jwksCaFile))
+            .flatMap(it -> it.oauth)
+            .filter(it -> issuer.equals(Optional.of(it.config())));
+    if (unchanged.isPresent() || issuer.isEmpty()) {
+      oauth = unchanged;
+    } else {
+      var keys = new SigningKeys(issuer.get().jwksUrl(), loadJwksTls(jwksCaFile), clock);
+      oauth = Optional.of(new OAuthServerExchange(issuer.get(), keys, clock));
+    }
     var reusable = serving.map(LoginRegistry::all).orElse(List.of());
     for (var entry : config.logins()) {
       var login = BrokerLogin.load(entry, config.upstreamTls(), reusable);
@@ -104,6 +115,27 @@ public final class LoginRegistry implements AutoCloseable {
       return Optional.of(new LoginRegistry(config, Optional.empty(), Optional.empty(), clock));
     } catch (InitializationException _) {
       return Optional.empty();
+    }
+  }
+
+  private static Optional<SSLContext> loadJwksTls(Optional<FileReference> caFile)
+      throws InitializationException {
+    if (caFile.isEmpty()) {
+      return Optional.empty();
+    }
+    var store = new KeyStoreConfig(caFile.get(), KeyStoreConfig.Type.PEM, Optional.empty());
+    try {
+      return Optional.of(
+          SslContextLoader.forJdkClient(
+              new TlsConfig(
+                  Optional.empty(),
+                  new TrustConfig.Store(store, TrustConfig.ClientAuth.NONE),
+                  AllowDenyList.DEFAULT,
+                  AllowDenyList.DEFAULT)));
+    } catch (TlsMaterialException e) {
+      throw new InitializationException(
+          "tls_unusable",
+          e.message().replace("tls.trust.storeFile", "authentication.oauth.jwksCaFile"));
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
 import org.jose4j.http.Get;
 import org.jose4j.jwk.JsonWebKey;
 import org.jose4j.jwk.JsonWebKeySet;
@@ -57,6 +58,7 @@ final class SigningKeys {
   }
 
   private final URI url;
+  private final Optional<SSLContext> tls;
   private final Clock clock;
   private volatile Fetched latest = new Fetched(List.of(), Optional.empty(), Instant.EPOCH);
 
@@ -68,7 +70,9 @@ final class SigningKeys {
   /** Completes when the next fetch may start. */
   private CompletableFuture<?> idle = CompletableFuture.completedFuture(true);
 
-  SigningKeys(URI url, Clock clock) {
+  /** Creates a source that trusts the given context, or else the JVM's CAs. */
+  SigningKeys(URI url, Optional<SSLContext> tls, Clock clock) {
+    this.tls = tls;
     this.url = url;
     this.clock = clock;
   }
@@ -129,6 +133,7 @@ final class SigningKeys {
 
   private Fetched download() {
     var request = new Get();
+    tls.ifPresent(context -> request.setSslSocketFactory(context.getSocketFactory()));
     request.setRetries(0);
     request.setConnectTimeout(TIMEOUT_MS);
     request.setReadTimeout(TIMEOUT_MS);

@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /**
@@ -55,6 +58,9 @@ public final class UsersFile {
   private final String decoyKey;
   private final SortedMap<String, List<ScramVerifier>> users = new TreeMap<>();
   private final Set<Salt> removed = new LinkedHashSet<>();
+
+  /** For each list of mechanisms, the verifiers that users would get, by number of iterations. */
+  private final Map<List<String>, List<ScramVerifier>> decoyModels = new ConcurrentHashMap<>();
 
   /** Identifies a verifier, because each password gets a new salt. */
   private record Salt(String user, String base64) {
@@ -212,8 +218,7 @@ public final class UsersFile {
    * decoy, so that a client cannot tell an unknown user from a wrong password.
    */
   ScramVerifier verifierOrDecoy(String user, List<String> mechanisms) {
-    var model =
-        users.isEmpty() ? Optional.<ScramVerifier>empty() : find(users.firstKey(), mechanisms);
+    var model = findDecoyModel(user, mechanisms);
     var decoy =
         ScramVerifier.decoy(
             model.map(ScramVerifier::mechanism).orElse(mechanisms.getFirst()),
@@ -221,6 +226,27 @@ public final class UsersFile {
             decoyKey,
             model.map(ScramVerifier::iterations).orElse(ScramVerifier.DEFAULT_ITERATIONS));
     return find(user, mechanisms).orElse(decoy);
+  }
+
+  /**
+   * Picks a user's verifier at random, but always the same for a name, so any count is plausible.
+   */
+  private Optional<ScramVerifier> findDecoyModel(String user, List<String> mechanisms) {
+    var models =
+        decoyModels.computeIfAbsent(
+            mechanisms,
+            _ ->
+                users.keySet().stream()
+                    .flatMap(name -> find(name, mechanisms).stream())
+                    .sorted(Comparator.comparingInt(ScramVerifier::iterations))
+                    .toList());
+    // A fraction rather than an index, so that a new user changes few decoys.
+    long fraction =
+        HexFormat.fromHexDigitsToLong(
+            FileReference.digestOf((decoyKey + user).getBytes(UTF_8)), 0, 8);
+    return models.isEmpty()
+        ? Optional.empty()
+        : Optional.of(models.get((int) (fraction * models.size() >>> Integer.SIZE)));
   }
 
   private Optional<ScramVerifier> find(String user, List<String> mechanisms) {

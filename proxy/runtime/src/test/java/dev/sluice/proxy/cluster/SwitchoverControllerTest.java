@@ -334,7 +334,8 @@ class SwitchoverControllerTest {
     var mapped =
         ConfigOverrides.withLogins(
             plain,
-            Optional.of(new AuthenticationConfig(Optional.of(file), Optional.empty())),
+            Optional.of(
+                new AuthenticationConfig(Optional.of(file), Optional.empty(), Optional.empty())),
             List.of(login(ClientPrincipal.user("alice"), dir)));
     var identity =
         ClientIdentity.ANONYMOUS.withSasl(

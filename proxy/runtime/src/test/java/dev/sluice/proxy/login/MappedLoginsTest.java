@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
@@ -81,6 +83,7 @@ class MappedLoginsTest {
           broker.stub.endpoint(),
           FreePorts.allocateRange(ProxyFixture.NODES + 1));
   private Optional<AuthenticationConfig.OAuth> oauth = Optional.empty();
+  private Optional<FileReference> jwksCaFile = Optional.empty();
   private Clock clock = Clock.systemUTC();
   private String usersFile = "users";
 
@@ -132,7 +135,7 @@ class MappedLoginsTest {
     assertThat(connect().scram("secret-as-name", PASSWORD))
         .isEqualTo(Errors.SASL_AUTHENTICATION_FAILED);
 
-    assertDisconnects(() -> logIn("carol"));
+    assertThat(connect().scram("carol", PASSWORD)).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED);
     broker.passwords.remove("svc-b");
     assertDisconnects(() -> logIn("bob"));
     assertThat(proxy.log().connectionWarnings())
@@ -256,7 +259,8 @@ class MappedLoginsTest {
       start();
       var impostor = connect();
       impostor.handshake("OAUTHBEARER");
-      assertDisconnects(() -> impostor.send(issuer.token("alice")));
+      assertThat(impostor.send(issuer.token("alice")).errorMessage())
+          .contains("token subject alice is not listed");
       var renewing = connect();
       var expiring = connect();
       for (var client : List.of(renewing, expiring)) {
@@ -279,6 +283,30 @@ class MappedLoginsTest {
       issuer.down = false;
       reload(Outcome.APPLIED);
       assertDisconnects(renewing::brokerUser);
+    }
+  }
+
+  @Test
+  void shouldFetchSigningKeysBehindPrivateCa() throws Exception {
+    var tls = new ProxyTlsFixture(dir);
+    var https = HttpsServer.create();
+    https.setHttpsConfigurator(new HttpsConfigurator(tls.sslContext(tls.issue("provider"))));
+    try (var issuer = new StubTokenIssuer(https)) {
+      start();
+      oauth = Optional.of(issuer.config());
+      mapping.put(ClientPrincipal.tokenSubject("reports"), "b");
+      assertThat(reload(Outcome.FAILED)).contains("cannot get the signing keys");
+
+      jwksCaFile =
+          Optional.of(
+              FileReference.read(
+                  tls.authority().root().writeCertificateChain(dir.resolve("provider-ca.pem"))));
+      reload(Outcome.APPLIED);
+
+      var client = connect();
+      client.handshake("OAUTHBEARER");
+      client.send(issuer.token("reports"));
+      assertThat(client.brokerUser()).isEqualTo("svc-b");
     }
   }
 
@@ -625,7 +653,7 @@ class MappedLoginsTest {
         base,
         Optional.of(
             new AuthenticationConfig(
-                Optional.of(FileReference.read(dir.resolve(usersFile))), oauth)),
+                Optional.of(FileReference.read(dir.resolve(usersFile))), oauth, jwksCaFile)),
         mapping.entrySet().stream()
             .map(entry -> LoginConfig.read(List.of(entry.getKey()), dir.resolve(entry.getValue())))
             .toList());

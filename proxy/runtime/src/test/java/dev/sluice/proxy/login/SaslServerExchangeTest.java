@@ -11,10 +11,12 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -44,13 +46,44 @@ class SaslServerExchangeTest {
     oauth =
         new OAuthServerExchange(
             issuer.config(),
-            new SigningKeys(issuer.config().jwksUrl(), issuer.clock),
+            new SigningKeys(issuer.config().jwksUrl(), Optional.empty(), issuer.clock),
             issuer.clock);
   }
 
   @AfterEach
   void stopIssuer() {
     issuer.close();
+  }
+
+  @Test
+  void shouldRejectTokenAfterProviderHasWithdrawnAllKeys() throws Exception {
+    var token = issuer.token("reports");
+    assertThat(evaluate(oauth, token)).isInstanceOf(Outcome.Accepted.class);
+
+    issuer.withdrawn = true;
+    issuer.clockOffset = Duration.ofMinutes(6);
+
+    assertThat(evaluate(oauth, token)).isInstanceOf(Outcome.Rejected.class);
+  }
+
+  @Test
+  void shouldGiveDecoysEveryNumberOfIterationsThatUsersHave() {
+    var key = new byte[32];
+    var mechanism = "SCRAM-SHA-256";
+    var users =
+        UsersFile.empty()
+            .withUsers(
+                Map.of(
+                    "a",
+                    List.of(ScramVerifier.of(mechanism, key, key, key, 4096)),
+                    "b",
+                    List.of(ScramVerifier.of(mechanism, key, key, key, 8192))));
+
+    assertThat(
+            IntStream.range(0, 100)
+                .mapToObj(
+                    i -> users.verifierOrDecoy("unknown" + i, List.of(mechanism)).iterations()))
+        .containsOnly(4096, 8192);
   }
 
   @ParameterizedTest

@@ -3,6 +3,7 @@ package dev.sluice.proxy.login;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsServer;
 import dev.sluice.proxy.config.AuthenticationConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -31,6 +32,7 @@ final class StubTokenIssuer implements AutoCloseable {
 
   final AtomicInteger fetches = new AtomicInteger();
   volatile boolean down;
+  volatile boolean withdrawn;
   volatile Duration clockOffset = Duration.ZERO;
   final Clock clock =
       ((InstantSource) () -> Instant.now().plus(clockOffset)).withZone(ZoneOffset.UTC);
@@ -38,14 +40,24 @@ final class StubTokenIssuer implements AutoCloseable {
   private volatile PublicJsonWebKey key = newKey();
 
   StubTokenIssuer() throws IOException, JoseException {
-    server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
+    this(HttpServer.create());
+  }
+
+  StubTokenIssuer(HttpServer unbound) throws IOException, JoseException {
+    server = unbound;
+    server.bind(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     server.createContext(
         "/",
         exchange -> {
           try (exchange) {
             fetches.incrementAndGet();
             exchange.sendResponseHeaders(down ? 503 : 200, 0);
-            exchange.getResponseBody().write(new JsonWebKeySet(key).toJson().getBytes(UTF_8));
+            exchange
+                .getResponseBody()
+                .write(
+                    (withdrawn ? new JsonWebKeySet() : new JsonWebKeySet(key))
+                        .toJson()
+                        .getBytes(UTF_8));
           }
         });
     server.start();
@@ -63,7 +75,12 @@ final class StubTokenIssuer implements AutoCloseable {
 
   AuthenticationConfig.OAuth config() {
     return new AuthenticationConfig.OAuth(
-        URI.create("http://127.0.0.1:" + server.getAddress().getPort()), "issuer", "kafka");
+        URI.create(
+            (server instanceof HttpsServer ? "https" : "http")
+                + "://127.0.0.1:"
+                + server.getAddress().getPort()),
+        "issuer",
+        "kafka");
   }
 
   String jwt(String subject, Consumer<JwtClaims> change) throws JoseException {

@@ -8,7 +8,6 @@ import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SharedSecuredClusters;
-import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
@@ -79,7 +78,8 @@ class UserRemovalIT {
                       .endsWith(" 2.0"));
       assertThatThrownBy(() -> proxy.connectAs("deleted"))
           .isInstanceOf(SaslAuthenticationException.class);
-      assertThatThrownBy(() -> proxy.connectAs("unmapped")).isInstanceOf(EOFException.class);
+      assertThatThrownBy(() -> proxy.connectAs("unmapped"))
+          .isInstanceOf(SaslAuthenticationException.class);
       proxy.connectAs("alice").close();
       proxy.assertNoSecretShown();
     }

@@ -48,8 +48,9 @@ import org.slf4j.LoggerFactory;
  * any → Rejected                           the connection closes after the response
  * </pre>
  *
- * <p>Only a wrong credential or mechanism is reported to the client, which treats that as fatal.
- * Any other problem closes the connection, so that the client retries.
+ * <p>Only a wrong credential or mechanism, or a missing entry in {@code logins}, is reported to the
+ * client, which treats that as fatal. Any other problem closes the connection, so that the client
+ * retries.
  *
  * <p>Not thread-safe; use only on the connection's event loop.
  */
@@ -286,6 +287,12 @@ final class ClientLoginGate {
           "%s re-authenticated as %s".formatted(previous.get(), client.principal()));
       return;
     }
+    if (!state.context().logins().isMapped(client.principal())) {
+      // The client has proved who it is, so it may learn the reason.
+      var reason = client.principal() + " is not listed in logins";
+      reject(request, authenticationFailure(reason + " in the proxy's configuration"), reason);
+      return;
+    }
     var login =
         new ClientIdentity.SaslLogin(
             mechanism, Optional.of(client.principal().name()), Optional.empty());
@@ -323,11 +330,14 @@ final class ClientLoginGate {
   private void rejectCredential(PendingRequest request, String mechanism, String reason) {
     reject(
         request,
-        new SaslAuthenticateResponseData()
-            .setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
-            .setErrorMessage(
-                "Authentication failed: invalid credentials with SASL mechanism " + mechanism),
+        authenticationFailure("invalid credentials with SASL mechanism " + mechanism),
         reason);
+  }
+
+  private static SaslAuthenticateResponseData authenticationFailure(String detail) {
+    return new SaslAuthenticateResponseData()
+        .setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
+        .setErrorMessage("Authentication failed: " + detail);
   }
 
   private void reject(PendingRequest request, ApiMessage response, String reason) {
