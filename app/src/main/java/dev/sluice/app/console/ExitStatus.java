@@ -11,7 +11,7 @@ public final class ExitStatus {
   /** The proxy stopped as requested, so a supervisor must not restart it, but not gracefully. */
   public static final int FORCE_CLOSED = 4;
 
-  /** The proxy has answered, but its status has a warning. */
+  /** The command has done its work, but has printed a warning that needs action. */
   public static final int WARNING = 5;
 
   private ExitStatus() {}

@@ -20,6 +20,11 @@ public final class LogLevelSwitch {
   /** Returns the level that is then in effect, such as {@code info}. */
   public synchronized String setDebug(boolean debug) {
     logger.setLevel(debug ? Level.DEBUG : configured);
+    return level();
+  }
+
+  /** Returns the level that is in effect. */
+  public String level() {
     return logger.getEffectiveLevel().toString().toLowerCase(Locale.ROOT);
   }
 }

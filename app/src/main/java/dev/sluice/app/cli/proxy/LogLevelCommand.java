@@ -4,6 +4,7 @@ import dev.sluice.app.cli.client.ManagementClientOptions;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -12,7 +13,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "log-level",
     description =
-        "Change the log level of a running proxy until it exits. Libraries keep their level.",
+        "Show the log level of a running proxy, or change it until the proxy exits. Libraries keep their level.",
     footer = {"", "Examples:", "  sluice log-level debug", "  sluice log-level reset"})
 public final class LogLevelCommand implements Callable<Integer> {
 
@@ -24,9 +25,10 @@ public final class LogLevelCommand implements Callable<Integer> {
   private final Terminal terminal;
 
   @Parameters(
+      arity = "0..1",
       paramLabel = "LEVEL",
       description = "debug, or reset for the level with which the proxy started.")
-  private Level level = Level.reset;
+  private @Nullable Level level;
 
   @Mixin private final ManagementClientOptions management = new ManagementClientOptions();
 
@@ -37,7 +39,8 @@ public final class LogLevelCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (var client = management.createClient(terminal)) {
-      var result = client.post("/api/v1/log-level?level=" + level);
+      var path = "/api/v1/log-level";
+      var result = level == null ? client.get(path) : client.post(path + "?level=" + level);
       terminal.out().println("The log level is " + result.path("level").asText() + ".");
     }
     return ExitStatus.SUCCESS;

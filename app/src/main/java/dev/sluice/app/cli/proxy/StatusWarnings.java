@@ -23,6 +23,14 @@ final class StatusWarnings {
     if (!cluster.retiredPorts().isEmpty()) {
       lines.add(cluster.name() + ": " + retiredPorts(cluster.retiredPorts()));
     }
+    for (var gateway : cluster.gateways()) {
+      if (!gateway.bypassServers().isEmpty()) {
+        lines.add(
+            "%s, gateway %s: bypass sends clients directly to the brokers at %s."
+                .formatted(
+                    cluster.name(), gateway.name(), String.join(",", gateway.bypassServers())));
+      }
+    }
     if (cluster.removedApiRequests() > 0) {
       // Omits the number of requests, so that --watch does not print every increase.
       lines.add(

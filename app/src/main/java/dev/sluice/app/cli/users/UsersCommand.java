@@ -8,6 +8,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.proxy.login.ScramVerifier;
 import dev.sluice.proxy.login.UsersFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -112,6 +113,12 @@ public final class UsersCommand implements Runnable {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+      // Kafka's SCRAM parser accepts only ASCII.
+      if (!StandardCharsets.US_ASCII.newEncoder().canEncode(name)) {
+        throw new CommandFailedException(
+            "Cannot add user '%s': SCRAM supports only ASCII names."
+                .formatted(TableFormatter.untrusted(name)));
+      }
       var password = PasswordPrompt.read();
       var verifiers =
           ScramVerifier.MECHANISMS.stream()
@@ -194,7 +201,8 @@ public final class UsersCommand implements Runnable {
 
     @Option(
         names = "--replace",
-        description = "Replace users whose verifiers differ, which disconnects their clients.")
+        description =
+            "Replace users whose verifiers differ, which disconnects their clients. The exit status is 5 if the file still has a user that the cluster does not have.")
     private boolean replace;
 
     ImportCommand(Terminal terminal) {
@@ -213,16 +221,17 @@ public final class UsersCommand implements Runnable {
                       Plurals.count(history.users().size(), "user"),
                       history.lastOffset(),
                       history.lastTime()));
-      for (var name : edit((current, users) -> merge(importable(history, current), users))) {
-        if (!history.users().containsKey(name)) {
-          terminal
-              .err()
-              .println(
-                  "Warning: user %s stays in %s, but the cluster has removed it or never had it. To end its access, run 'sluice users remove'."
-                      .formatted(name, file));
-        }
+      var names = edit((current, users) -> merge(importable(history, current), users));
+      var unknown = names.stream().filter(name -> !history.users().containsKey(name)).toList();
+      for (var name : unknown) {
+        terminal
+            .err()
+            .println(
+                "Warning: user %s stays in %s, but the cluster has removed it or never had it. To end its access, run 'sluice users remove'."
+                    .formatted(name, file));
       }
-      return ExitStatus.SUCCESS;
+      // The file cannot tell a deleted user from one of 'users add', so an operator must decide.
+      return replace && !unknown.isEmpty() ? ExitStatus.WARNING : ExitStatus.SUCCESS;
     }
 
     private Map<String, List<ScramVerifier>> importable(ScramHistory history, UsersFile current) {

@@ -18,6 +18,7 @@ public record GatewayJson(
     String bootstrapAddress,
     @JsonInclude(Include.NON_EMPTY) List<Broker> brokers,
     String proxyProtocol,
+    @JsonInclude(Include.NON_EMPTY) List<String> bypassServers,
     @Nullable Tls tls) {
 
   /** The address that clients are given for a broker. */
@@ -56,6 +57,7 @@ public record GatewayJson(
             .map(broker -> new Broker(broker.getKey(), broker.getValue().toString()))
             .toList(),
         Json.label(gateway.proxyProtocol()),
+        gateway.bypassServers().stream().map(Endpoint::toString).toList(),
         gateway.tls().map(tls -> Tls.of(tls.clientAuth(), context)).orElse(null));
   }
 }

@@ -94,6 +94,7 @@ final class ManagementRoutes {
     clusterRoutes.register(routes, CLUSTER_PATH);
     new ConnectionRoutes(proxy, clusterRoutes).register(routes, CLUSTER_PATH);
     routes.post("/api/v1/stop", this::stop);
+    routes.get("/api/v1/log-level", ctx -> respond(ctx, Map.of("level", logLevel.level())));
     routes.post("/api/v1/log-level", this::setLogLevel);
     new ReloadRoutes(reloader, authorizer).register(routes);
     routes.get("/openapi.json", ctx -> ctx.contentType(ContentType.JSON).result(openApi()));

@@ -77,12 +77,7 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
         .addKeyValue("scheme", config.scheme())
         .addKeyValue("dashboard", config.localUrl(server.port()))
         .log("Management API is listening");
-    if (config.isExposedWithoutTls()) {
-      LOG.atWarn()
-          .addKeyValue("bindAddress", config.bindAddress())
-          .log(
-              "The management API accepts plaintext connections from other hosts, so requests and tokens can be intercepted. Set management.tls or bind to a loopback address.");
-    }
+
     server.sampleTraffic();
     long intervalMs = TrafficHistory.INTERVAL.toMillis();
     var _ =

@@ -34,7 +34,7 @@ record VirtualClusterSection(
   VirtualClusterConfig toConfig(Shared shared) {
     var clusterName = name.orElse(node.path());
     var shutdownTimeout = shared.network().shutdownTimeout();
-    if (node.has("drainTimeout") && drainTimeout.compareTo(shutdownTimeout) > 0) {
+    if (drainTimeout.compareTo(shutdownTimeout) > 0) {
       node.warning(
           "drainTimeout",
           "%s exceeds network.proxy.shutdownTimeout (%s), so a shutdown may force-close connections before the drain completes"

@@ -440,6 +440,10 @@ public final class ConfigReloader {
 
   private static void log(ReloadResult result) {
     for (var issue : result.issues()) {
+      // No reload can change this address, and the start has already warned about it.
+      if (issue.severity() == Severity.WARNING && issue.path().equals("management.bindAddress")) {
+        continue;
+      }
       (issue.severity() == Severity.ERROR ? LOG.atError() : LOG.atWarn())
           .addKeyValue("reload", result.number())
           .log("{}", issue.format(result.source()));

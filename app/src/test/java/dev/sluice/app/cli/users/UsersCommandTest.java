@@ -71,6 +71,7 @@ class UsersCommandTest {
       assertThat(add(password, "alice")).contains("exit 1", "The password must");
     }
     assertThat(add("secret", "a\nend")).contains("exit 1", "a user name must");
+    assertThat(add("secret", "zoë")).contains("exit 1", "only ASCII");
     assertThat(dir).isEmptyDirectory();
 
     Files.writeString(file, "something else");
@@ -192,7 +193,7 @@ class UsersCommandTest {
     assertThat(run("import", dump)).contains("exit 1", "other verifiers for alice.");
     assertPassword("alice", "mine");
 
-    assertThat(run("import", "--replace", dump)).contains("exit 0", "Warning: user bob stays");
+    assertThat(run("import", "--replace", dump)).contains("exit 5", "Warning: user bob stays");
     assertPassword("alice", "new");
   }
 
@@ -203,7 +204,7 @@ class UsersCommandTest {
     run("remove", "alice");
     add("secret", "carol");
 
-    assertThat(run("import", "--replace", dump)).contains("exit 0", "Skipped user alice");
+    assertThat(run("import", "--replace", dump)).contains("Skipped user alice");
     assertThat(UsersFile.read(file).users()).doesNotContainKey("alice");
 
     add("newer", "alice");

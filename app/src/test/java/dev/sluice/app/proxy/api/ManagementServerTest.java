@@ -222,6 +222,7 @@ class ManagementServerTest {
     try {
       assertThat(json(post(path + "debug")).path("level").asText()).isEqualTo("debug");
       assertThat(own.isDebugEnabled()).isTrue();
+      assertThat(json(get("/api/v1/log-level")).path("level").asText()).isEqualTo("debug");
       assertThat(List.of("org.apache.kafka.clients", "io.netty", "com.example.LoginModule"))
           .noneMatch(library -> LoggerFactory.getLogger(library).isDebugEnabled());
     } finally {

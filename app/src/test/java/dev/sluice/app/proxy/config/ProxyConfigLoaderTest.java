@@ -335,6 +335,14 @@ class ProxyConfigLoaderTest {
   }
 
   @Test
+  void shouldWarnWhenDefaultDrainTimeoutExceedsShutdownTimeout() {
+    var result = load("network: { proxy: { shutdownTimeout: 5s } }\n" + MINIMAL_CONFIG);
+
+    assertThat(result.issues().toString())
+        .contains("10s exceeds network.proxy.shutdownTimeout (5s)");
+  }
+
+  @Test
   void shouldReportCrossFieldErrorsAlongWithSchemaErrors() {
     var retry = "proxy: { onVirtualClusterFailure: { retry: { backoff: 2s, maxBackoff: 1s } } }\n";
     var text = "management: { port: high }\n" + retry + MINIMAL_CONFIG + cluster("_payments", 9195);
