@@ -186,7 +186,7 @@ public final class ProxyServer implements AutoCloseable {
     var changes = config.digests().findChanges(config.proxy().virtualClusters(), running);
     if (!changes.isEmpty()) {
       throw new TakeOverException(
-          "The files or environment variables differ from the running proxy's in %s. Undo the difference, or apply it with 'sluice reload' first. A reload cannot change a variable, so write its new value into the file. If the running proxy cannot reload the file, start the file with the line '# sha256: DIGEST', where DIGEST is what sha256sum prints for the rest."
+          "This process would change the configuration of: %s. Undo the edit, or apply it with 'sluice reload' first. If an environment variable differs, restore it, or write its new value into the configuration file and reload. To take over with an edit that cannot be reloaded, confirm that the configuration file is complete: start it with the line '# sha256: DIGEST', where DIGEST is what sha256sum prints for the rest."
               .formatted(TruncatedListFormat.format(changes)));
     }
   }

@@ -101,9 +101,9 @@ public record ConfigDigests(
   }
 
   /**
-   * Names the changes that a take-over with this file would make without a reload. A checksum
-   * allows them all, but only in a file that the running process has not applied. In the same file,
-   * it says nothing about a variable or a login that has changed since.
+   * Names the changes that a take-over with this file would make without a reload. A changed file
+   * with a checksum may make any change. A file that the running process has already applied is
+   * compared despite its checksum, which does not cover environment variables or login files.
    *
    * @param running the {@link #offer} of the running process
    */

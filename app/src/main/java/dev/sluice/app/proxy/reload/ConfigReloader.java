@@ -301,7 +301,9 @@ public final class ConfigReloader {
 
   private Map<Path, String> renewableDigests() {
     var digests = new HashMap<>(FileWatcher.digests(referencedFiles));
-    // New discovery credentials may be meant for the brokers of the edit that waits.
+    // An unapplied edit may name other brokers, and a new discovery password may be meant for
+    // those.
+    // The running brokers must not get that password.
     if (findEditedFile().isPresent()) {
       proxy.configs().stream()
           .flatMap(VirtualClusterConfig::upstreams)

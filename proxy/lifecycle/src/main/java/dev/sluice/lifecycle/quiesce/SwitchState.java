@@ -12,8 +12,8 @@ public sealed interface SwitchState {
   /**
    * A new broker connection is being opened. Requests are forwarded on the old one meanwhile.
    *
-   * @param until when requests start to wait instead, because the old login may be deleted as soon
-   *     as the reload has ended
+   * @param until the time from which new requests wait for the new connection. The operator may
+   *     delete the old connection's login as soon as the reload has ended.
    */
   record Connecting(long until) implements SwitchState {}
 

@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the clients of a virtual cluster had before a generation is prepared. A preparation fails
- * for a login, an identity provider or a bypass only if it differs from the baseline. A process
- * start, {@code sluice start} and a retry change nothing, so they tolerate the same failures.
+ * The configuration with which a new generation is compared while it is prepared.
+ *
+ * <p>A rejected broker login, an unreachable identity provider or an unverified {@code bypass}
+ * fails the new generation only if that setting differs from the baseline. In a process start,
+ * {@code sluice start} and an automatic retry, the baseline is the configuration itself, so none of
+ * these problems fails them.
  *
  * @param config the previous configuration, or empty for a new virtual cluster or a take-over
  * @param failingClients in a take-over, the clients that the old process cannot serve either

@@ -136,7 +136,8 @@ final class PermissionComparison {
       return loop.newFailedFuture(
           new InitializationException(
               "login_unauthorized",
-              loss + " It may do nothing on any existing topic or group. Grant it ACLs first."));
+              loss
+                  + " It has no permission on any existing topic or group. Grant it the ACLs that its clients need, and reload again."));
     }
     return loop.newSucceededFuture(List.of(loss));
   }

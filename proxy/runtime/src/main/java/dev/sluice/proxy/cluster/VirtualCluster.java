@@ -614,8 +614,9 @@ public final class VirtualCluster {
   }
 
   /**
-   * A start or a retry loads the keys and users that are on disk now. The configuration must say
-   * so, because later renewals compare the files with it.
+   * Returns the configuration of the next generation. A start or a retry loads the key and users
+   * files as they are now, so this first records their current digests. Otherwise a file that is
+   * later reverted would look unchanged, and would not be loaded.
    */
   private Future<VirtualClusterConfig> chooseConfig() {
     var requested = latestConfig;

@@ -63,14 +63,15 @@ final class AccessChanges {
     }
     var usersFile = usersFileOf(running);
     if (usersFile.isPresent() && !usersFile.equals(usersFileOf(desired))) {
-      admitted.add("the passwords in " + usersFile.get());
+      admitted.add("the users of its previous users file");
     }
     if (admitted.isEmpty()) {
       return Optional.empty();
     }
+    var remedy = usersFile.map(file -> "remove its user from " + file + ", or ").orElse("");
     return Optional.of(
-        "Virtual cluster %s still admits %s, because the reload failed. To lock a client out now, remove it from the running users file or revoke its certificate."
-            .formatted(running.name(), TruncatedListFormat.format(admitted)));
+        "The reload failed, so virtual cluster %s still admits: %s. To lock a client out without a successful reload, %sadd its certificate to the CRL."
+            .formatted(running.name(), TruncatedListFormat.format(admitted), remedy));
   }
 
   private static Optional<Path> usersFileOf(VirtualClusterConfig config) {

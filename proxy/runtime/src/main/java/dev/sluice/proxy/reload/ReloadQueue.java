@@ -42,7 +42,10 @@ public final class ReloadQueue {
 
   private boolean portsHandedOver;
 
-  /** The digests of the latest renewal. An earlier one that is still waiting uses them too. */
+  /**
+   * The digest of each file, as the latest call of {@link #renew} has reported it. A renewal that
+   * had to wait for a reload uses these, because its own digests may be outdated by then.
+   */
   private Map<Path, String> currentDigests = Map.of();
 
   /** The request of the last dry run and its name. A real hash would expose secrets to guessing. */

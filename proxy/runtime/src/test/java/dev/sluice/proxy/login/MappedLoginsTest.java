@@ -389,7 +389,7 @@ class MappedLoginsTest {
     }
     writeLogin("a", "svc-c", "secret-c");
     assertThat(reload(Outcome.FAILED))
-        .contains("READ on TOPIC orders, TOPIC refunds", "may do nothing");
+        .contains("READ on TOPIC orders, TOPIC refunds", "has no permission on any");
 
     broker.readableTopics.put("svc-c", List.of("orders"));
     var plan = ProxyOperations.awaitResult(proxy.proxy().planReload(List.of(config())));
@@ -522,7 +522,9 @@ class MappedLoginsTest {
     assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
     assertThat(report.warnings())
         .anyMatch(
-            it -> it.contains("still admits user bob, the passwords in " + dir.resolve("users")));
+            it ->
+                it.contains("still admits: user bob, the users of its previous")
+                    && it.contains(dir.resolve("users").toString()));
     assertThat(bob.brokerUser()).isEqualTo("svc-b");
   }
 

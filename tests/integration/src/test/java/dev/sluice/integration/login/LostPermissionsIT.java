@@ -57,7 +57,7 @@ class LostPermissionsIT {
 
       var withoutAcls = proxy.reload();
       assertThat(withoutAcls.path("outcome").asText()).as("%s", withoutAcls).isEqualTo("failed");
-      assertThat(withoutAcls.toString()).contains("may do nothing");
+      assertThat(withoutAcls.toString()).contains("has no permission on any");
 
       cluster.allow(newUser, SecuredCluster.topic(name), AclOperation.READ);
       var losses = List.of("READ, DESCRIBE on GROUP " + name, "; WRITE on TOPIC " + name);

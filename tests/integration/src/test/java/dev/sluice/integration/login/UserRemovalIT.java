@@ -53,7 +53,7 @@ class UserRemovalIT {
         assertThat(result.path("outcome").asText()).as("%s", result).isEqualTo(outcome);
         // The users file is renewed by itself, whereas logins changes only by a reload.
         if (outcome.equals("failed")) {
-          assertThat(result.toString()).contains("still admits user unmapped");
+          assertThat(result.toString()).contains("still admits: user unmapped");
           LoginProxy.assertServed(unmapped);
           proxy.writeLogin("app.properties", "PLAIN", brokerUser, SecuredCluster.PASSWORD);
           assertThatThrownBy(() -> LoginProxy.assertServed(deleted))
