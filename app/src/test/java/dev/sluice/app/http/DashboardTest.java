@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.app.LoopbackPorts;
-import dev.sluice.app.OpenApiValidator;
 import dev.sluice.app.TestReloaders;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
-import dev.sluice.app.proxy.api.VirtualClusterJson;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
@@ -115,11 +113,7 @@ class DashboardTest {
 
   @Test
   void shouldShowBrokerLoginOfConnectionAndFailingLogin() throws Exception {
-    var login =
-        Json.serialize(
-            new VirtualClusterJson.Login(
-                List.of("user alice"), "a.properties", "shop", "PLAIN", "rejected"));
-    OpenApiValidator.validateBody("VirtualCluster/properties/logins/items", login);
+
     browser.open(startProxy(List.of(cluster("orders", LoopbackPorts.consecutive(2)))));
     browser.awaitText("#clusters", "orders");
     browser.evaluate(
@@ -130,13 +124,12 @@ class DashboardTest {
               ageMs: 0, requestsInFlight: 0, requestBytes: 0, responseBytes: 0 };
           window.fetch = async (path, options) => Response.json({
             ...await (await original(path, options)).json(),
-            ...(path.includes('/connections') ? { total: 1, matched: 1, connections: [connection] } : { logins: [%s] }),
+            ...(path.includes('/connections') ? { total: 1, matched: 1, connections: [connection] } : { loginProblems: ['cannot serve user alice: rejected'] }),
           });
           location.hash = '#/clusters/orders';
-        }"""
-            .formatted(login));
+        }""");
 
-    browser.awaitText("#cluster-header", "login with a.properties failed: rejected");
+    browser.awaitText("#cluster-header", "orders cannot serve user alice: rejected");
     browser.awaitText("#clients td.column-principal", "as <b>shop");
     assertThat(browser.text("#clients td.column-principal")).startsWith("alice");
   }

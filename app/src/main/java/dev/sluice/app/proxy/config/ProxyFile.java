@@ -80,7 +80,7 @@ record ProxyFile(
           .get(i)
           .filters()
           .forEach(filter -> shared.filters().nodeOf(filter.name()).ifPresent(nodes::add));
-      digests.put(clusters.get(i).name(), ConfigDigests.digestOf(nodes));
+      digests.put(clusters.get(i).name(), ConfigDigests.digestOf(nodes) + clusters.get(i).mapId());
     }
     return digests;
   }

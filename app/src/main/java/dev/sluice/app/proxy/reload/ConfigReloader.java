@@ -32,6 +32,7 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -88,7 +89,8 @@ public final class ConfigReloader {
 
   private record FileVersion(SortedMap<Path, String> digests, long reloadNumber) {}
 
-  private volatile Consumer<SortedMap<Path, String>> loadListener = _ -> {};
+  private volatile BiConsumer<SortedMap<Path, String>, CompletionStage<?>> loadListener =
+      (_, _) -> {};
 
   /** Creates a reloader that does not reload management TLS settings. */
   public ConfigReloader(
@@ -166,9 +168,10 @@ public final class ConfigReloader {
   }
 
   /**
-   * Sets the listener that gets the digest of the configuration file whenever a reload reads it.
+   * Sets the listener that gets the digest of the configuration file whenever a reload reads it,
+   * and the end of that reload.
    */
-  void setLoadListener(Consumer<SortedMap<Path, String>> listener) {
+  void setLoadListener(BiConsumer<SortedMap<Path, String>, CompletionStage<?>> listener) {
     loadListener = listener;
   }
 
@@ -200,10 +203,11 @@ public final class ConfigReloader {
       var pending = newPendingReload(lastNumber.incrementAndGet(), trigger, configFile.source());
       history.recordStart(pending.number());
       lastRead = new FileVersion(digests, pending.number());
-      loadListener.accept(digests);
+
       var result =
           reload(pending, loaded.get())
               .thenApply(disposition -> complete(pending.toResult(disposition), false));
+      loadListener.accept(digests, result);
       return Optional.of(new Submission(pending.number(), result));
     }
   }
@@ -224,6 +228,10 @@ public final class ConfigReloader {
       return completedFuture(rejection.get());
     }
     desired = next;
+    // One virtual cluster may use the new files long before another has finished its drain.
+    referencedFiles =
+        Stream.concat(referencedFiles.stream(), next.referencedFiles().keySet().stream())
+            .collect(Collectors.toSet());
     reconfigure(next.management());
     LOG.atInfo()
         .addKeyValue("reload", pending.number())

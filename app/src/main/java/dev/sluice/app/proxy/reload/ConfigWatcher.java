@@ -54,11 +54,11 @@ public final class ConfigWatcher implements AutoCloseable {
             reloader::referencedFiles,
             reloader.loadedDigests(),
             () -> renewal.start("referenced file change"));
-    // A change can be reloaded on request and reverted between two polls.
+    // A reload may load content that no poll has seen, or finish after a newer renewal.
     reloader.setLoadListener(
-        digests -> {
+        (digests, end) -> {
           fileWatcher.onLoaded(digests);
-          referenceWatcher.rememberChange();
+          var _ = end.thenRun(referenceWatcher::reportAgain);
         });
     watchers = List.of(fileWatcher, referenceWatcher);
   }

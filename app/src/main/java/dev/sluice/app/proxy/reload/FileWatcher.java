@@ -65,14 +65,9 @@ public final class FileWatcher implements AutoCloseable {
     notifiedDigests = digests;
   }
 
-  /**
-   * Reports a change that exists now even if it is reverted before a poll, because someone else may
-   * load it. Thread-safe; blocks on file I/O.
-   */
-  void rememberChange() {
-    if (!digests(files.get()).equals(notifiedDigests)) {
-      notifiedDigests = new TreeMap<>();
-    }
+  /** Makes the next poll report a change, even if there is none. Thread-safe. */
+  void reportAgain() {
+    notifiedDigests = new TreeMap<>();
   }
 
   private void pollLoop() {

@@ -57,7 +57,7 @@ class ClusterCommandsTest {
   void setUp() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/api/v1/virtual-clusters/orders", this::respond);
-    server.createContext("/api/v1/reloads/last", this::respond);
+    server.createContext("/api/v1/unapplied-files", this::respond);
     server.setExecutor(Thread::startVirtualThread);
     server.start();
   }

@@ -159,11 +159,10 @@ class StatusTableTest {
         {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
          "reason":{"message":"Accepting connections."},"logins":[
            {"clients":["user a","user b"],"propertiesFile":"a.txt","principal":"shop","mechanism":"PLAIN"},
-           {"clients":["user c"],"propertiesFile":"c.txt","mechanism":"GSSAPI","error":"no\\nticket"}]}""";
+           {"clients":["user c"],"propertiesFile":"c.txt","mechanism":"GSSAPI"}],
+         "loginProblems":["cannot serve user c: no\\nticket"]}""";
 
-    assertThat(format(cluster))
-        .hasSize(3)
-        .endsWith("orders: the last broker login with c.txt failed: no\\nticket");
+    assertThat(format(cluster)).hasSize(3).endsWith("orders: cannot serve user c: no\\nticket");
     assertThat(StatusDetails.logins(parse(cluster)))
         .containsExactly(
             "",

@@ -291,7 +291,7 @@ class ManagementServerTest {
   }
 
   @Test
-  void shouldShowConfigThatClusterFailedWith() throws Exception {
+  void shouldKeepConfigOfFailedClusterWhoseReloadFails() throws Exception {
     var payments = proxy.virtualCluster("payments").orElseThrow().config();
     var changed =
         new VirtualClusterConfig(
@@ -310,7 +310,7 @@ class ManagementServerTest {
 
     assertThat(states()).containsExactly("failed");
     assertThat(json(get("/api/v1/virtual-clusters/payments/config")).at("/yaml").asText())
-        .isEqualTo("drainTimeout: 8s\n");
+        .doesNotContain("8s");
   }
 
   @Test

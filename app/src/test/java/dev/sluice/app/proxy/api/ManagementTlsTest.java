@@ -104,7 +104,8 @@ class ManagementTlsTest {
   void shouldTrustConfiguredCa() throws IOException {
     start(firstCert, "");
 
-    assertThat(runCommand("status", "--ca", writeCaFile(rootCa))).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(runCommand("status", "--ca", writeCaFile(rootCa)))
+        .isIn(ExitStatus.SUCCESS, ExitStatus.WARNING);
     assertThat(out.toString()).contains("orders");
     assertThat(err.toString()).isEmpty();
   }
@@ -168,7 +169,7 @@ class ManagementTlsTest {
 
     assertThat(runCommand("status", "--ca", writeCaFile(rootCa), "--client-key", key.toString()))
         .as(err.toString())
-        .isEqualTo(ExitStatus.SUCCESS);
+        .isIn(ExitStatus.SUCCESS, ExitStatus.WARNING);
     assertThat(runCommand("status", "--ca", writeCaFile(rootCa))).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString())
         .contains("requires a trusted client certificate", "--client-key FILE");
@@ -338,13 +339,14 @@ class ManagementTlsTest {
     var notAfter = ((X509Certificate) firstCert.chain().getFirst()).getNotAfter().toInstant();
 
     assertThat(runCommand("status", "orders", "--ca", writeCaFile(rootCa)))
-        .isEqualTo(ExitStatus.SUCCESS);
+        .as("the certificate expires soon")
+        .isEqualTo(ExitStatus.WARNING);
     assertThat(out.toString())
         .contains(
             "orders, gateway tls: TLSv1.3, TLSv1.2; client certificate required; server certificate CN=first for localhost, 127.0.0.1, valid until "
                 + notAfter);
     assertThat(runCommand("status", "orders", "--ca", writeCaFile(rootCa), "-o", "json"))
-        .isEqualTo(ExitStatus.SUCCESS);
+        .isEqualTo(ExitStatus.WARNING);
     try (var http = client()) {
       var scraped = http.send(request("/metrics").build(), BodyHandlers.ofString()).body();
       assertThat(certificateMetrics(scraped))

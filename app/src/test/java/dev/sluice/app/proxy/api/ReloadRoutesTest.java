@@ -66,7 +66,7 @@ class ReloadRoutesTest {
     proxy = Proxy.start(config.proxy(), registry, Clock.systemUTC(), (_, _, _) -> {});
     var configFile = new ReloadableConfigFile(loader, Optional.of(file));
     var reloader = new ConfigReloader(proxy, configFile, config, Clock.systemUTC());
-    reloader.addListener(new ReloadMetrics(registry)::onReloadCompleted);
+    reloader.addListener(new ReloadMetrics(registry, reloader)::onReloadCompleted);
     server =
         ManagementServer.start(
             ManagementConnector.create(config.management()),

@@ -86,14 +86,8 @@ class FileWatcherTest {
   }
 
   @Test
-  void shouldReportTransientChangeThatMayHaveBeenLoaded() throws IOException {
-    watcher.rememberChange();
-    poll(3);
-    assertThat(notifications).hasValue(0);
-
-    Files.writeString(file, "two");
-    watcher.rememberChange();
-    Files.writeString(file, "one");
+  void shouldReportUnchangedFileOnceOnRequest() {
+    watcher.reportAgain();
     poll(3);
 
     assertThat(notifications).hasValue(1);

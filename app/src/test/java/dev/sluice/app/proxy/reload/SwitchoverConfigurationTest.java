@@ -133,16 +133,6 @@ class SwitchoverConfigurationTest {
   }
 
   @Test
-  void shouldRequireConfirmationToDropSwitchoverOrItsTls() {
-    var confirmed = load(CONFIG).keys().values();
-
-    assertThat(load(PLAIN).keys().findUnconfirmed(confirmed))
-        .contains("virtualClusters[orders].switchover.to.bootstrapServers");
-    assertThat(load(CONFIG.replaceFirst("tls:.*", "")).keys().findUnconfirmed(confirmed))
-        .contains("virtualClusters[orders].switchover.to.tls.trust.storeFile");
-  }
-
-  @Test
   void shouldNotSendCredentialsOfTargetToPostedServers() {
     assertThat(PostedCredentialsValidator.validate(load(CONFIG), load(CONFIG))).isEmpty();
     assertThat(

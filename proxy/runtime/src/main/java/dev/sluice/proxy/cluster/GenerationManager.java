@@ -91,14 +91,14 @@ public final class GenerationManager {
    *
    * @param config see {@link SwitchoverController#choose}
    * @param serving the generation that is serving meanwhile, if any
-   * @param baseline what the clients had before, if no generation is serving
+   * @param baseline used if no generation is serving; empty if only renewable files have changed
    * @param onResult receives the result, unless the preparation is cancelled
    */
   void prepare(
       int number,
       Future<VirtualClusterConfig> config,
       Optional<Generation> serving,
-      Baseline baseline,
+      Optional<Baseline> baseline,
       Consumer<Future<Generation>> onResult) {
     var control = resources.proxy().controlExecutor();
     Runnable proceed =
@@ -125,7 +125,7 @@ public final class GenerationManager {
       int number,
       VirtualClusterConfig config,
       Optional<Generation> serving,
-      Baseline baseline,
+      Optional<Baseline> baseline,
       Consumer<Future<Generation>> onResult) {
     var process = Optional.ofNullable(inherited);
     var previous =
@@ -145,7 +145,8 @@ public final class GenerationManager {
       gateways.add(mapping);
     }
     var purpose = GenerationFactory.Purpose.SERVE;
-    var before = serving.map(it -> Baseline.of(it.config())).orElse(baseline);
+    var before =
+        serving.map(it -> Baseline.of(it.config())).or(() -> baseline).orElse(Baseline.of(config));
     if (serving.isPresent() && resources.clusterIds().hasLeft(serving.get().config())) {
       before = Baseline.of(config); // The switchover is committed, so there is no way back.
     } else if (config.hasMoved() && serving.filter(it -> !it.config().hasMoved()).isPresent()) {

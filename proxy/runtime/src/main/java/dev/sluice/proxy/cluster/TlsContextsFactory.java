@@ -32,8 +32,8 @@ final class TlsContextsFactory {
 
   /**
    * Loads the files, but keeps each context of the serving generation whose settings and files are
-   * the same in both configurations. A file that is unusable now then fails only its own renewal.
-   * Blocking.
+   * the same in both configurations. A file that is unusable now then fails only its own renewal. A
+   * restart keeps no context. Blocking.
    *
    * @param serving the generation that is serving, if any
    */
@@ -49,7 +49,10 @@ final class TlsContextsFactory {
       var gatewayContexts = new HashMap<String, ServerTlsContext>();
       for (var gateway : config.gateways()) {
         location = "gateway " + gateway.name();
-        var unchanged = serving.flatMap(current -> findContext(current, gateway));
+        var unchanged =
+            serving
+                .filter(current -> !current.config().equals(config))
+                .flatMap(current -> findContext(current, gateway));
         if (unchanged.isPresent()) {
           gatewayContexts.put(gateway.name(), unchanged.get());
         } else if (gateway.tls().isPresent()) {
@@ -73,7 +76,7 @@ final class TlsContextsFactory {
   private static SslContext loadTarget(
       VirtualClusterConfig config, Optional<Generation> serving, CrlRegistry crls)
       throws TlsMaterialException {
-    if (serving.isPresent() && serving.get().config().upstreamTls().equals(config.upstreamTls())) {
+    if (serving.isPresent() && config.keepsUpstreamTlsOf(serving.get().config())) {
       return Objects.requireNonNull(serving.get().tlsContexts().upstreamContext());
     }
     var context =

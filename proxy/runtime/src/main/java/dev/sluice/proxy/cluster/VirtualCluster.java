@@ -642,7 +642,10 @@ public final class VirtualCluster {
         state() instanceof Serving
             ? generations.find(lifecycle().generation())
             : Optional.<Generation>empty();
-    var before = baseline;
+    var before =
+        baseline.config().filter(latestConfig::hasSameSettings).isPresent()
+            ? Optional.<Baseline>empty()
+            : Optional.of(baseline);
     baseline = Baseline.of(latestConfig); // A retry changes nothing.
     generations.prepare(
         generation,

@@ -167,6 +167,14 @@ public record VirtualClusterConfig(
     return withFiles(anyContent).equals(other.withFiles(anyContent));
   }
 
+  /**
+   * Returns whether a generation with this configuration keeps the serving generation's context for
+   * broker connections. A restart, which changes nothing, loads all TLS files again.
+   */
+  public boolean keepsUpstreamTlsOf(VirtualClusterConfig serving) {
+    return !equals(serving) && upstreamTls.equals(serving.upstreamTls);
+  }
+
   /** Returns the files that {@link #withFiles} replaces. */
   public List<FileReference> files() {
     var files = new ArrayList<FileReference>();

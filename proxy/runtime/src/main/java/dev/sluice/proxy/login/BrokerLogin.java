@@ -39,10 +39,12 @@ public final class BrokerLogin {
   private final Optional<TlsConfig> upstreamTls;
   private final Optional<SslContext> tls;
 
-  /** The latest attempt to log in, at a time of {@link System#nanoTime}. */
+  /** The latest failure or trial, at a time of {@link System#nanoTime}. */
   private record Attempt(long nanos, Optional<String> error) {}
 
   private volatile Optional<Attempt> lastAttempt = Optional.empty();
+
+  private volatile boolean acceptedSinceAttempt;
 
   private BrokerLogin(
       List<ClientPrincipal> clients,
@@ -164,19 +166,30 @@ public final class BrokerLogin {
     return credentials.properties().describe(failure);
   }
 
-  /** Records the result of an attempt to log in. The text must contain no secret. */
+  /** Records a failure to log in, or the result of a trial. The text must contain no secret. */
   public void setError(Optional<String> latest) {
     lastAttempt = Optional.of(new Attempt(System.nanoTime(), latest));
+    acceptedSinceAttempt = false;
+  }
+
+  /**
+   * Records that one broker has accepted the login. Another may still reject it, so this clears no
+   * error, but makes a trial on all brokers due.
+   */
+  public void onAccepted() {
+    acceptedSinceAttempt = true;
   }
 
   /** Returns whether the login was never tried, or so long ago that the result may be outdated. */
   public boolean isDueForTrial() {
-    return lastAttempt
-        .map(
-            it ->
-                System.nanoTime() - it.nanos()
-                    >= (it.error().isPresent() ? RETRY_INTERVAL : TRIAL_INTERVAL).toNanos())
-        .orElse(true);
+    var last = lastAttempt.orElse(null);
+    if (last == null) {
+      return true;
+    }
+    var age = Duration.ofNanos(System.nanoTime() - last.nanos());
+    return last.error().isPresent()
+        ? acceptedSinceAttempt || age.compareTo(RETRY_INTERVAL) >= 0
+        : age.compareTo(TRIAL_INTERVAL) >= 0;
   }
 
   public LoginStatus status() {

@@ -56,7 +56,8 @@ final class ScramLogin {
   }
 
   /**
-   * The common pool has a fixed size, and leaves the carriers of virtual threads to DNS lookups.
+   * Derives the key in the common pool, which has a fixed size. On virtual threads, many
+   * derivations would occupy every carrier thread, and DNS lookups would time out behind them.
    */
   synchronized CompletableFuture<byte[]> saltedPassword(byte[] salt, int iterations) {
     var encoded = Base64.getEncoder().encodeToString(salt);

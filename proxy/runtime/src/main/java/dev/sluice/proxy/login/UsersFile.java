@@ -229,7 +229,8 @@ public final class UsersFile {
   }
 
   /**
-   * Picks a user's verifier at random, but always the same for a name, so any count is plausible.
+   * Chooses the real verifier whose iteration count the decoy for an unknown name imitates. The
+   * choice is a keyed hash of the name, so a decoy can have any count that a real user has.
    */
   private Optional<ScramVerifier> findDecoyModel(String user, List<String> mechanisms) {
     var models =

@@ -282,8 +282,11 @@ final class Reload {
           .thenCompose(result -> awaitReport(change, cluster, result))
           .thenApply(
               report -> {
-                // Otherwise a later retry would apply what this reload has reported as failed.
-                if (cluster.state() instanceof Failed && !previous.hasSameSettings(config)) {
+                // Otherwise a later start or retry would apply what this reload has reported as
+                // failed.
+                if (report.outcome() == Outcome.FAILED
+                    && (cluster.state() instanceof Failed || cluster.state() instanceof Stopped)
+                    && !previous.hasSameSettings(config)) {
                   cluster.reconfigureIdle(previous);
                 }
                 return report;

@@ -185,7 +185,7 @@ public final class BrokerAuthenticator {
             ? OptionalLong.empty()
             : OptionalLong.of(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(renewalMs));
     channel.attr(BrokerSession.KEY).set(new BrokerSession(login, renewAt));
-    login.setError(Optional.empty());
+    login.onAccepted();
     LOG.atDebug()
         .addKeyValue("sessionLifetimeMs", lifetimeMs)
         .log("Logged in to {} with {}", broker, login.file());

@@ -62,7 +62,7 @@ public final class SharedProbes {
       if (serving.isPresent()) {
         var running = serving.get().identity().config();
         var loaded = serving.get().sharedProbes().settings;
-        if (running.upstreamTls().equals(config.upstreamTls())) {
+        if (config.keepsUpstreamTlsOf(running)) {
           tls = loaded.tls();
         }
         if (running.discoveryProperties().equals(config.discoveryProperties())) {

@@ -485,6 +485,21 @@ class MappedLoginsTest {
   }
 
   @Test
+  void shouldKeepReportingLoginThatOnlyOneBrokerRejects() throws Exception {
+    try (var second = new PlainStubBroker()) {
+      List.of(broker, second)
+          .forEach(it -> it.peers.addAll(List.of(broker.stub.endpoint(), second.stub.endpoint())));
+      second.passwords.remove("svc-a");
+      start();
+      await().until(() -> !proxy.status().loginProblems().isEmpty());
+
+      assertThat(logIn("alice").brokerUser()).isEqualTo("svc-a");
+
+      assertThat(proxy.status().loginProblems()).hasSize(1);
+    }
+  }
+
+  @Test
   void shouldRenameDespiteUnchangedLoginThatBrokerRejects() throws Exception {
     start();
     broker.passwords.remove("svc-b");

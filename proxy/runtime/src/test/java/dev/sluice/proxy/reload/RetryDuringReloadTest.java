@@ -73,9 +73,9 @@ class RetryDuringReloadTest {
   }
 
   @Test
-  void shouldResumeRetriesAfterReload() throws Exception {
-    try (var _ = ProxyFixture.occupyPort(secondPort + 1);
-        var occupiedSocket = ProxyFixture.occupyPort(thirdPort + 1);
+  void shouldResumeRetriesWithPreviousConfigurationAfterFailedReload() throws Exception {
+    try (var occupiedSocket = ProxyFixture.occupyPort(secondPort + 1);
+        var _ = ProxyFixture.occupyPort(thirdPort + 1);
         var broker = StubBroker.echo();
         var proxy = startProxy(broker, Duration.ofMillis(5))) {
       var report =

@@ -3,6 +3,7 @@ package dev.sluice.integration.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.app.console.ExitStatus;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
@@ -125,7 +126,7 @@ class ProxyProcessIT {
       assertThat(get("/readyz/orders")).contains("\"ready\":false");
       try (var status =
           SluiceProcess.start("status", "--management-url", "http://127.0.0.1:" + (port + 2))) {
-        assertThat(status.awaitExit()).isZero();
+        assertThat(status.awaitExit()).isEqualTo(ExitStatus.WARNING);
         assertThat(status.stdout()).contains("serving", "The proxy is shutting down");
       }
       proxy.signal("TERM");

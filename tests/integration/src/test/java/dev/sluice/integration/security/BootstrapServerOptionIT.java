@@ -3,6 +3,7 @@ package dev.sluice.integration.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.app.console.ExitStatus;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
@@ -90,7 +91,7 @@ class BootstrapServerOptionIT {
           kafka.awaitReady(LocalCluster.START_TIMEOUT);
           createTopic(direct, LATE_BROKER);
           assertDelivered(producer, consumer, "joined");
-          var before = sluice("status", "kafka");
+          var before = status();
           assertThat(before)
               .contains(
                   "Gateway local advertises broker 63 at",
@@ -112,7 +113,7 @@ class BootstrapServerOptionIT {
           try (var _ = SluiceProcess.start("proxy", "-c", file.toString())) {
             assertDelivered(producer, consumer, "restarted");
             consumer.commitSync();
-            assertThat(sluice("status", "kafka"))
+            assertThat(status())
                 .contains("broker 2147483647 at")
                 .doesNotContain("localhost:" + (managementPort + 65));
           }
@@ -150,6 +151,16 @@ class BootstrapServerOptionIT {
             "--listen=" + listen,
             "--management-port=" + managementPort);
     return SluiceProcess.start(Stream.concat(common, Stream.of(options)).toArray(String[]::new));
+  }
+
+  /** The last health probe of a broker that has just started may have failed. */
+  private String status() throws Exception {
+    try (var status =
+        SluiceProcess.start(
+            "status", "kafka", "--management-url", "http://127.0.0.1:" + managementPort)) {
+      assertThat(status.awaitExit()).isIn(ExitStatus.SUCCESS, ExitStatus.WARNING);
+      return status.output();
+    }
   }
 
   private String sluice(String... arguments) throws Exception {

@@ -3,6 +3,7 @@ package dev.sluice.integration.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.app.console.ExitStatus;
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
@@ -112,7 +113,7 @@ class ClusterIdentityIT {
               .atMost(TIMEOUT)
               .untilAsserted(
                   () ->
-                      assertThat(run(0, "status").lines())
+                      assertThat(run(ExitStatus.WARNING, "status").lines())
                           .filteredOn(line -> line.contains(second.clusterId()))
                           .hasSize(LISTENERS.size()));
         } finally {
@@ -185,7 +186,9 @@ class ClusterIdentityIT {
           await()
               .atMost(TIMEOUT)
               .untilAsserted(
-                  () -> assertThat(run(0, "status")).contains("refused", "conflicts with filter"));
+                  () ->
+                      assertThat(run(ExitStatus.WARNING, "status"))
+                          .contains("refused", "conflicts with filter"));
         } finally {
           inner.close(Duration.ZERO);
         }

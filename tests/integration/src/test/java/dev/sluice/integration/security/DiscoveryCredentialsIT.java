@@ -3,6 +3,7 @@ package dev.sluice.integration.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.app.console.ExitStatus;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RollTestHarness;
@@ -59,7 +60,18 @@ class DiscoveryCredentialsIT {
     try (var proxy = startProxy(cluster.bootstrapServers(), cluster.caCertificate())) {
       proxy.awaitOutput("Cannot discover the brokers");
       awaitBody("/readyz", "orders cannot discover its brokers: authentication with");
-      assertThat(command("status")).contains("orders: cannot discover the brokers");
+      try (var status =
+          SluiceProcess.start("status", "--management-url", "http://127.0.0.1:" + managementPort)) {
+        assertThat(status.awaitExit()).isEqualTo(ExitStatus.WARNING);
+        assertThat(status.output()).contains("orders: cannot discover the brokers");
+      }
+      await()
+          .atMost(JavaClients.TIMEOUT)
+          .until(
+              () ->
+                  get("/metrics")
+                      .body()
+                      .contains("sluice_login_problems{virtual_cluster=\"orders\"} 1.0"));
 
       // Only sasl.* keys, so TLS comes from targetCluster.tls.
       writeCredentials(scram(user, SecuredCluster.PASSWORD));
