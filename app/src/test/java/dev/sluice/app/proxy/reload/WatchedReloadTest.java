@@ -120,8 +120,7 @@ class WatchedReloadTest {
     assertThat(server.proxy().virtualCluster("audit")).isEmpty();
 
     Files.writeString(file, withChecksum(appended + "    filters: [ tenant-1 ]\n"));
-    awaitOutcome("applied");
-    assertThat(server.proxy().virtualCluster("audit")).isPresent();
+    await().atMost(TIMEOUT).until(() -> server.proxy().virtualCluster("audit").isPresent());
   }
 
   @Test

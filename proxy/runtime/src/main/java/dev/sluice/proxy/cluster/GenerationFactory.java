@@ -376,7 +376,10 @@ final class GenerationFactory {
   private List<String> comparePermissions(SharedConnectionContext context) throws Exception {
     if (serving.isPresent()) {
       var current = serving.get();
-      return current.clusterId().equals(context.upstream().clusterId())
+      boolean sameCluster =
+          !current.routing().isTargetChanged(config)
+              || current.clusterId().equals(context.upstream().clusterId());
+      return sameCluster
           ? await(
               () -> new PermissionComparison(current.upstream(), current.logins(), context).run())
           : List.of();

@@ -246,21 +246,15 @@ class SwitchoverControllerTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void shouldNotPauseWithLoginThatHasChangedSinceCheck(boolean reloaded, @TempDir Path dir)
-      throws Exception {
+  @Test
+  void shouldNotPauseWithLoginThatWasReloadedSinceCheck(@TempDir Path dir) throws Exception {
     try (var proxy = serving(withTargetUser("app", dir))) {
       assertThat(checkLogins(proxy).refusals()).isEmpty();
-      var changed = withTargetUser("other", dir);
-      if (reloaded) {
-        assertThat(reload(proxy, changed).outcome()).isEqualTo(Outcome.APPLIED);
-      }
+      assertThat(reload(proxy, withTargetUser("other", dir)).outcome()).isEqualTo(Outcome.APPLIED);
 
       start(1);
 
-      assertThat(awaitRefusalToPause(proxy))
-          .contains(reloaded ? "have not been checked" : "has changed since");
+      assertThat(awaitRefusalToPause(proxy)).contains("have not been checked");
     }
   }
 

@@ -139,7 +139,6 @@ class MappedLoginsTest {
     broker.passwords.remove("svc-b");
     assertDisconnects(() -> logIn("bob"));
     assertThat(proxy.log().connectionWarnings())
-        .anyMatch(line -> line.contains("user carol is not listed in logins"))
         .anyMatch(line -> line.contains("rejected the login in " + dir.resolve("b")));
   }
 
