@@ -62,8 +62,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Prepares one generation. {@link #prepare} lists the steps, which run in sequence on a virtual
@@ -86,8 +84,6 @@ final class GenerationFactory {
   private static final Duration LONG_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration DEPARTURE_TIMEOUT = Duration.ofSeconds(5);
-
-  private static final Logger LOG = LoggerFactory.getLogger(GenerationFactory.class);
 
   /** Why a generation is prepared. */
   enum Purpose {

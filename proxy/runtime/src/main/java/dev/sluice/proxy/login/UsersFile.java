@@ -247,7 +247,7 @@ public final class UsersFile {
             FileReference.digestOf((decoyKey + user).getBytes(UTF_8)), 0, 8);
     return models.isEmpty()
         ? Optional.empty()
-        : Optional.of(models.get((int) (fraction * models.size() >>> Integer.SIZE)));
+        : Optional.of(models.get((int) ((fraction * models.size()) >>> Integer.SIZE)));
   }
 
   private Optional<ScramVerifier> find(String user, List<String> mechanisms) {
