@@ -62,6 +62,7 @@ class MetricsScrapeTest {
   private static final Set<String> TESTED_ELSEWHERE =
       Set.of(
           "sluice_gateway_broker_port",
+          "sluice_login_problems",
           "sluice_switchover_phase",
           "sluice_switchover_serving",
           "sluice_removed_api_requests_total",

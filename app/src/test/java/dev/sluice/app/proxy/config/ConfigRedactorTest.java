@@ -61,7 +61,7 @@ class ConfigRedactorTest {
             advertisedBootstrapAddress advertisedNodeStartPort advertisedBrokerAddressPattern
             mode trustedSenders certificateFile privateKeyFile storeFile storeType crlFile
             insecure clientAuth allowed denied type timeout prefix
-            users tokenSubjects certificates anonymous usersFile jwksUrl issuer audience
+            users tokenSubjects certificates anonymous usersFile jwksCaFile jwksUrl issuer audience
             """
                 .split("\\s+"));
   }

@@ -103,12 +103,11 @@ class ClientPropertiesTest {
   }
 
   @Test
-  void shouldNotLoadLoginThatIsNewerThanItsConfiguration() throws Exception {
+  void shouldIgnoreLoginThatIsNewerThanItsConfiguration() throws Exception {
     var config = LoginConfig.read(List.of(), write(JAAS));
     write(JAAS.replace("\"app\"", "\"admin\""));
 
-    assertThatThrownBy(() -> BrokerLogin.load(config, Optional.empty(), List.of()))
-        .hasMessageContaining("has changed since");
+    assertThat(BrokerLogin.load(config, Optional.empty(), List.of()).name()).isEqualTo("app");
   }
 
   @Test

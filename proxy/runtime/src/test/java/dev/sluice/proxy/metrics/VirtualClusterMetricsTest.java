@@ -60,6 +60,7 @@ class VirtualClusterMetricsTest {
     metrics.recordDrain(Duration.ofMillis(1));
     metrics.registerMemory(MemoryManager.forJvm().register(OptionalLong.empty()));
     new CertificateMetrics(registry, "one").update(Map.of("tls", Instant.EPOCH));
+    new LoginMetrics(registry, "one").update(0);
     new SwitchoverMetrics(registry, "one").update(InstancePhase.READY, Serve.SOURCE);
     new BrokerPortMetrics(registry, "one")
         .update(Map.of("local", new TreeMap<>(Map.of(1, new Endpoint("a", 1)))));
