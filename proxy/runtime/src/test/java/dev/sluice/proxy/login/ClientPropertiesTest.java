@@ -104,8 +104,9 @@ class ClientPropertiesTest {
 
   @Test
   void shouldIgnoreLoginThatIsNewerThanItsConfiguration() throws Exception {
-    var config = LoginConfig.read(List.of(), write(JAAS));
-    write(JAAS.replace("\"app\"", "\"admin\""));
+    var text = JAAS + "sasl.mechanism=PLAIN";
+    var config = LoginConfig.read(List.of(), write(text));
+    write(text.replace("\"app\"", "\"admin\""));
 
     assertThat(BrokerLogin.load(config, Optional.empty(), List.of()).name()).isEqualTo("app");
   }
