@@ -25,7 +25,9 @@
     <module>proxy/example-filter</module>
     <module>proxy/runtime</module>
     <module>proxy/take-over</module>
-    <module>switchover</module>
+    <module>switchover/protocol</module>
+    <module>switchover/proxy</module>
+    <module>switchover/command</module>
     <module>roller/runtime</module>
     <module>roller/kubernetes</module>
     <module>tools/local-cluster</module>
@@ -429,7 +431,17 @@
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>switchover</artifactId>
+        <artifactId>switchover-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>switchover-proxy</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>switchover-command</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

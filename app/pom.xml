@@ -47,7 +47,15 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>switchover</artifactId>
+      <artifactId>switchover-protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>switchover-proxy</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>switchover-command</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>

@@ -33,6 +33,10 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
+      <artifactId>switchover-protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
       <artifactId>protocol</artifactId>
     </dependency>
     <dependency>

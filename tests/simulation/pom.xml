@@ -37,7 +37,7 @@
     <!-- For ProducerTable, which needs nothing else. -->
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filters</artifactId>
+      <artifactId>switchover-protocol</artifactId>
       <scope>test</scope>
       <exclusions>
         <exclusion>

@@ -42,7 +42,7 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>switchover</artifactId>
+      <artifactId>switchover-protocol</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>

@@ -5,5 +5,4 @@ module dev.sluice.lifecycle {
   exports dev.sluice.lifecycle;
   exports dev.sluice.lifecycle.listener;
   exports dev.sluice.lifecycle.quiesce;
-  exports dev.sluice.lifecycle.switchover;
 }

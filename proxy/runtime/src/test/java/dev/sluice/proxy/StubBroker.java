@@ -1,10 +1,10 @@
 package dev.sluice.proxy;
 
-import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.switchover.protocol.FenceLog;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;

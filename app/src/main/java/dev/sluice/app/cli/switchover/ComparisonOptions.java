@@ -1,8 +1,8 @@
 package dev.sluice.app.cli.switchover;
 
 import dev.sluice.app.config.ConfigValueParser;
-import dev.sluice.switchover.MoveOptions;
-import dev.sluice.switchover.TopicPatterns;
+import dev.sluice.switchover.command.check.MoveOptions;
+import dev.sluice.switchover.command.client.TopicPatterns;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;

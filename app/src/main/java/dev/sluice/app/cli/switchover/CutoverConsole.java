@@ -7,12 +7,12 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.lifecycle.switchover.CutoverState;
-import dev.sluice.lifecycle.switchover.CutoverState.Step;
-import dev.sluice.switchover.Cutover;
-import dev.sluice.switchover.Switchover;
-import dev.sluice.switchover.SwitchoverOperator;
-import dev.sluice.switchover.Verdict;
+import dev.sluice.switchover.command.Switchover;
+import dev.sluice.switchover.command.check.Verdict;
+import dev.sluice.switchover.command.cutover.Cutover;
+import dev.sluice.switchover.command.cutover.SwitchoverOperator;
+import dev.sluice.switchover.protocol.CutoverState;
+import dev.sluice.switchover.protocol.CutoverState.Step;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -56,7 +56,7 @@ final class CutoverConsole implements SwitchoverOperator {
   }
 
   Switchover open(ComparisonOptions comparison) throws IOException, InterruptedException {
-    return Switchover.open(session.parties(), comparison.with(session.file()), this);
+    return Switchover.open(session.endpoints(), comparison.with(session.file()), this);
   }
 
   /** Prepares the target, prints the result and returns the exit status. */

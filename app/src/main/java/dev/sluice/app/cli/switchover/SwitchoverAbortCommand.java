@@ -2,8 +2,8 @@ package dev.sluice.app.cli.switchover;
 
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.lifecycle.switchover.CutoverState.Phase;
-import dev.sluice.switchover.Cutover;
+import dev.sluice.switchover.command.cutover.Cutover;
+import dev.sluice.switchover.protocol.CutoverState.Phase;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

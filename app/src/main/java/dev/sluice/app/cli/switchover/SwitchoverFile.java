@@ -10,7 +10,7 @@ import dev.sluice.app.roller.config.KafkaClientConfig;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.OAuthAllowLists;
 import dev.sluice.roller.cluster.client.ClientSettings;
-import dev.sluice.switchover.KafkaCluster;
+import dev.sluice.switchover.command.client.KafkaCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

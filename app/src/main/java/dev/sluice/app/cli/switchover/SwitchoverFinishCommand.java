@@ -7,7 +7,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.proxy.config.ClientPrincipal;
-import dev.sluice.switchover.MoveCompletion;
+import dev.sluice.switchover.command.cutover.MoveCompletion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     try (var session = options.open(terminal)) {
       var file = session.file();
-      var committed = MoveCompletion.verify(session.parties());
+      var committed = MoveCompletion.verify(session.endpoints());
       // With its ID, so that it never replaces the map that a configuration still refers to.
       var name = "%s-map-%s.json".formatted(file.virtualCluster(), committed.clientMap().id());
       var path = file.node().directory().resolve(name).toAbsolutePath().normalize();
@@ -72,7 +72,7 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
                           logins.isEmpty() ? "" : ", logins: " + logins),
                   ""));
       terminal.out().flush();
-      boolean deleted = MoveCompletion.deleteMirror(session.parties(), committed.clientMap());
+      boolean deleted = MoveCompletion.deleteMirror(session.endpoints(), committed.clientMap());
       terminal
           .err()
           .println(

@@ -4,8 +4,8 @@ import dev.sluice.app.cli.switchover.SwitchoverReport.RefusalJson;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.switchover.Switchover;
-import dev.sluice.switchover.Verdict;
+import dev.sluice.switchover.command.Switchover;
+import dev.sluice.switchover.command.check.Verdict;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -47,7 +47,7 @@ final class SwitchoverPlanCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     try (var session = options.open(terminal)) {
-      var verdict = Switchover.plan(session.parties(), comparison.with(session.file()));
+      var verdict = Switchover.plan(session.endpoints(), comparison.with(session.file()));
       session.progress().clear();
       var json =
           new PlanResultJson(

@@ -3,8 +3,8 @@ package dev.sluice.app.cli.switchover;
 import static dev.sluice.app.console.Plurals.count;
 
 import dev.sluice.app.logging.LogEscaper;
-import dev.sluice.switchover.Cutover;
-import dev.sluice.switchover.Verdict;
+import dev.sluice.switchover.command.check.Verdict;
+import dev.sluice.switchover.command.cutover.Cutover;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,7 +2,7 @@ package dev.sluice.app.cli.switchover;
 
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.switchover.Cutover;
+import dev.sluice.switchover.command.cutover.Cutover;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -3,9 +3,9 @@ package dev.sluice.app.cli.switchover;
 import dev.sluice.app.cli.client.ManagementCredentialOptions;
 import dev.sluice.app.console.ProgressLine;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.switchover.ConnectMirror;
-import dev.sluice.switchover.SwitchoverParties;
-import dev.sluice.switchover.TopicPatterns;
+import dev.sluice.switchover.command.client.ConnectMirror;
+import dev.sluice.switchover.command.client.MoveEndpoints;
+import dev.sluice.switchover.command.client.TopicPatterns;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.List;
 record SwitchoverSession(
     SwitchoverFile file,
     List<InstanceClient> instances,
-    SwitchoverParties parties,
+    MoveEndpoints endpoints,
     ProgressLine progress)
     implements AutoCloseable {
 
@@ -40,7 +40,7 @@ record SwitchoverSession(
       return new SwitchoverSession(
           file,
           instances,
-          new SwitchoverParties(
+          new MoveEndpoints(
               file.virtualCluster(),
               new TopicPatterns(file.excludedTopics()),
               source,
@@ -57,8 +57,8 @@ record SwitchoverSession(
 
   @Override
   public void close() {
-    parties.source().close();
-    parties.target().close();
+    endpoints.source().close();
+    endpoints.target().close();
     instances.forEach(instance -> instance.client().close());
   }
 }

@@ -6,7 +6,7 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.switchover.SwitchoverSummary;
+import dev.sluice.switchover.command.SwitchoverSummary;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ final class SwitchoverStatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     try (var session = options.open(terminal)) {
-      var progress = SwitchoverSummary.read(session.parties());
+      var progress = SwitchoverSummary.read(session.endpoints());
       var json = Json.toTree(progress);
       var lines = new ArrayList<String>();
       lines.add(

@@ -3,8 +3,6 @@ package dev.sluice.proxy.cluster;
 import static dev.sluice.proxy.net.NettyFutures.toStage;
 
 import dev.sluice.lifecycle.TransitionResult;
-import dev.sluice.lifecycle.switchover.InstanceState.Serve;
-import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -13,6 +11,8 @@ import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.switchover.protocol.InstanceState.Serve;
+import dev.sluice.switchover.protocol.LoginReport;
 import io.netty.util.concurrent.Future;
 import java.util.List;
 import java.util.Optional;

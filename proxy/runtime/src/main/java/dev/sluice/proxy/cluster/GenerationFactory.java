@@ -4,7 +4,6 @@ import static dev.sluice.proxy.net.NettyFutures.toStage;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
-import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.InitializationException;
@@ -42,6 +41,7 @@ import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.LoginTrial;
 import dev.sluice.proxy.upstream.SharedProbes;
 import dev.sluice.proxy.upstream.UpstreamCluster;
+import dev.sluice.switchover.protocol.FenceLog;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;

@@ -1,8 +1,8 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.proxy.upstream.Permission;
 import dev.sluice.proxy.upstream.PermissionProbe;
+import dev.sluice.switchover.protocol.LoginReport;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -1,9 +1,5 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.switchover.ControlLog;
-import dev.sluice.lifecycle.switchover.FenceLog;
-import dev.sluice.lifecycle.switchover.InstanceState;
-import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.proxy.config.SwitchoverFilters.Move;
 import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -11,6 +7,10 @@ import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.LogFollower;
+import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.FenceLog;
+import dev.sluice.switchover.protocol.InstanceState;
+import dev.sluice.switchover.protocol.InstanceState.Serve;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.Optional;

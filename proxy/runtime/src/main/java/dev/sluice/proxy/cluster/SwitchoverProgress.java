@@ -1,9 +1,9 @@
 package dev.sluice.proxy.cluster;
 
-import dev.sluice.lifecycle.switchover.CopyProgress;
-import dev.sluice.lifecycle.switchover.InstancePhase;
-import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.proxy.metrics.ApiUsage;
+import dev.sluice.switchover.protocol.CopyProgress;
+import dev.sluice.switchover.protocol.InstancePhase;
+import dev.sluice.switchover.protocol.InstanceState.Serve;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,6 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.filter.ClientIdentity;
-import dev.sluice.lifecycle.switchover.LoginReport;
 import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.IdentitySource;
@@ -12,6 +11,7 @@ import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.upstream.AccessProbes;
 import dev.sluice.proxy.upstream.Permission;
 import dev.sluice.proxy.upstream.PermissionProbe;
+import dev.sluice.switchover.protocol.LoginReport;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.ArrayList;

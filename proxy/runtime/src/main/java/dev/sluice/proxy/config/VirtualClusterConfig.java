@@ -1,10 +1,10 @@
 package dev.sluice.proxy.config;
 
-import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
+import dev.sluice.switchover.protocol.ControlLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -1,8 +1,8 @@
 package dev.sluice.proxy.metrics;
 
-import dev.sluice.lifecycle.switchover.InstancePhase;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import dev.sluice.switchover.protocol.InstancePhase;
 import java.util.Arrays;
 import java.util.stream.Stream;
 

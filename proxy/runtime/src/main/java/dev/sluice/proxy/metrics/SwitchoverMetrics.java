@@ -1,7 +1,7 @@
 package dev.sluice.proxy.metrics;
 
-import dev.sluice.lifecycle.switchover.InstancePhase;
-import dev.sluice.lifecycle.switchover.InstanceState.Serve;
+import dev.sluice.switchover.protocol.InstancePhase;
+import dev.sluice.switchover.protocol.InstanceState.Serve;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.Locale;

@@ -64,7 +64,8 @@ final class BrokerDiscovery {
    * @param accepted whether a broker has passed {@link ClusterIdentity#verify}
    * @param refusals why each other broker that responded has not, by its address
    */
-  record Result(Optional<String> unreachable, boolean accepted, Map<Endpoint, String> refusals) {
+  public record Result(
+      Optional<String> unreachable, boolean accepted, Map<Endpoint, String> refusals) {
     static final Result NONE =
         new Result(Optional.of("no bootstrap server has responded"), false, Map.of());
   }

@@ -1,8 +1,8 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.lifecycle.switchover.ControlLog;
 import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.switchover.protocol.ControlLog;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

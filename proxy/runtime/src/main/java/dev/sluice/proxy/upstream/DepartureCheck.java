@@ -1,10 +1,10 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.SharedProbes.Run;
+import dev.sluice.switchover.protocol.FenceLog;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.lifecycle.switchover.ControlLog;
-import dev.sluice.lifecycle.switchover.ControlRecord;
-import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.ControlRecord;
+import dev.sluice.switchover.protocol.FenceLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.switchover.protocol.FenceLog;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;

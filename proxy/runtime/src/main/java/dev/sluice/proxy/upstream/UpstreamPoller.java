@@ -1,6 +1,5 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.lifecycle.switchover.ControlRecord;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -10,6 +9,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.switchover.protocol.ControlRecord;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

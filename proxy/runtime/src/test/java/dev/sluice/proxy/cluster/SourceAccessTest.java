@@ -2,7 +2,7 @@ package dev.sluice.proxy.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.switchover.LoginReport;
+import dev.sluice.switchover.protocol.LoginReport;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

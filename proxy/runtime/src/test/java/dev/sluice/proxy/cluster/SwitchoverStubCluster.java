@@ -3,7 +3,6 @@ package dev.sluice.proxy.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
@@ -11,6 +10,7 @@ import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
+import dev.sluice.switchover.protocol.FenceLog;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.ByteBuffer;

@@ -3,8 +3,6 @@ package dev.sluice.proxy.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.sluice.lifecycle.switchover.InstancePhase;
-import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.RemovedApiVersion;
 import dev.sluice.proxy.KafkaFrames;
@@ -14,6 +12,8 @@ import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.memory.MemoryManager;
+import dev.sluice.switchover.protocol.InstancePhase;
+import dev.sluice.switchover.protocol.InstanceState.Serve;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;

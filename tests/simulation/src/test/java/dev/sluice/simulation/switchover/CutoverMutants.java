@@ -1,13 +1,13 @@
 package dev.sluice.simulation.switchover;
 
-import dev.sluice.filters.switchover.ProducerTable;
-import dev.sluice.lifecycle.switchover.ControlLog;
-import dev.sluice.lifecycle.switchover.CutoverState;
-import dev.sluice.lifecycle.switchover.CutoverState.Result;
-import dev.sluice.lifecycle.switchover.CutoverState.Step;
-import dev.sluice.lifecycle.switchover.FenceLog;
-import dev.sluice.lifecycle.switchover.InstanceState;
 import dev.sluice.simulation.Mutant;
+import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.CutoverState;
+import dev.sluice.switchover.protocol.CutoverState.Result;
+import dev.sluice.switchover.protocol.CutoverState.Step;
+import dev.sluice.switchover.protocol.FenceLog;
+import dev.sluice.switchover.protocol.InstanceState;
+import dev.sluice.switchover.protocol.map.ProducerTable;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;

@@ -1,15 +1,15 @@
 package dev.sluice.simulation.switchover;
 
-import dev.sluice.lifecycle.switchover.ControlLog;
-import dev.sluice.lifecycle.switchover.CutoverState;
-import dev.sluice.lifecycle.switchover.CutoverState.Phase;
-import dev.sluice.lifecycle.switchover.CutoverState.Step;
-import dev.sluice.lifecycle.switchover.FenceLog;
-import dev.sluice.lifecycle.switchover.InstanceState.Serve;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Simulation;
 import dev.sluice.simulation.Trace;
 import dev.sluice.simulation.VirtualTime;
+import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.CutoverState;
+import dev.sluice.switchover.protocol.CutoverState.Phase;
+import dev.sluice.switchover.protocol.CutoverState.Step;
+import dev.sluice.switchover.protocol.FenceLog;
+import dev.sluice.switchover.protocol.InstanceState.Serve;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

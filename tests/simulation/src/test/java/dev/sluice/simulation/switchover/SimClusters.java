@@ -1,11 +1,11 @@
 package dev.sluice.simulation.switchover;
 
-import dev.sluice.filters.switchover.ProducerTable;
-import dev.sluice.lifecycle.switchover.ControlLog;
-import dev.sluice.lifecycle.switchover.ControlRecord;
-import dev.sluice.lifecycle.switchover.FenceLog;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
+import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.ControlRecord;
+import dev.sluice.switchover.protocol.FenceLog;
+import dev.sluice.switchover.protocol.map.ProducerTable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.sluice.simulation.switchover;
 
-import dev.sluice.filters.switchover.ProducerTable;
-import dev.sluice.lifecycle.switchover.ControlLog;
-import dev.sluice.lifecycle.switchover.InstanceState;
-import dev.sluice.lifecycle.switchover.InstanceState.Serve;
+import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.InstanceState;
+import dev.sluice.switchover.protocol.InstanceState.Serve;
+import dev.sluice.switchover.protocol.map.ProducerTable;
 import java.util.Optional;
 
 /** A proxy instance, which follows both logs and remembers nothing when it restarts. */

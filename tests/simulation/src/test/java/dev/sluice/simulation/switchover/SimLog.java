@@ -1,6 +1,6 @@
 package dev.sluice.simulation.switchover;
 
-import dev.sluice.filters.switchover.ProducerTable;
+import dev.sluice.switchover.protocol.map.ProducerTable;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

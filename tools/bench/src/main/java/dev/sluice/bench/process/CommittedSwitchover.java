@@ -1,11 +1,11 @@
 package dev.sluice.bench.process;
 
-import dev.sluice.filters.switchover.ProducerTable;
-import dev.sluice.filters.switchover.SwitchoverMap;
-import dev.sluice.lifecycle.switchover.ControlLog;
-import dev.sluice.lifecycle.switchover.ControlRecord;
-import dev.sluice.switchover.ClientMap;
-import dev.sluice.switchover.SwitchoverPlan;
+import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.ControlRecord;
+import dev.sluice.switchover.protocol.map.ClientMap;
+import dev.sluice.switchover.protocol.map.ProducerTable;
+import dev.sluice.switchover.protocol.map.SwitchoverMap;
+import dev.sluice.switchover.protocol.map.SwitchoverPlan;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,0 +1,85 @@
+package dev.sluice.switchover.command;
+
+import dev.sluice.switchover.command.client.ControlTopic;
+import dev.sluice.switchover.command.client.MoveEndpoints;
+import dev.sluice.switchover.command.client.MoveScope;
+import dev.sluice.switchover.command.compare.KafkaLogReader;
+import dev.sluice.switchover.command.compare.LogComparison;
+import dev.sluice.switchover.protocol.ControlLog;
+import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a switchover in Kafka.
+ *
+ * @param phase {@code not_prepared}, {@code not_started}, {@code undecided}, {@code aborting},
+ *     {@code aborted}, {@code finishing} (committed, but the copies still delete nothing), {@code
+ *     committed}, {@code finished} (the configuration has the map) or {@code unknown}
+ * @param attempt the latest one, if any
+ * @param fencedTopics absent if the source cannot be read
+ * @param mirrorLag an estimate of the records that the target lacks; absent after the move
+ * @param error why something is absent or unknown
+ */
+public record SwitchoverSummary(
+    String phase,
+    @Nullable String attempt,
+    @Nullable Long fencedTopics,
+    @Nullable Long mirrorLag,
+    @Nullable String error) {
+
+  /** Reads the state. Only the target must be reachable. */
+  public static SwitchoverSummary read(MoveEndpoints endpoints)
+      throws IOException, InterruptedException {
+    MoveScope scope;
+    try {
+      scope = endpoints.recallScope();
+    } catch (MoveEndpoints.FinishedException _) {
+      return new SwitchoverSummary("finished", null, null, null, null);
+    }
+    var log = ControlTopic.controlLog(endpoints.target(), scope).read();
+    var phase =
+        switch (log.state()) {
+          case EMPTY -> "not_prepared";
+          case READY -> "not_started";
+          case STARTED -> "undecided";
+          case ABORTED -> "aborting";
+          case UNFENCED -> "aborted";
+          case COMMITTED -> "finishing";
+          case FINISHED -> "committed";
+          case DAMAGED -> "unknown";
+        };
+    var attempt = log.attempt().isEmpty() ? null : log.attempt();
+    try {
+      var source = endpoints.source().topology().only(scope::moves);
+      long fenced = endpoints.source().findFenced(source.topics().keySet()).size();
+      var fence = ControlTopic.fenceLog(endpoints.source(), scope.prefix()).read();
+      if (fence.isUnfinished() && !fence.attempt().equals(log.attempt())) {
+        return new SwitchoverSummary(
+            "unknown",
+            fence.attempt(),
+            fenced,
+            null,
+            "The source has an attempt that the control log does not have.");
+      }
+      Long lag = null;
+      if (!log.isCommitted() && log.state() != ControlLog.State.EMPTY) {
+        var copies = endpoints.target().topology();
+        var partitions =
+            source.partitions().stream().filter(it -> copies.partition(it).isPresent()).toList();
+        lag =
+            new LogComparison(
+                    new KafkaLogReader(endpoints.source()),
+                    new KafkaLogReader(endpoints.target()),
+                    Duration.ZERO,
+                    _ -> {})
+                .estimateLag(partitions).values().stream()
+                    .mapToLong(LogComparison.Lag::behind)
+                    .sum();
+      }
+      return new SwitchoverSummary(phase, attempt, fenced, lag, null);
+    } catch (IOException e) {
+      return new SwitchoverSummary(phase, attempt, null, null, e.getMessage());
+    }
+  }
+}

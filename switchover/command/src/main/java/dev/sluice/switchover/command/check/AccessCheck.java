@@ -1,0 +1,232 @@
+package dev.sluice.switchover.command.check;
+
+import dev.sluice.switchover.command.client.MoveEndpoints;
+import dev.sluice.switchover.command.client.MoveScope;
+import dev.sluice.switchover.command.client.ProxyInstance;
+import dev.sluice.switchover.protocol.LoginReport;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourceType;
+
+/** Decides whether the clients can log in and work on the target, and says what is not verified. */
+public final class AccessCheck {
+  private final MoveSnapshot snapshot;
+  private final Set<String> refusals = new LinkedHashSet<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
+  private final Set<String> logins = new LinkedHashSet<>();
+
+  /** Makes every instance that maps logins try them on the target. */
+  public static AccessCheck run(MoveEndpoints endpoints, MoveSnapshot snapshot, MoveOptions options)
+      throws IOException, InterruptedException {
+    var mapping =
+        snapshot.instances().stream()
+            .filter(ProxyInstance.Description::mapsLogins)
+            .map(ProxyInstance.Description::name)
+            .toList();
+    if (mapping.isEmpty()) {
+      return new AccessCheck(snapshot, Map.of());
+    }
+    var request =
+        toRequest(
+            snapshot,
+            ClusterFacts.deniesByDefault(endpoints.source(), snapshot.source().topology()),
+            options.aclOnlyUsers());
+    var reports = new ConcurrentSkipListMap<String, LoginReport>();
+    endpoints.onInstances(
+        instance ->
+            () -> {
+              if (mapping.contains(instance.name())) {
+                reports.put(instance.name(), ask(instance, request));
+              }
+              return true;
+            });
+    return new AccessCheck(snapshot, reports);
+  }
+
+  static LoginReport.Request toRequest(
+      MoveSnapshot snapshot, boolean deniesByDefault, List<String> aclOnlyUsers) {
+    var source = snapshot.source();
+    var users = new TreeMap<String, List<String>>();
+    source
+        .scramUsers()
+        .orElse(Map.of())
+        .forEach(
+            (user, mechanisms) ->
+                users.put(user, mechanisms.stream().map(ScramMechanism::mechanismName).toList()));
+    var prefix = snapshot.scope().prefix();
+    var acls = new ArrayList<LoginReport.Acl>();
+    for (var acl : source.acls().orElse(Set.of())) {
+      var name = acl.pattern().name();
+      if (acl.pattern().resourceType() != ResourceType.CLUSTER
+          && (name.startsWith(prefix) || prefix.startsWith(name) || name.equals("*"))) {
+        acls.add(
+            new LoginReport.Acl(
+                acl.pattern().resourceType().name(),
+                name,
+                acl.pattern().patternType() == PatternType.PREFIXED,
+                acl.entry().principal(),
+                acl.entry().host(),
+                acl.entry().operation().name(),
+                acl.entry().permissionType() != AclPermissionType.DENY));
+      }
+    }
+    return new LoginReport.Request(
+        List.copyOf(source.topology().topics().keySet()),
+        List.copyOf(source.groups().keySet()),
+        List.copyOf(snapshot.transactions().keySet()),
+        users,
+        acls,
+        deniesByDefault,
+        aclOnlyUsers);
+  }
+
+  private static LoginReport ask(ProxyInstance instance, LoginReport.Request request)
+      throws InterruptedException {
+    try {
+      return instance.checkLogins(request);
+    } catch (IOException e) {
+      return LoginReport.refused("Cannot try the logins. " + e.getMessage());
+    }
+  }
+
+  /**
+   * Decides without I/O.
+   *
+   * @param reports by instance
+   */
+  AccessCheck(MoveSnapshot snapshot, Map<String, LoginReport> reports) {
+    this.snapshot = snapshot;
+    if (snapshot.instances().stream().anyMatch(ProxyInstance.Description::mapsLogins)) {
+      checkMapped(reports);
+    } else {
+      checkPassedThrough();
+    }
+    if (snapshot.source().scramUsers().isEmpty()) {
+      warnings.add("Not verified: the source's SCRAM users, which it does not list.");
+    }
+  }
+
+  public List<String> refusals() {
+    return List.copyOf(refusals);
+  }
+
+  List<String> warnings() {
+    return List.copyOf(warnings);
+  }
+
+  /** Returns what each login may do on the target. */
+  List<String> logins() {
+    return List.copyOf(logins);
+  }
+
+  private void checkMapped(Map<String, LoginReport> reports) {
+    var unchanged = new TreeSet<String>();
+    for (var instance : snapshot.instances()) {
+      var report = reports.get(instance.name());
+      if (report == null || (report.logins().isEmpty() && report.refusals().isEmpty())) {
+        report =
+            LoginReport.refused(
+                "It has tried no logins. Give all instances the same configuration.");
+      }
+      report.refusals().forEach(it -> refusals.add("Instance " + instance.name() + ": " + it));
+      warnings.addAll(report.warnings());
+      for (var login : report.logins()) {
+        logins.add(
+            "%s has %d of the %d permissions that its clients need."
+                .formatted(login.name(), login.granted(), login.needed()));
+      }
+      report.logins().stream()
+          .filter(LoginReport.Login::samePrincipal)
+          .forEach(it -> unchanged.add(it.name()));
+    }
+    if (!unchanged.isEmpty()) {
+      compareAcls(unchanged, acl -> isFor(acl, unchanged));
+    }
+    warnings.add(
+        "Not verified on the target: quotas, and a renamed login's access to the cluster itself, to groups' settings, and to topics, groups and transactional IDs that do not exist yet.");
+  }
+
+  private void checkPassedThrough() {
+    var users = new TreeSet<String>();
+    snapshot.instances().forEach(instance -> users.addAll(instance.users()));
+    var onTarget = snapshot.target().scramUsers();
+    for (var user : users) {
+      for (var mechanism :
+          snapshot.source().scramUsers().orElse(Map.of()).getOrDefault(user, Set.of())) {
+        if (onTarget.isEmpty()) {
+          refusals.add(
+              "User %s is connected, but the target does not list its SCRAM users. Add logins to switchover.to, which can be tried."
+                  .formatted(user));
+        } else if (!onTarget.get().getOrDefault(user, Set.of()).contains(mechanism)) {
+          refusals.add(
+              "User %s is connected, but has no %s credential on the target. Create it with the same password."
+                  .formatted(user, mechanism.mechanismName()));
+        }
+      }
+    }
+    compareAcls(users, _ -> true);
+    warnings.add(
+        "Not verified on the target: passwords, users other than the connected SCRAM users (such as those of PLAIN and OAuth), and quotas.");
+  }
+
+  private void compareAcls(Set<String> users, Predicate<AclBinding> selected) {
+    var source = snapshot.source().acls();
+    var target = snapshot.target().acls();
+    if (source.isEmpty() || target.isEmpty()) {
+      warnings.add(
+          "Not verified: the ACLs, which the %s does not list."
+              .formatted(source.isEmpty() ? "source" : "target"));
+      return;
+    }
+    source.get().stream()
+        .filter(
+            acl ->
+                selected.test(acl)
+                    && applies(acl, snapshot.scope(), users)
+                    && !target.get().contains(acl))
+        .sorted(Comparator.comparing(AclBinding::toString))
+        .forEach(
+            acl ->
+                refusals.add(
+                    "The target lacks the ACL %s %s for %s from host %s on %s %s %s. Create it there."
+                        .formatted(
+                            acl.entry().permissionType(),
+                            acl.entry().operation(),
+                            acl.entry().principal(),
+                            acl.entry().host(),
+                            acl.pattern().patternType(),
+                            acl.pattern().resourceType(),
+                            acl.pattern().name())));
+  }
+
+  /** The ACLs of the cluster itself are also those of its brokers and operators. */
+  private static boolean applies(AclBinding acl, MoveScope scope, Set<String> users) {
+    var name = acl.pattern().name();
+    return switch (acl.pattern().resourceType()) {
+      case TOPIC, GROUP, TRANSACTIONAL_ID ->
+          scope.covers(name)
+              || (acl.pattern().patternType() == PatternType.PREFIXED
+                  ? scope.prefix().startsWith(name)
+                  : name.equals("*"));
+      default -> isFor(acl, users);
+    };
+  }
+
+  private static boolean isFor(AclBinding acl, Set<String> users) {
+    return users.contains(acl.entry().principal().replaceFirst("^User:", ""))
+        || acl.entry().principal().equals("User:*");
+  }
+}

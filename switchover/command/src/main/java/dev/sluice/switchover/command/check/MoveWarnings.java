@@ -1,0 +1,151 @@
+package dev.sluice.switchover.command.check;
+
+import dev.sluice.switchover.command.compare.LogCursor;
+import dev.sluice.switchover.protocol.ControlRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
+
+/** Finds what the operator should know about a move, although it does not prevent it. No I/O. */
+final class MoveWarnings {
+
+  private MoveWarnings() {}
+
+  /** Returns the warnings, with those about applications first. */
+  static List<String> of(MoveSnapshot snapshot, Map<TopicPartition, LogCursor> logs) {
+    var warnings = new ArrayList<String>();
+    addGroups(snapshot, warnings);
+    addTopics(snapshot, warnings);
+    var shifts = new TreeMap<String, Long>();
+    logs.forEach(
+        (partition, log) -> {
+          if (log.problem().isEmpty() && log.isShifted()) {
+            shifts.merge(partition.topic(), log.shift(), Math::max);
+          }
+        });
+    shifts.forEach(
+        (topic, shift) ->
+            warnings.add(
+                "Topic %s has gaps. A consumer that does not resume from its group's commit goes back by up to %d records in a partition."
+                    .formatted(topic, shift)));
+    addSettings(snapshot, warnings);
+    addWriters(snapshot, warnings);
+    return warnings;
+  }
+
+  private static void addGroups(MoveSnapshot snapshot, List<String> warnings) {
+    var source = snapshot.source();
+    var running = new ArrayList<String>();
+    new TreeMap<>(source.groups())
+        .forEach(
+            (name, group) -> {
+              if (!group.active() || (group.assigned().isEmpty() && group.offsets().isEmpty())) {
+                return;
+              }
+              if (source.topology().topics().keySet().stream()
+                  .anyMatch(topic -> isStreamsTopic(name, topic))) {
+                warnings.add(
+                    "Kafka Streams application %s processes its uncommitted records again after the move, so its counts and sums can stay too high. To avoid that, stop it for the move."
+                        .formatted(name));
+              } else {
+                running.add(name);
+              }
+            });
+    if (!running.isEmpty()) {
+      warnings.add(
+          "These groups process their uncommitted records again after the move, as after a crash: %s. If that matters to one, stop it for the move."
+              .formatted(String.join(", ", running)));
+    }
+  }
+
+  private static boolean isStreamsTopic(String application, String topic) {
+    return topic.startsWith(application + "-")
+        && (topic.endsWith("-changelog") || topic.endsWith("-repartition"));
+  }
+
+  private static void addTopics(MoveSnapshot snapshot, List<String> warnings) {
+    var topics = snapshot.topics();
+    var scope = snapshot.scope();
+    var extra = new TreeSet<>(topics.extraTopics());
+    if (!topics.leftovers().isEmpty()) {
+      warnings.add(
+          "The target still has %d fenced topics that these clients have left in an earlier move. 'run' asks before it deletes them. It copies the current ones, unless they are excluded."
+              .formatted(topics.leftovers().size()));
+    }
+    for (var topic : topics.source().topics().keySet()) {
+      if (topic.startsWith(scope.prefix())
+          && !scope.moves(topic)
+          && !Topic.isInternal(topic)
+          && !topic.startsWith(ControlRecord.TOPIC_PREFIX)) {
+        warnings.add(
+            "Topic %s stays on the source, because %s. After the move, its clients %s."
+                .formatted(
+                    topic,
+                    scope.covers(topic) ? "it is excluded" : "its name marks it as internal",
+                    extra.remove(topic)
+                            || (!scope.covers(topic) && topics.target().topics().containsKey(topic))
+                        ? "get the target's topic of that name, with other records and offsets"
+                        : "get UNKNOWN_TOPIC_OR_PARTITION, or an empty topic if the target creates topics automatically"));
+      }
+    }
+    for (var topic : extra) {
+      warnings.add(
+          "Topic %s exists only on the target, where clients can read it.".formatted(topic));
+    }
+  }
+
+  private static void addSettings(MoveSnapshot snapshot, List<String> warnings) {
+    snapshot
+        .source()
+        .settings()
+        .forEach(
+            (topic, settings) -> {
+              var keys =
+                  snapshot
+                      .ownSettingsOf(topic)
+                      .map(
+                          own ->
+                              settings.findOverridesMissingIn(
+                                  snapshot.target().settingsOf(topic), own))
+                      .orElse(List.of());
+              for (var key : keys) {
+                warnings.add(
+                    "Topic %s has %s=%s on the source, but will have another value on the target. To keep it, set it there after the move."
+                        .formatted(topic, key, settings.get(key)));
+              }
+            });
+  }
+
+  private static void addWriters(MoveSnapshot snapshot, List<String> warnings) {
+    var controlTopic = snapshot.scope().controlTopic();
+    var writers =
+        snapshot.target().acls().orElse(Set.of()).stream()
+            .filter(acl -> allowsWriting(acl, controlTopic))
+            .map(acl -> acl.entry().principal())
+            .collect(Collectors.toCollection(TreeSet::new));
+    if (writers.size() > 1 || writers.contains("User:*")) {
+      warnings.add(
+          "%s may write to topic %s on the target, and so move the clients. Only this command's principal needs that."
+              .formatted(String.join(", ", writers), controlTopic));
+    }
+  }
+
+  private static boolean allowsWriting(AclBinding acl, String topic) {
+    return acl.entry().permissionType() == AclPermissionType.ALLOW
+        && Set.of(AclOperation.WRITE, AclOperation.ALL).contains(acl.entry().operation())
+        && new ResourcePatternFilter(ResourceType.TOPIC, topic, PatternType.MATCH)
+            .matches(acl.pattern());
+  }
+}

@@ -1,0 +1,521 @@
+package dev.sluice.switchover.command.check;
+
+
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.switchover.command.check.GroupOffsets.Group;
+import dev.sluice.switchover.command.client.ConnectMirror;
+import dev.sluice.switchover.command.client.ProxyInstance.SwitchoverStatus;
+import dev.sluice.switchover.command.client.TopicPatterns;
+import dev.sluice.switchover.command.client.TopicSettings;
+import dev.sluice.switchover.command.client.Topology;
+import dev.sluice.switchover.command.compare.LogComparison.Bounds;
+import dev.sluice.switchover.command.compare.LogCursor;
+import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.FenceLog;
+import dev.sluice.switchover.protocol.map.ProducerTable;
+import dev.sluice.switchover.protocol.map.SwitchoverMap;
+import dev.sluice.switchover.protocol.map.TranslatedApis;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.NodeApiVersions;
+import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.helpers.MessageFormatter;
+
+/**
+ * Decides why a switchover must not start. Each refusal names its object and the remedy. No I/O.
+ */
+public final class Refusals {
+
+  /** The source's brokers can still hand out the rest of their blocks. */
+  static final long PRODUCER_ID_BLOCK = 1_000;
+
+  /** MirrorMaker renames these, or skips them as internal. */
+  private static final Pattern UNCOPYABLE =
+      Pattern.compile("\\..*|.*heartbeats|mm2.*\\.internal|.*\\.checkpoints\\.internal");
+
+  private static final Set<TransactionState> ENDED =
+      Set.of(
+          TransactionState.EMPTY,
+          TransactionState.COMPLETE_COMMIT,
+          TransactionState.COMPLETE_ABORT);
+
+  private final Set<String> found = new LinkedHashSet<>();
+
+  private Refusals() {}
+
+  /** Checks what must hold before anything is changed on the target. */
+  public static List<String> ofCopy(MoveSnapshot snapshot) {
+    var refusals = new Refusals();
+    refusals.found.addAll(snapshot.obstacles());
+    refusals.checkInstances(snapshot);
+    refusals.checkFenceLogs(snapshot);
+    refusals.checkTopics(snapshot);
+    refusals.refuseIf(
+        snapshot.mirror().filter(mirror -> !mirror.id().equals(snapshot.mirrorId())).isPresent(),
+        "The connector in mirror.connector is not this switchover's mirror. Choose another name, or delete it if its own move has ended.");
+    return List.copyOf(refusals.found);
+  }
+
+  /** Checks what else must hold when the clients move, except for the records. */
+  public static List<String> ofMove(MoveSnapshot snapshot, MoveOptions options) {
+    var refusals = new Refusals();
+    snapshot.mirror().flatMap(ConnectMirror.Status::failure).ifPresent(refusals.found::add);
+    refusals.checkPartitions(snapshot);
+    refusals.checkProducers(snapshot, options);
+    refusals.refuseIf(
+        snapshot.hiddenTopics().isEmpty(),
+        "The source offers neither DescribeLogDirs nor ListConfigResources, so a topic that is hidden from the command's principal would stay behind unnoticed. Grant it Describe and DescribeConfigs on Cluster. ListConfigResources needs Kafka 4.1.");
+    refusals.checkApis(snapshot);
+    refusals.found.addAll(ofGroups(snapshot.source().groups(), snapshot.target().groups()));
+    return List.copyOf(refusals.found);
+  }
+
+  /** Checks that no attempt is committed or unfinished. */
+  public static List<String> ofControlLogs(ControlLog control, FenceLog fence) {
+    if (control.isCommitted()) {
+      return List.of("The virtual cluster has already moved. Run 'sluice switchover finish'.");
+    }
+    if (fence.state() == FenceLog.State.CLAIMED && !fence.attempt().equals(control.attempt())) {
+      return List.of(
+          "The virtual cluster may have moved already: the source has attempt %s, which the target's control log does not have. Check target.bootstrapServers."
+              .formatted(fence.attempt()));
+    }
+    return control.isUnfinished() || fence.isUnfinished()
+        ? List.of("An attempt is unfinished. Wait for it, or run 'sluice switchover abort'.")
+        : List.of();
+  }
+
+  /** Checks that no topic is fenced, when neither log has an attempt that would explain it. */
+  public static List<String> ofFence(Map<String, TopicSettings> source) {
+    return source.entrySet().stream()
+        .filter(topic -> topic.getValue().isFenced())
+        .map(
+            topic ->
+                "Topic %s is fenced on the source by max.message.bytes=%s, and no log of this switchover explains that. If its clients have moved to another cluster, it must stay so."
+                    .formatted(topic.getKey(), topic.getValue().get(TopicSettings.MAX_BYTES)))
+        .toList();
+  }
+
+  static boolean hasEnded(TransactionState state) {
+    return ENDED.contains(state);
+  }
+
+  /** Fails with the first refusal. */
+  public static void requireNone(List<String> refusals) throws IOException {
+    if (!refusals.isEmpty()) {
+      throw new IOException(
+          refusals.getFirst()
+              + (refusals.size() > 1 ? " (" + (refusals.size() - 1) + " more)" : ""));
+    }
+  }
+
+  private void refuseIf(boolean condition, String template, Object... arguments) {
+    if (condition) {
+      refuse(template, arguments);
+    }
+  }
+
+  /** Adds a refusal, with the arguments in place of each {@code {}}. */
+  private void refuse(String template, Object... arguments) {
+    found.add(MessageFormatter.basicArrayFormat(template, arguments));
+  }
+
+  private void checkInstances(MoveSnapshot snapshot) {
+    var sourceId = snapshot.source().topology().clusterId();
+    var prefix = snapshot.scope().prefix();
+    var targetId = snapshot.target().topology().clusterId();
+    refuseIf(
+        sourceId.equals(targetId),
+        "The source and the target are the same Kafka cluster, {}. Correct their bootstrapServers.",
+        sourceId);
+    for (var instance : snapshot.instances()) {
+      var name = instance.name();
+      var status = instance.switchover();
+      if (status.filter(SwitchoverStatus::hasMoved).isPresent()) {
+        refuse(
+            "The virtual cluster on instance {} has already moved. Run 'sluice switchover finish' for that move, and change targetCluster as it says.",
+            name);
+        continue;
+      }
+      refuseIf(
+          !instance.identity().prefix().equals(prefix)
+              || !instance.identity().map().equals(snapshot.scope().previousMap()),
+          "Instance {} has another topic prefix or map than the first. Give all instances the same configuration.",
+          name);
+      instance
+          .clusterId()
+          .ifPresent(
+              id ->
+                  refuseIf(
+                      !id.equals(sourceId),
+                      "Instance {} serves Kafka cluster {}, but the source is {}. Correct source.bootstrapServers.",
+                      name,
+                      id,
+                      sourceId));
+      instance
+          .neighbors()
+          .forEach(
+              (neighbor, other) ->
+                  refuseIf(
+                      other.startsWith(prefix) || prefix.startsWith(other),
+                      "Virtual cluster {} on instance {} uses the same topics, and would stay on the fenced source. Drain it for good, or give the two separate TopicPrefix filters.",
+                      neighbor,
+                      name));
+      if (status.isEmpty()) {
+        refuse(
+            "Instance {} has no 'switchover' in the virtual cluster's configuration. Add it, and reload.",
+            name);
+      } else if (status.get().error() != null) {
+        refuse(
+            "Instance {} cannot follow the switchover. {}",
+            name,
+            String.valueOf(status.get().error()));
+      } else {
+        refuseIf(
+            !targetId.equals(status.get().targetClusterId()),
+            "Instance {} has another Kafka cluster in switchover.to than the target, {}. Correct one of them.",
+            name,
+            targetId);
+      }
+    }
+  }
+
+  private void checkFenceLogs(MoveSnapshot snapshot) {
+    var prefix = snapshot.scope().prefix();
+    refuseIf(
+        snapshot.sourceLog().isReceiving(),
+        "The source is the target of a switchover that has not ended. Complete that with its 'run'.");
+    snapshot
+        .targetLogs()
+        .forEach(
+            (other, log) -> {
+              boolean own = other.equals(prefix);
+              boolean usable =
+                  own
+                      ? isFreeFor(snapshot.virtualCluster(), log)
+                      : !prefix.startsWith(other)
+                          || !(log.isUnfinished() || log.state() == FenceLog.State.RETURNING);
+              refuseIf(
+                  !usable,
+                  "The target's topics with the prefix '{}' belong to another switchover, of virtual cluster {}, according to its topic {}. Check target.bootstrapServers.",
+                  other,
+                  String.join(" or ", log.virtualClusters()),
+                  FenceLog.TOPIC);
+            });
+    var topics = snapshot.topics();
+    for (var topic : TopicInventory.findFenced(snapshot.targetLog(), topics.target()).keySet()) {
+      refuseIf(
+          !topics.leftovers().containsKey(topic),
+          "Topic {} on the target was fenced by a switchover that these clients have not made, so it may be the only copy of its records. Check target.bootstrapServers.",
+          topic);
+    }
+    for (var topic : snapshot.changedLeftovers()) {
+      refuse(
+          "Topic {} was left on the target by an earlier move, but has been unfenced since, so it may have records that are nowhere else. Save those, and delete it there yourself.",
+          topic);
+    }
+  }
+
+  private static boolean isFreeFor(String virtualCluster, FenceLog log) {
+    return switch (log.state()) {
+      case EMPTY, CLAIMED -> true;
+      case OPEN -> log.map().isEmpty();
+      case INCOMING, RETURNING -> log.virtualClusters().contains(virtualCluster);
+      case FENCED, REOPENING, DAMAGED -> false;
+    };
+  }
+
+  private void checkTopics(MoveSnapshot snapshot) {
+    var source = snapshot.source().topology();
+    var scope = snapshot.scope();
+    var copies = snapshot.topics().preparation().copies();
+    for (var topic : snapshot.hiddenTopics().orElse(Set.of())) {
+      refuse(
+          "Topic {} is hidden on the source. Grant the command's principal Describe, DescribeConfigs, AlterConfigs and Read on it.",
+          topic);
+    }
+    found.addAll(ofFence(snapshot.source().settings()));
+    refuseIf(
+        source.topics().isEmpty(),
+        "The source has no topic to move with the prefix '{}'. Change targetCluster with a reload instead.",
+        scope.prefix());
+    for (var topic : snapshot.topics().staleCopies().keySet()) {
+      refuseIf(
+          !requireNonNull(copies.get(topic)).created(),
+          "Topic {} was deleted or excluded, but the target still has what the mirror has copied. The switchover has not created that topic, so delete it there yourself if nothing else uses it.",
+          topic);
+    }
+    // A whole cluster's target can have topics of its own.
+    for (var topic : snapshot.topics().extraTopics()) {
+      refuseIf(
+          copies.containsKey(topic) || (!scope.prefix().isEmpty() && scope.moves(topic)),
+          "Topic {} exists only on the target, where clients could read it. Find out what uses it there.",
+          topic);
+    }
+    for (var topic : source.topics().keySet()) {
+      refuseIf(
+          UNCOPYABLE.matcher(topic).matches(),
+          "Topic {} cannot move, because MirrorMaker renames or skips topics with such a name. Add it to excludedTopics.",
+          topic);
+      // A topic with the settings for copying was prepared before its control log was deleted.
+      refuseIf(
+          !copies.containsKey(topic)
+              && !snapshot.isUnusedOnTarget(topic)
+              && !snapshot.target().settingsOf(topic).isCopying(),
+          "Topic {} had records on the target before this switchover, so it is not its copy. Find out what uses it there, such as a Connect worker or an earlier mirror, and give that another topic. With excludedTopics, clients would get the target's records instead of the source's.",
+          topic);
+      int copied = snapshot.target().topology().partitionCount(topic);
+      refuseIf(
+          copied > source.partitionCount(topic),
+          "Topic {} has {} partitions on the source and {} on the target. If nothing else uses it there, delete it on the target.",
+          topic,
+          source.partitionCount(topic),
+          copied);
+    }
+  }
+
+  private void checkPartitions(MoveSnapshot snapshot) {
+    var source = snapshot.source();
+    var target = snapshot.target();
+    for (var partition : source.topology().partitions()) {
+      boolean onSource = source.unavailable().contains(partition);
+      refuseIf(
+          onSource || target.unavailable().contains(partition),
+          "Partition {} is offline, under-replicated or being reassigned on the {}. Wait until that has ended.",
+          partition,
+          onSource ? "source" : "target");
+    }
+  }
+
+  private void checkProducers(MoveSnapshot snapshot, MoveOptions options) {
+    new TreeMap<>(snapshot.transactions())
+        .forEach(
+            (id, transaction) -> {
+              refuseIf(
+                  !hasEnded(transaction.state()),
+                  "Transactional ID {} has an open transaction. Let its application complete it, and then stop that.",
+                  id);
+              refuseIf(
+                  options.stoppedTransactionalIds().stream().noneMatch(id::startsWith),
+                  "Transactional ID {} would fail after the move if its producer is running. Stop it for the move, and add the ID or a prefix of it to stoppedTransactionalIds.",
+                  id);
+              refuseIf(
+                  snapshot.openOnTarget().contains(id),
+                  "Transactional ID {} has an open transaction on the target, which the move would abort. Find out what uses it there.",
+                  id);
+            });
+    int entries = snapshot.source().producers().values().stream().mapToInt(List::size).sum();
+    found.addAll(ofProducerCount(entries));
+    long used = snapshot.source().producerIds().getMax();
+
+    snapshot
+        .target()
+        .producers()
+        .forEach(
+            (partition, producers) ->
+                refuseIf(
+                    producers.stream()
+                        .anyMatch(producer -> producer.producerId() <= used + PRODUCER_ID_BLOCK),
+                    "Topic {} was written to on the target with a producer ID that a client may have too, which loses records. Stop any producer there other than the mirror. Then wait for the target's producer.id.expiration.ms, or use 'sluice switchover recopy'.",
+                    partition.topic()));
+  }
+
+  public static List<String> ofProducerCount(int entries) {
+    return entries <= ProducerTable.MAX_ENTRIES
+        ? List.of()
+        : List.of(
+            "The source's partitions remember %,d producers, and the retries of only %,d can be recognized. Lower its producer.id.expiration.ms, but not below the producers' delivery.timeout.ms."
+                .formatted(entries, ProducerTable.MAX_ENTRIES));
+  }
+
+  private void checkApis(MoveSnapshot snapshot) {
+    var brokers = snapshot.target().apiVersions();
+    for (var instance : snapshot.instances()) {
+      for (var use : instance.switchover().map(SwitchoverStatus::apisInUse).orElse(List.of())) {
+        boolean sasl =
+            use.apiKey() == ApiKeys.SASL_HANDSHAKE.id
+                || use.apiKey() == ApiKeys.SASL_AUTHENTICATE.id;
+        // Every broker answers ApiVersions, whatever its version. With logins, the proxy answers
+        // SASL.
+        if (use.apiKey() != ApiKeys.API_VERSIONS.id && !(sasl && instance.mapsLogins())) {
+          Optional<ApiKeys> api =
+              ApiKeys.hasId(use.apiKey())
+                  ? Optional.of(ApiKeys.forId(use.apiKey()))
+                  : Optional.empty();
+          boolean translated =
+              api.filter(key -> TranslatedApis.contains(key, use.version())).isPresent();
+          refuseIf(
+              !translated
+                  || !brokers.stream()
+                      .allMatch(broker -> supports(broker, api.orElseThrow(), use.version())),
+              "Client {} has used version {} of {}, which the {}. Stop or change the client, and then restart instance {} so that it forgets this.",
+              use.clientId(),
+              use.version(),
+              api.map(key -> key.name).orElse("API " + use.apiKey()),
+              translated ? "target does not support" : "map cannot translate",
+              instance.name());
+        }
+      }
+    }
+    boolean newProtocol =
+        brokers.stream()
+            .allMatch(
+                broker -> broker.finalizedFeatures().getOrDefault("group.version", (short) 0) > 0);
+    snapshot
+        .source()
+        .groups()
+        .forEach(
+            (name, group) ->
+                refuseIf(
+                    group.type() == GroupType.CONSUMER && group.active() && !newProtocol,
+                    "Group {} uses the consumer protocol, which is not enabled on the target. Upgrade the feature group.version there.",
+                    name));
+  }
+
+  private static boolean supports(NodeApiVersions broker, ApiKeys api, short version) {
+    var range = broker.apiVersion(api);
+    return range != null && version >= range.minVersion() && version <= range.maxVersion();
+  }
+
+  /** Checks the groups, which is repeated during the pause. */
+  static List<String> ofGroups(Map<String, Group> source, Map<String, Group> target) {
+    var refusals = new Refusals();
+    source.forEach(
+        (name, group) -> {
+          refusals.refuseIf(
+              group.type() == GroupType.SHARE || group.type() == GroupType.STREAMS,
+              "Group {} is a {} group, whose state cannot be copied. Stop its members and delete it.",
+              name,
+              group.type());
+          var copy = target.get(name);
+          // An offset on the target is from when the partition was empty, or from the operator.
+          group.assigned().stream()
+              .filter(
+                  it ->
+                      !group.offsets().containsKey(it)
+                          && (copy == null || !copy.offsets().containsKey(it)))
+              .min(Comparator.comparing(TopicPartition::toString))
+              .ifPresent(
+                  partition ->
+                      refusals.refuse(
+                          "Group {} has no committed offset for its partition {}, so it would reset and could skip records. Let it commit there, or say where it resumes: once the topic is copied, set its offset on the target with 'kafka-consumer-groups.sh --reset-offsets'.",
+                          name,
+                          partition));
+        });
+    target.forEach(
+        (name, copy) -> {
+          var group = source.get(name);
+          refusals.refuseIf(
+              copy.active() && group != null,
+              "Group {} has members on the target, which the move would merge with the source's. Stop them, or give them another group.id. Those that a move has taken away expire with their session timeout.",
+              name);
+          if (!copy.active()) {
+            copy.offsets().keySet().stream()
+                .filter(
+                    it ->
+                        group == null
+                            || !(group.offsets().containsKey(it) || group.assigned().contains(it)))
+                .min(Comparator.comparing(TopicPartition::toString))
+                .ifPresent(
+                    partition ->
+                        refusals.refuse(
+                            "Group {} has an offset for {} only on the target, where a consumer would start from it. Delete it with 'kafka-consumer-groups.sh --delete-offsets'.",
+                            name,
+                            partition));
+          }
+        });
+    return List.copyOf(refusals.found);
+  }
+
+  /** Checks the comparison, which continues during the pause. */
+  public static List<String> ofLogs(
+      Map<TopicPartition, LogCursor> logs, TopicPatterns acceptedGaps) {
+    var refusals = new Refusals();
+    logs.forEach(
+        (partition, log) -> {
+          log.problem().ifPresent(refusals.found::add);
+          if (log.problem().isEmpty()
+              && log.isShifted()
+              && !acceptedGaps.matches(partition.topic())) {
+            refusals.found.add(ofGaps(partition.topic()));
+          }
+        });
+    return List.copyOf(refusals.found);
+  }
+
+  static String ofGaps(String topic) {
+    return "Topic %s has gaps on the source, from compaction or transactions, so the records before them get other offsets. Groups resume exactly, but a consumer that keeps its own position reads some records again. To accept that, add it to acceptGaps."
+        .formatted(topic);
+  }
+
+  /** Checks that the target still has the source's first records. */
+  public static List<String> ofStarts(Map<TopicPartition, Bounds> bounds) {
+    var refusals = new Refusals();
+    bounds.forEach(
+        (partition, logs) ->
+            refusals.refuseIf(
+                logs.target().start() > logs.first(),
+                "Partition {} lacks the source's records from offset {} on the target, which has deleted them. {}",
+                partition,
+                logs.source().start(),
+                LogCursor.copyAgain(partition)));
+    return List.copyOf(refusals.found);
+  }
+
+  /** Checks that both logs end where the comparison did. */
+  public static List<String> ofEnds(
+      Map<TopicPartition, Bounds> bounds, Map<TopicPartition, LogCursor> logs) {
+    var refusals = new Refusals();
+    bounds.forEach(
+        (partition, ends) ->
+            refusals.refuseIf(
+                !requireNonNull(logs.get(partition))
+                    .position()
+                    .equals(new LogCursor.Offsets(ends.source().end(), ends.target().end())),
+                "Partition {} was written to during the pause. Stop the producers that bypass the listed instances, on both clusters.",
+                partition));
+    return List.copyOf(refusals.found);
+  }
+
+  /** Checks that the map describes the topics that move, which is repeated behind the fence. */
+  public static List<String> ofTopology(Topology source, Topology target, SwitchoverMap map) {
+    var refusals = new Refusals();
+    Stream.concat(source.topics().keySet().stream(), map.topics().keySet().stream())
+        .forEach(
+            name -> {
+              var mapped = map.topics().get(name);
+              refusals.refuseIf(
+                  mapped == null
+                      || !matches(source.topics().get(name), mapped.sourceId(), mapped)
+                      || !matches(target.topics().get(name), mapped.targetId(), mapped),
+                  "Topic {} was created, deleted or given more partitions meanwhile.",
+                  name);
+            });
+    refusals.refuseIf(
+        source.maxLeaderEpoch() >= map.epochShift(),
+        "A leader epoch of the source has reached the map's shift of {}. Try again.",
+        map.epochShift());
+    return List.copyOf(refusals.found);
+  }
+
+  private static boolean matches(
+      Topology.@Nullable Topic topic, Uuid id, SwitchoverMap.Topic mapped) {
+    return topic != null
+        && topic.id().equals(id)
+        && topic.partitions().size() == mapped.deltas().size();
+  }
+}

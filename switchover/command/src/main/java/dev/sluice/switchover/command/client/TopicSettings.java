@@ -1,0 +1,201 @@
+package dev.sluice.switchover.command.client;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.record.TimestampType;
+
+/**
+ * The configuration of a topic.
+ *
+ * @param values the effective values
+ * @param overridden the keys that are set on the topic itself
+ */
+public record TopicSettings(Map<String, String> values, Set<String> overridden) {
+
+  public static final String MAX_BYTES = TopicConfig.MAX_MESSAGE_BYTES_CONFIG;
+  public static final String TIMESTAMP_TYPE = TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG;
+  public static final String CREATE_TIME = TimestampType.CREATE_TIME.name;
+  public static final String LOG_APPEND_TIME = TimestampType.LOG_APPEND_TIME.name;
+
+  /**
+   * The values of {@code max.message.bytes} that a fence sets in turn; no batch is that small. A
+   * broker reports a value before its logs apply it, but applies one change before it reports the
+   * next. So it rejects writes once it reports the second.
+   */
+  public static final List<String> FENCES = List.of("1", "0");
+
+  private static final String CLEANUP = TopicConfig.CLEANUP_POLICY_CONFIG;
+
+  private static final String UNCLEAN = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
+
+  /**
+   * What a copy has until the commit. It then accepts every record that the source has accepted,
+   * although the mirror compresses it anew, and it deletes none, so nothing excuses a missing one.
+   */
+  public static final Map<String, String> COPYING =
+      Map.of(
+          CLEANUP,
+          TopicConfig.CLEANUP_POLICY_DELETE,
+          TopicConfig.RETENTION_MS_CONFIG,
+          "-1",
+          TopicConfig.RETENTION_BYTES_CONFIG,
+          "-1",
+          MAX_BYTES,
+          Integer.toString(100 << 20),
+          TIMESTAMP_TYPE,
+          CREATE_TIME,
+          TopicConfig.MESSAGE_TIMESTAMP_BEFORE_MAX_MS_CONFIG,
+          Long.toString(Long.MAX_VALUE),
+          TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG,
+          Long.toString(Long.MAX_VALUE));
+
+  /** The target keeps its own value of these, unless the source's is safer. */
+  private static final List<String> DURABILITY =
+      List.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, UNCLEAN);
+
+  /** With a weaker value, the target would lose records that the source keeps. */
+  private static final List<String> LOWER_BOUNDS =
+      List.of(
+          TopicConfig.DELETE_RETENTION_MS_CONFIG,
+          TopicConfig.MIN_COMPACTION_LAG_MS_CONFIG,
+          TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
+          UNCLEAN);
+
+  /** These name the source's brokers, or were removed in Kafka 4.0. */
+  private static final Pattern NOT_COPIED =
+      Pattern.compile(
+          ".*\\.throttled\\.replicas|message\\.(format\\.version|downconversion\\.enable|timestamp\\.difference\\.max\\.ms)");
+
+  public String get(String key) {
+    return values.getOrDefault(key, "");
+  }
+
+  public Optional<String> override(String key) {
+    return overridden.contains(key) ? Optional.of(get(key)) : Optional.empty();
+  }
+
+  public boolean isFenced() {
+    return FENCES.contains(get(MAX_BYTES));
+  }
+
+  public boolean isCompacted() {
+    return get(CLEANUP).contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+  }
+
+  /** Returns whether this copy has the settings for copying. */
+  public boolean isCopying() {
+    return COPYING.keySet().stream().allMatch(this::isCopying);
+  }
+
+  public boolean isCopying(String key) {
+    return override(key).equals(Optional.ofNullable(COPYING.get(key)));
+  }
+
+  /** Returns the overrides that this topic's copy is created with. */
+  public Map<String, String> forTarget() {
+    var copy = new TreeMap<>(values);
+    copy.keySet().retainAll(overridden);
+    copy.keySet().removeAll(DURABILITY);
+    copy.keySet().removeIf(NOT_COPIED.asMatchPredicate());
+    return copy;
+  }
+
+  /**
+   * Returns this copy's own values of the settings for copying.
+   *
+   * @param earlier what was returned before they were last applied
+   */
+  public TopicSettings remember(Optional<TopicSettings> earlier) {
+    var own = new TreeMap<String, String>();
+    var set = new TreeSet<String>();
+    for (var key : COPYING.keySet()) {
+      var known = earlier.isPresent() && isCopying(key) ? earlier.get() : this;
+      own.put(key, known.get(key));
+      if (known.override(key).isPresent()) {
+        set.add(key);
+      }
+    }
+    return new TopicSettings(own, set);
+  }
+
+  /**
+   * Returns the overrides that replace the settings for copying in this topic's copy: its own,
+   * except where the source keeps or accepts more.
+   *
+   * @param own see {@link #remember}
+   */
+  public Map<String, String> afterMove(TopicSettings own) {
+    var overrides = new TreeMap<String, String>();
+    for (var key : COPYING.keySet()) {
+      boolean suitable =
+          switch (key) {
+            case CLEANUP -> policies().equals(own.policies());
+            case TIMESTAMP_TYPE -> get(key).equals(CREATE_TIME) && own.get(key).equals(CREATE_TIME);
+            default -> own.strength(key) >= strength(key);
+          };
+      (suitable ? own.override(key) : Optional.of(get(key)))
+          .ifPresent(value -> overrides.put(key, value));
+    }
+    return overrides;
+  }
+
+  /** Returns the changes that prepare this topic's copy for the mirror. */
+  public Map<String, Optional<String>> startCopying(TopicSettings copy) {
+    var changes = new TreeMap<String, Optional<String>>();
+    COPYING.forEach((key, value) -> changes.put(key, Optional.of(value)));
+    changes.keySet().removeIf(copy::isCopying);
+    findLackingIn(copy).forEach(key -> changes.put(key, Optional.of(get(key))));
+    return changes;
+  }
+
+  /**
+   * Returns the changes that remove the settings for copying from this copy.
+   *
+   * @param overrides see {@link #afterMove}
+   */
+  public Map<String, Optional<String>> endCopying(Map<String, String> overrides) {
+    var changes = new TreeMap<String, Optional<String>>();
+    COPYING.keySet().stream()
+        .filter(this::isCopying)
+        .forEach(key -> changes.put(key, Optional.ofNullable(overrides.get(key))));
+    return changes;
+  }
+
+  /** Returns the other important keys for which the copy of this topic has a weaker value. */
+  public List<String> findLackingIn(TopicSettings target) {
+    return LOWER_BOUNDS.stream().filter(key -> target.strength(key) < strength(key)).toList();
+  }
+
+  /**
+   * Returns the keys that are set on this topic, and will have another value in its copy.
+   *
+   * @param own see {@link #remember}
+   */
+  public List<String> findOverridesMissingIn(TopicSettings target, TopicSettings own) {
+    var later = new HashMap<>(target.values);
+    later.putAll(own.values);
+    later.putAll(afterMove(own));
+    var missing = forTarget();
+    missing.entrySet().removeIf(entry -> entry.getValue().equals(later.get(entry.getKey())));
+    return List.copyOf(missing.keySet());
+  }
+
+  private long strength(String key) {
+    if (key.equals(UNCLEAN)) {
+      return get(key).equals("false") ? 1 : 0;
+    }
+    long value = get(key).isEmpty() ? 0 : Long.parseLong(get(key));
+    return value < 0 ? Long.MAX_VALUE : value;
+  }
+
+  private Set<String> policies() {
+    return Set.copyOf(List.of(get(CLEANUP).split("\\s*,\\s*", -1)));
+  }
+}

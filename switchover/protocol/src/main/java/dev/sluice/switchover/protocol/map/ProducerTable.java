@@ -1,0 +1,238 @@
+package dev.sluice.switchover.protocol.map;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The idempotent producers' last batches on the source of a switchover. The mirror copies a batch
+ * under its own producer ID, so the target cannot recognize a retry whose first response was lost
+ * (KIP-98). This table does so in its place. Thread-safe.
+ *
+ * <p>A false match loses records. So a batch must have the same partition, producer ID and epoch,
+ * and entries expire, because sequence numbers wrap.
+ */
+public final class ProducerTable {
+
+  /** The number of batches that a broker remembers, and so the most that can be in flight. */
+  public static final int RETAINED_BATCHES = 5;
+
+  /** So many entries always fit in one record of the control log. */
+  public static final int MAX_ENTRIES = 50_000;
+
+  /** The default of {@code producer.id.expiration.ms}. */
+  public static final Duration EXPIRY = Duration.ofDays(1);
+
+  /** For a batch that was not compared. No producer can wrap its sequence numbers so quickly. */
+  static final Duration INEXACT_EXPIRY = Duration.ofMinutes(15);
+
+  /** More records than a producer can have in flight for one partition. */
+  private static final int WINDOW = 1 << 24;
+
+  public static final ProducerTable EMPTY = new ProducerTable(Instant.EPOCH, Map.of());
+
+  /** One producer's writes to one partition, whose topic is named as in the map. */
+  public record Key(String topic, int partition, long producerId) {}
+
+  /**
+   * A record batch.
+   *
+   * @param offset of its first record on the target, or -1 if that is unknown
+   */
+  public record Batch(int firstSequence, int lastSequence, long offset) {}
+
+  /**
+   * A producer's state on the fenced source.
+   *
+   * @param batches its last ones, oldest first. Those that were not compared are missing.
+   * @param ageMs for an entry of an earlier move, how long before this table's fence that one's was
+   */
+  public record Entry(int epoch, int lastSequence, List<Batch> batches, long ageMs) {
+    /** Creates an entry of the latest move. */
+    public Entry(int epoch, int lastSequence, List<Batch> batches) {
+      this(epoch, lastSequence, batches, 0);
+    }
+
+    /** A producer can have batches in flight from both before and after a move. */
+    private Entry after(Entry earlier) {
+      if (epoch != earlier.epoch
+          || batches.isEmpty()
+          || batches.getFirst().firstSequence != increment(earlier.lastSequence)) {
+        return this;
+      }
+      var all = Stream.concat(earlier.batches.stream(), batches.stream()).toList();
+      return new Entry(
+          epoch, lastSequence, all.subList(Math.max(0, all.size() - RETAINED_BATCHES), all.size()));
+    }
+  }
+
+  private record Acknowledged(int batches, int lastSequence) {}
+
+  private final Instant fencedAt;
+  private final Map<Key, Entry> entries;
+  private final Map<Key, Acknowledged> acknowledged = new ConcurrentHashMap<>();
+
+  public ProducerTable(Instant fencedAt, Map<Key, Entry> entries) {
+    this.fencedAt = fencedAt;
+    this.entries = new ConcurrentHashMap<>(entries);
+  }
+
+  /**
+   * Returns this table with the unexpired entries of the previous move's, because a retry can be
+   * late by more than one move.
+   *
+   * @param delta the measured one of an entry's partition, or empty if its topic was deleted since
+   */
+  public ProducerTable inherit(ProducerTable previous, Function<Key, OptionalLong> delta) {
+    var merged = new HashMap<>(entries);
+    long sinceMs = Math.max(0, Duration.between(previous.fencedAt, fencedAt).toMillis());
+    previous.entries.forEach(
+        (key, old) -> {
+          var shift = delta.apply(key);
+          if (shift.isPresent() && old.ageMs + sinceMs < EXPIRY.toMillis()) {
+            var batches =
+                old.batches.stream()
+                    .map(
+                        it ->
+                            new Batch(
+                                it.firstSequence,
+                                it.lastSequence,
+                                Math.max(-1, it.offset - shift.getAsLong())))
+                    .toList();
+            merged.merge(
+                key,
+                new Entry(old.epoch, old.lastSequence, batches, old.ageMs + sinceMs),
+                Entry::after);
+          }
+        });
+    return new ProducerTable(fencedAt, merged);
+  }
+
+  public int size() {
+    return entries.size();
+  }
+
+  /** Returns whether no batch can be a retry any more. */
+  public boolean isEmpty(Instant now) {
+    return entries.isEmpty() || now.isAfter(fencedAt.plus(EXPIRY));
+  }
+
+  /** Returns the source's batch that this one repeats, and that must not be appended again. */
+  public Optional<Batch> findOriginal(Key key, int epoch, int first, int last, Instant now) {
+    var entry = entries.get(key);
+    if (entry == null || entry.epoch() != epoch) {
+      return Optional.empty();
+    }
+    var since = fencedAt.minusMillis(entry.ageMs());
+    if (now.isAfter(since.plus(EXPIRY))) {
+      return Optional.empty();
+    }
+    for (var batch : entry.batches()) {
+      if (batch.firstSequence() == first && batch.lastSequence() == last) {
+        return Optional.of(batch);
+      }
+    }
+    int firstKnown =
+        entry.batches().isEmpty()
+            ? increment(entry.lastSequence())
+            : entry.batches().getFirst().firstSequence();
+    boolean uncompared =
+        entry.batches().size() < RETAINED_BATCHES
+            && isBefore(last, firstKnown)
+            && now.isBefore(since.plus(INEXACT_EXPIRY));
+    return uncompared ? Optional.of(new Batch(first, last, -1)) : Optional.empty();
+  }
+
+  /** Returns whether no earlier batch of the producer can be on its way to the target. */
+  public boolean isNext(Key key, int epoch, int first) {
+    var entry = entries.get(key);
+    return first == (entry == null || entry.epoch() != epoch ? 0 : increment(entry.lastSequence()));
+  }
+
+  /**
+   * Notes that the target has appended a batch. One is not enough to drop the entry: its response
+   * can be lost together with that of an earlier retry, which is then sent again.
+   */
+  public void onAppended(Key key, int epoch, int last) {
+    var entry = entries.get(key);
+    if (entry == null || entry.epoch() != epoch) {
+      return;
+    }
+    var known =
+        acknowledged.merge(
+            key,
+            new Acknowledged(1, last),
+            (old, _) ->
+                isBefore(old.lastSequence, last) ? new Acknowledged(old.batches + 1, last) : old);
+    if (known.batches >= RETAINED_BATCHES) {
+      entries.remove(key);
+    }
+  }
+
+  /** Compares sequence numbers, which wrap to 0 after {@link Integer#MAX_VALUE}. */
+  public static boolean isBefore(int sequence, int other) {
+    int distance = (other - sequence) & Integer.MAX_VALUE;
+    return distance > 0 && distance < WINDOW;
+  }
+
+  private static int increment(int sequence) {
+    return (sequence + 1) & Integer.MAX_VALUE;
+  }
+
+  /** Returns the time, and for each topic a line with its name and a line for each entry. */
+  public String format() {
+    var byTopic = new TreeMap<String, StringBuilder>();
+    entries.forEach(
+        (key, entry) -> {
+          var text = byTopic.computeIfAbsent(key.topic(), topic -> new StringBuilder("\n" + topic));
+          text.append("\n ").append(key.partition()).append(' ').append(key.producerId());
+          text.append(' ').append(entry.epoch()).append(' ').append(entry.lastSequence());
+          text.append(' ').append(entry.ageMs());
+          for (var batch : entry.batches()) {
+            text.append(' ').append(batch.firstSequence()).append(' ').append(batch.lastSequence());
+            text.append(' ').append(batch.offset());
+          }
+        });
+    return fencedAt.toEpochMilli() + String.join("", byTopic.values());
+  }
+
+  /**
+   * Parses the result of {@link #format}.
+   *
+   * @throws IllegalArgumentException if it is something else
+   */
+  public static ProducerTable parse(String text) {
+    var lines = text.split("\n", -1);
+    var entries = new HashMap<Key, Entry>();
+    var topic = "";
+    for (int line = 1; line < lines.length; line++) {
+      if (!lines[line].startsWith(" ")) {
+        topic = lines[line];
+        continue;
+      }
+      var fields =
+          Arrays.stream(lines[line].strip().split(" ", -1)).mapToLong(Long::parseLong).toArray();
+      if (fields.length < 5 || fields.length % 3 != 2) {
+        throw new IllegalArgumentException("a producer of topic " + topic + " is incomplete");
+      }
+      var batches = new ArrayList<Batch>();
+      for (int i = 5; i < fields.length; i += 3) {
+        batches.add(new Batch((int) fields[i], (int) fields[i + 1], fields[i + 2]));
+      }
+      entries.put(
+          new Key(topic, (int) fields[0], fields[1]),
+          new Entry((int) fields[2], (int) fields[3], List.copyOf(batches), fields[4]));
+    }
+    return new ProducerTable(Instant.ofEpochMilli(Long.parseLong(lines[0])), entries);
+  }
+}

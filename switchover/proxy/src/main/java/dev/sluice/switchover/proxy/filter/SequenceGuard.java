@@ -1,0 +1,234 @@
+package dev.sluice.switchover.proxy.filter;
+
+import dev.sluice.filter.FilterContext;
+import dev.sluice.filter.RecordsView;
+import dev.sluice.switchover.protocol.map.ProducerTable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends each batch of an idempotent producer that has moved once, and in order. The target has
+ * none of the producer's sequence numbers, so it would accept any.
+ *
+ * <ul>
+ *   <li>A batch that the source has already appended gets its response from the proxy.
+ *   <li>The batch that follows the source's last one is forwarded.
+ *   <li>Any other may have overtaken one that is on its way to the source's leader ID. Producers
+ *       retry in order, however. So until the partition has acknowledged a batch on this
+ *       connection, only retries are forwarded, and other batches get a retriable error.
+ * </ul>
+ *
+ * <p>There is one instance for each connection, with at most one entry for each mapped partition.
+ * Thread-safe.
+ */
+final class SequenceGuard {
+
+  /** How long after a move a producer may still have the source's metadata. */
+  static final Duration STALE_METADATA_AGE = Duration.ofMinutes(15);
+
+  private static final int MAGIC_INDEX = 16;
+  private static final int LAST_OFFSET_DELTA_INDEX = 23;
+  private static final int PRODUCER_ID_INDEX = 43;
+  private static final int PRODUCER_EPOCH_INDEX = 51;
+  private static final int BASE_SEQUENCE_INDEX = 53;
+  private static final int HEADER_BYTES = BASE_SEQUENCE_INDEX + Integer.BYTES;
+
+  /** A request has either the topic's ID or its name. */
+  private record Partition(Uuid topicId, String name, int index) {}
+
+  private record Header(ProducerTable.Key key, int epoch, int first, int last) {}
+
+  /**
+   * The idempotent batches of a request.
+   *
+   * @param retries the offsets of their originals, or -1
+   * @param delayed the base sequences
+   */
+  private record Batches(
+      Map<Partition, Header> forwarded,
+      Map<Partition, Long> retries,
+      Map<Partition, Integer> delayed) {}
+
+  private final boolean ordering;
+  private final Set<Partition> acknowledged = ConcurrentHashMap.newKeySet();
+
+  /** A batch up to this base sequence is a retry. */
+  private final Map<Partition, Integer> lastDelayed = new ConcurrentHashMap<>();
+
+  /**
+   * Creates a guard.
+   *
+   * @param ordering false if the connection's client cannot have the source's metadata any more
+   */
+  SequenceGuard(boolean ordering) {
+    this.ordering = ordering;
+  }
+
+  /** Returns the topic names of a request that must be verified for {@link #onRequest}. */
+  static Set<String> namesToVerify(ProduceRequestData request, ProducerTable table, Instant now) {
+    if (table.isEmpty(now)) {
+      return Set.of();
+    }
+    var names = new HashSet<String>();
+    for (var topic : request.topicData()) {
+      for (var data : topic.partitionData()) {
+        var header = topic.name().isEmpty() ? null : readHeader(topic.name(), data);
+        if (header != null && findOriginal(header, table, now).isPresent()) {
+          names.add(topic.name());
+        }
+      }
+    }
+    return names;
+  }
+
+  private static Optional<ProducerTable.Batch> findOriginal(
+      Header header, ProducerTable table, Instant now) {
+    return table.findOriginal(header.key, header.epoch, header.first, header.last, now);
+  }
+
+  /** Removes the batches that must not be appended from a request with the target's topic IDs. */
+  void onRequest(
+      FilterContext context,
+      ProduceRequestData request,
+      MapTranslator translator,
+      Map<String, Boolean> mappedNames,
+      ProducerTable table,
+      Instant now) {
+    boolean deduplicating = !table.isEmpty(now);
+    // Nothing retries a request without a response.
+    if (request.acks() == 0 || request.transactionalId() != null || !(ordering || deduplicating)) {
+      return;
+    }
+    var batches = new Batches(new HashMap<>(), new HashMap<>(), new HashMap<>());
+    for (var topic : request.topicData()) {
+      boolean verified = topic.name().isEmpty() || mappedNames.getOrDefault(topic.name(), false);
+      topic
+          .partitionData()
+          .removeIf(
+              data -> {
+                var partition = new Partition(topic.topicId(), topic.name(), data.index());
+                boolean inOrder = !ordering || acknowledged.contains(partition);
+                var name = translator.findMapped(topic.topicId(), topic.name(), data.index());
+                var header =
+                    name == null || (inOrder && !deduplicating) ? null : readHeader(name, data);
+                if (header == null) {
+                  return false;
+                }
+                var original = findOriginal(header, table, now);
+                if (verified && original.isPresent()) {
+                  batches.retries.put(partition, original.get().offset());
+                } else if (inOrder
+                    || table.isNext(header.key, header.epoch, header.first)
+                    || wasDelayed(partition, header.first)) {
+                  batches.forwarded.put(partition, header);
+                  return false;
+                } else {
+                  batches.delayed.put(partition, header.first);
+                }
+                return true;
+              });
+    }
+    context.attach(batches);
+  }
+
+  private boolean wasDelayed(Partition partition, int sequence) {
+    var last = lastDelayed.get(partition);
+    return last != null && (sequence == last || ProducerTable.isBefore(sequence, last));
+  }
+
+  /**
+   * Adds the removed batches to a response with the target's topic IDs and offsets. The state
+   * changes only here, because a request can be filtered twice.
+   */
+  void onResponse(FilterContext context, ProduceResponseData response, ProducerTable table) {
+    var batches = context.attachment(Batches.class);
+    if (batches == null) {
+      return;
+    }
+    for (var topic : response.responses()) {
+      for (var result : topic.partitionResponses()) {
+        var partition = new Partition(topic.topicId(), topic.name(), result.index());
+        var header = batches.forwarded.get(partition);
+        if (header != null && result.errorCode() == Errors.NONE.code()) {
+          acknowledged.add(partition);
+          table.onAppended(header.key, header.epoch, header.last);
+        }
+      }
+    }
+    batches.retries.forEach(
+        (partition, offset) -> {
+          var error = offset < 0 ? Errors.DUPLICATE_SEQUENCE_NUMBER : Errors.NONE;
+          addResult(response, partition).setErrorCode(error.code()).setBaseOffset(offset);
+        });
+    batches.delayed.forEach(
+        (partition, sequence) -> {
+          if (!wasDelayed(partition, sequence)) {
+            lastDelayed.put(partition, sequence);
+          }
+          // Every client retries this error, and knows that nothing was written.
+          addResult(response, partition)
+              .setErrorCode(Errors.NOT_ENOUGH_REPLICAS.code())
+              .setErrorMessage(
+                  "After a switchover, the proxy has the first batch sent again to keep it in order.")
+              .setBaseOffset(-1);
+        });
+  }
+
+  private static PartitionProduceResponse addResult(
+      ProduceResponseData response, Partition partition) {
+    var topic = response.responses().find(partition.name(), partition.topicId());
+    if (topic == null) {
+      topic = new TopicProduceResponse().setName(partition.name()).setTopicId(partition.topicId());
+      response.responses().add(topic);
+    }
+    var result = new PartitionProduceResponse().setIndex(partition.index());
+    topic.partitionResponses().add(result);
+    return result;
+  }
+
+  /** Returns null without idempotence, and for records that the broker is going to reject. */
+  private static @Nullable Header readHeader(String topic, PartitionProduceData data) {
+    ByteBuffer bytes;
+    try {
+      bytes =
+          switch (data.records()) {
+            case RecordsView view -> ByteBuffer.wrap(view.open().readNBytes(HEADER_BYTES));
+            case MemoryRecords memory -> memory.buffer().slice();
+            case null, default -> ByteBuffer.allocate(0);
+          };
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    if (bytes.remaining() < HEADER_BYTES
+        || bytes.get(MAGIC_INDEX) != RecordBatch.MAGIC_VALUE_V2
+        || bytes.getLong(PRODUCER_ID_INDEX) < 0
+        || bytes.getInt(BASE_SEQUENCE_INDEX) < 0) {
+      return null;
+    }
+    int first = bytes.getInt(BASE_SEQUENCE_INDEX);
+    return new Header(
+        new ProducerTable.Key(topic, data.index(), bytes.getLong(PRODUCER_ID_INDEX)),
+        bytes.getShort(PRODUCER_EPOCH_INDEX),
+        first,
+        (first + bytes.getInt(LAST_OFFSET_DELTA_INDEX)) & Integer.MAX_VALUE);
+  }
+}
