@@ -58,7 +58,7 @@
 
   <build>
     <plugins>
-      <!-- The switchover's filters are checked against Kafka's message specifications too. -->
+      <!-- The filters of other modules are checked against Kafka's message specifications too. -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

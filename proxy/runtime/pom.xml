@@ -33,10 +33,6 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>switchover-protocol</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
       <artifactId>protocol</artifactId>
     </dependency>
     <dependency>
@@ -207,7 +203,7 @@
 
   <build>
     <plugins>
-      <!-- The fixtures that the integration tests also use. -->
+      <!-- The fixtures that other modules also use. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
@@ -220,12 +216,19 @@
             <configuration>
               <includes>
                 <include>dev/sluice/proxy/ConfigOverrides*.class</include>
+                <include>dev/sluice/proxy/DefaultAwaitTimeoutExtension.class</include>
                 <include>dev/sluice/proxy/HostileInputs*.class</include>
                 <include>dev/sluice/proxy/KafkaFrames*.class</include>
+                <include>dev/sluice/proxy/LeakRecorder*.class</include>
+                <include>dev/sluice/proxy/ProxyFixture*.class</include>
+                <include>dev/sluice/proxy/ProxyLogCapture.class</include>
+                <include>dev/sluice/proxy/ProxyLogCapture$*.class</include>
                 <include>dev/sluice/proxy/ProxyOperations*.class</include>
                 <include>dev/sluice/proxy/ProxyTlsFixture*.class</include>
                 <include>dev/sluice/proxy/ReloadSteps*.class</include>
+                <include>dev/sluice/proxy/ScriptedFilter*.class</include>
                 <include>dev/sluice/proxy/StubBroker*.class</include>
+                <include>dev/sluice/proxy/TestLimits*.class</include>
                 <include>dev/sluice/proxy/TestSocket*.class</include>
                 <include>dev/sluice/proxy/VirtualClusterConfigs.class</include>
               </includes>

@@ -4,6 +4,7 @@ import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.upstream.BrokerHealth;
+import dev.sluice.switchover.proxy.SwitchoverSelectors;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Clock;
 import java.time.Duration;
@@ -28,7 +29,9 @@ public final class TrialStart {
             new ProxyConfig(config.network(), config.onFailure(), List.of()),
             new SimpleMeterRegistry(),
             Clock.systemUTC(),
-            (_, _, _) -> {});
+            List.of(),
+            new SwitchoverSelectors(),
+            Optional.empty());
     try {
       // A reload fails for a login that the brokers reject, whereas a new process only warns.
       var report = proxy.reload(config.virtualClusters()).toCompletableFuture().join();

@@ -19,8 +19,8 @@ public sealed interface LifecycleAction {
   record PrepareGeneration(int generation, int attempt) implements LifecycleAction {}
 
   /**
-   * Makes a prepared generation the successor of the drained one. Always completes with {@link
-   * LifecycleEvent.Prepared}, with attempt 1.
+   * Makes a prepared generation the successor of the drained one. Completes with {@link
+   * LifecycleEvent.Prepared}, with attempt 1, or with {@link LifecycleEvent.SwitchCancelled}.
    */
   record InstallGeneration(int generation) implements LifecycleAction {}
 

@@ -16,12 +16,11 @@ import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.cluster.ShutdownResult;
-import dev.sluice.proxy.cluster.SwitchoverProgress;
+import dev.sluice.proxy.cluster.UpstreamSelector;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.drain.CloseOperation;
@@ -36,8 +35,6 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.reload.ReloadQueue;
 import dev.sluice.proxy.reload.ReloadReport;
-import dev.sluice.switchover.protocol.CopyProgress;
-import dev.sluice.switchover.protocol.LoginReport;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -90,6 +87,7 @@ public final class Proxy {
       MeterRegistry registry,
       Clock clock,
       List<LifecycleListener> listeners,
+      UpstreamSelector.Factory selectors,
       Optional<TakeOverControl.State> inherited) {
     var transport = Transport.detect();
     this.workerGroup =
@@ -126,6 +124,7 @@ public final class Proxy {
             listenerContext,
             listeners,
             registries,
+            selectors,
             inherited.map(TakeOverControl.State::routing),
             inherited.map(state -> Set.copyOf(state.drained())).orElse(Set.of()),
             inherited.map(TakeOverControl.State::failingClients).orElse(Map.of()),
@@ -139,14 +138,21 @@ public final class Proxy {
   }
 
   /**
-   * Starts all virtual clusters and returns without waiting for them to serve.
+   * Starts all virtual clusters, without an {@link UpstreamSelector}, and returns without waiting
+   * for them to serve.
    *
    * @param registry the registry for the data path metrics
    * @param listener receives all lifecycle events, starting with the first
    */
   public static Proxy start(
       ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
-    return start(config, registry, clock, List.of(listener), Optional.empty());
+    return start(
+        config,
+        registry,
+        clock,
+        List.of(listener),
+        UpstreamSelector.Factory.NONE,
+        Optional.empty());
   }
 
   /**
@@ -160,8 +166,9 @@ public final class Proxy {
       MeterRegistry registry,
       Clock clock,
       List<LifecycleListener> listeners,
+      UpstreamSelector.Factory selectors,
       Optional<TakeOverControl.State> inherited) {
-    var proxy = new Proxy(config, registry, clock, listeners, inherited);
+    var proxy = new Proxy(config, registry, clock, listeners, selectors, inherited);
     var executor = proxy.controlExecutor;
     executor.execute(proxy.clusterManager::start);
     executor.scheduleAtFixedRate(
@@ -243,38 +250,15 @@ public final class Proxy {
   }
 
   /**
-   * Reads the logs of a virtual cluster's switchover now, and acts on them. Allowed in any state.
+   * Calls the selector of a virtual cluster on the control thread. Allowed in any state.
    *
-   * @return empty if the cluster does not exist. The stage is empty if it has no switchover, and
-   *     waits for the read, which can take as long as the connect timeout for each server.
+   * @return empty if the cluster does not exist. The stage fails if the proxy has shut down.
    */
-  public Optional<CompletionStage<Optional<SwitchoverProgress>>> syncSwitchover(String name) {
+  public <T> Optional<CompletionStage<T>> callSelector(
+      String name, Function<UpstreamSelector, CompletionStage<T>> call) {
     return clusterManager
         .cluster(name)
-        .map(cluster -> controlExecutor.compose(cluster::syncSwitchover));
-  }
-
-  /** See {@link DryRun#checkTargetLogins}. Returns empty if the cluster does not exist. */
-  public Optional<CompletionStage<LoginReport>> checkTargetLogins(
-      String name, LoginReport.Request request) {
-    return clusterManager
-        .cluster(name)
-        .map(
-            cluster ->
-                controlExecutor.compose(
-                    () -> new DryRun(cluster, context).checkTargetLogins(request)));
-  }
-
-  /**
-   * Keeps the progress of a switchover's copy for the status. Returns false without a switchover.
-   */
-  public boolean reportCopy(String name, CopyProgress progress) {
-    return clusterManager.cluster(name).map(cluster -> cluster.reportCopy(progress)).orElse(false);
-  }
-
-  /** Returns the committed map that a virtual cluster's clients are being served with, if any. */
-  public Optional<SwitchoverFilters.Move> servedMap(String name) {
-    return clusterManager.cluster(name).flatMap(VirtualCluster::servedMap);
+        .map(cluster -> controlExecutor.compose(() -> call.apply(cluster.selector())));
   }
 
   /** Returns the lifecycle snapshots of all virtual clusters. */

@@ -80,8 +80,7 @@ public final class ConfigOverrides {
         config.discoveryProperties(),
         config.clusterId(),
         config.source(),
-        config.switchover(),
-        config.map(),
+        config.selector(),
         authentication,
         logins);
   }

@@ -2,9 +2,7 @@ package dev.sluice.proxy;
 
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.MessageCodec;
 import dev.sluice.protocol.MetadataProbeCodec;
-import dev.sluice.switchover.protocol.FenceLog;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -13,7 +11,6 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,10 +19,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
-import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +47,7 @@ public final class StubBroker implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile CountDownLatch probeGate = new CountDownLatch(0);
   private volatile boolean hung;
-  private volatile boolean ignoresFenceLog = true;
+  private volatile byte @Nullable [] unsupportedRequest;
 
   /** Advertises itself as every node, without a cluster ID. */
   public StubBroker(Script script) {
@@ -159,9 +154,9 @@ public final class StubBroker implements AutoCloseable {
     return this;
   }
 
-  /** Passes the proxy's lookups of a switchover's fence log to the script. */
-  public StubBroker scriptFenceLog() {
-    ignoresFenceLog = false;
+  /** Closes each connection that starts with this frame, as a broker that lacks its API would. */
+  public StubBroker withUnsupportedRequest(byte[] frame) {
+    unsupportedRequest = frame.clone();
     return this;
   }
 
@@ -207,6 +202,7 @@ public final class StubBroker implements AutoCloseable {
   }
 
   private void serve(TestSocket client) throws IOException, InterruptedException {
+    var unsupported = unsupportedRequest;
     if (hung) {
       client.readToEnd();
     } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::healthRequest))) {
@@ -216,37 +212,15 @@ public final class StubBroker implements AutoCloseable {
       client.awaitData(); // Kafka leaves it to the prober to close the connection.
     } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::metadataRequest))) {
       discoveryScript.serve(client);
-    } else if (ignoresFenceLog && client.skipIfNext(fenceLogLookup())) {
-      client.close(); // As a broker before Kafka 2.8 would.
+    } else if (unsupported != null && client.skipIfNext(unsupported)) {
+      client.close();
     } else {
       connectionCount.incrementAndGet();
       script.serve(client);
     }
   }
 
-  private static byte[] fenceLogLookup() {
-    short version = 10;
-    var header =
-        new RequestHeaderData()
-            .setRequestApiKey(ApiKeys.METADATA.id)
-            .setRequestApiVersion(version)
-            .setClientId("sluice-switchover");
-    var request =
-        new MetadataRequestData()
-            .setAllowAutoTopicCreation(false)
-            .setTopics(
-                List.of(new MetadataRequestData.MetadataRequestTopic().setName(FenceLog.TOPIC)));
-    return bytesOf(
-        allocator ->
-            MessageCodec.encode(
-                header,
-                ApiKeys.METADATA.requestHeaderVersion(version),
-                request,
-                version,
-                allocator));
-  }
-
-  private static byte[] bytesOf(Function<ByteBufAllocator, ByteBuf> request) {
+  public static byte[] bytesOf(Function<ByteBufAllocator, ByteBuf> request) {
     var frame = request.apply(UnpooledByteBufAllocator.DEFAULT);
     var bytes = new byte[frame.readableBytes()];
     frame.readBytes(bytes);

@@ -41,7 +41,9 @@ class ArchitectureRulesTest {
             "dev.sluice.localcluster",
             "dev.sluice.audit",
             "dev.sluice.takeover",
-            "dev.sluice.switchover",
+            "dev.sluice.switchover.protocol",
+            "dev.sluice.switchover.proxy",
+            "dev.sluice.switchover.command",
             "dev.sluice.tools",
             "dev.sluice.bench",
             "dev.sluice.app");

@@ -26,6 +26,9 @@ class ModuleDependenciesTest {
   private static final String APP = "dev.sluice.app..";
   private static final String TAKE_OVER = "dev.sluice.takeover..";
   private static final String SWITCHOVER = "dev.sluice.switchover..";
+  private static final String SWITCHOVER_PROTOCOL = "dev.sluice.switchover.protocol..";
+  private static final String SWITCHOVER_PROXY = "dev.sluice.switchover.proxy..";
+  private static final String SWITCHOVER_COMMAND = "dev.sluice.switchover.command..";
   private static final String TOOLS = "dev.sluice.tools..";
 
   private static final String KAFKA_CLIENTS = "org.apache.kafka.clients..";
@@ -70,8 +73,34 @@ class ModuleDependenciesTest {
       dependsOnlyOn(TAKE_OVER, TAKE_OVER, PROXY, LIFECYCLE, PROTOCOL);
 
   @ArchTest
-  static final ArchRule SWITCHOVER_DEPENDS_ONLY_ON_CONTROL_LOG_AND_MAP =
-      dependsOnlyOn(SWITCHOVER, SWITCHOVER, LIFECYCLE, FILTERS);
+  static final ArchRule PROXY_MODULES_DO_NOT_DEPEND_ON_SWITCHOVER =
+      noClasses()
+          .that()
+          .resideInAnyPackage(LIFECYCLE, PROTOCOL, PROXY, TAKE_OVER, FILTER_API, FILTERS)
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage(SWITCHOVER)
+          .because("the proxy knows a switchover only as an UpstreamSelector");
+
+  @ArchTest
+  static final ArchRule SWITCHOVER_PROTOCOL_IS_BELOW_PROXY_AND_COMMAND =
+      dependsOnlyOn(SWITCHOVER_PROTOCOL, SWITCHOVER_PROTOCOL, LIFECYCLE, FILTER_API);
+
+  @ArchTest
+  static final ArchRule SWITCHOVER_PROXY_DEPENDS_ONLY_ON_PROXY_MODULES =
+      dependsOnlyOn(
+          SWITCHOVER_PROXY,
+          SWITCHOVER_PROXY,
+          SWITCHOVER_PROTOCOL,
+          PROXY,
+          LIFECYCLE,
+          PROTOCOL,
+          FILTER_API,
+          FILTERS);
+
+  @ArchTest
+  static final ArchRule SWITCHOVER_COMMAND_DEPENDS_ONLY_ON_SWITCHOVER_PROTOCOL =
+      dependsOnlyOn(SWITCHOVER_COMMAND, SWITCHOVER_COMMAND, SWITCHOVER_PROTOCOL);
 
   @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);
 
@@ -89,7 +118,7 @@ class ModuleDependenciesTest {
   static final ArchRule DATA_PATH_DOES_NOT_USE_KAFKA_CLIENTS =
       noClasses()
           .that()
-          .resideInAnyPackage(PROTOCOL, PROXY, FILTER_API, FILTERS)
+          .resideInAnyPackage(PROTOCOL, PROXY, FILTER_API, FILTERS, SWITCHOVER_PROXY)
           .should()
           .dependOnClassesThat()
           .resideInAPackage(KAFKA_CLIENTS)

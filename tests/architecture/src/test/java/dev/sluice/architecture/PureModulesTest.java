@@ -12,12 +12,15 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.Set;
 
 /**
- * Keeps the lifecycle and planner modules free of clocks, randomness, concurrency, logging and I/O.
+ * Keeps the state machines and the planner free of clocks, randomness, concurrency, logging and
+ * I/O.
  */
 @AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class PureModulesTest {
 
-  private static final String[] PURE_PACKAGES = {"dev.sluice.lifecycle..", "dev.sluice.planner.."};
+  private static final String[] PURE_PACKAGES = {
+    "dev.sluice.lifecycle..", "dev.sluice.planner..", "dev.sluice.switchover.protocol"
+  };
 
   private static final Set<String> NONDETERMINISTIC_METHODS =
       Set.of("now", "currentTimeMillis", "nanoTime", "random", "randomUUID", "identityHashCode");
@@ -32,6 +35,7 @@ class PureModulesTest {
           .resideInAnyPackage(
               "dev.sluice.lifecycle..",
               "dev.sluice.planner..",
+              "dev.sluice.switchover.protocol",
               "java.lang",
               "java.lang.annotation",
               "java.lang.invoke",

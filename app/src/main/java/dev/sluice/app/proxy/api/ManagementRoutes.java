@@ -17,9 +17,9 @@ import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.cluster.SwitchoverProgress;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.switchover.protocol.InstanceState.Serve;
+import dev.sluice.switchover.proxy.SwitchoverProgress;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.ContentType;
 import io.javalin.http.Context;
@@ -185,8 +185,7 @@ final class ManagementRoutes {
     var name = status.lifecycle().name();
     // After a commit, an instance that cannot serve the target queues its clients indefinitely.
     var stuck =
-        status
-            .switchover()
+        SwitchoverProgress.of(status)
             .filter(
                 it ->
                     it.serving() == Serve.NOTHING
@@ -196,8 +195,8 @@ final class ManagementRoutes {
       return Map.of(name, "cannot follow its switchover: " + stuck.get());
     }
 
-    if (status.discovery().departure().isPresent()) {
-      return Map.of(name, "refuses all clients. " + status.discovery().departure().get());
+    if (status.discovery().refusal().isPresent()) {
+      return Map.of(name, "refuses all clients. " + status.discovery().refusal().get());
     }
     if (requiresDiscovery && status.discovery().overlap().isPresent()) {
       return Map.of(name, "refuses all clients: the " + status.discovery().overlap().get() + ".");

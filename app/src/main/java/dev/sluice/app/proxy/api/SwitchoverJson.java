@@ -1,8 +1,8 @@
 package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Json;
-import dev.sluice.proxy.cluster.SwitchoverProgress;
 import dev.sluice.switchover.protocol.InstanceState.Serve;
+import dev.sluice.switchover.proxy.SwitchoverProgress;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -14,12 +14,14 @@ import dev.sluice.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.cluster.CommandOutcome;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.FilterConfig;
-import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.login.LoginProblem;
 import dev.sluice.proxy.login.LoginStatus;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
 import dev.sluice.switchover.protocol.InstanceState.Serve;
+import dev.sluice.switchover.proxy.SwitchoverProgress;
+import dev.sluice.switchover.proxy.config.MapFile;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -70,8 +72,8 @@ public record VirtualClusterJson(
 
     /** Without discovery credentials, an overlap of tenants shows only after the first login. */
     static Reason serving(DiscoveryStatus discovery) {
-      if (discovery.departure().isPresent()) {
-        return new Reason("switched_over", "Refusing all clients. " + discovery.departure().get());
+      if (discovery.refusal().isPresent()) {
+        return new Reason("switched_over", "Refusing all clients. " + discovery.refusal().get());
       }
       return discovery
           .overlap()
@@ -178,10 +180,11 @@ public record VirtualClusterJson(
     var snapshot = status.lifecycle();
     var state = snapshot.state();
     boolean serving = state instanceof Serving;
-    boolean moved = status.switchover().filter(it -> it.serving() == Serve.TARGET).isPresent();
+    boolean moved =
+        SwitchoverProgress.of(status).filter(it -> it.serving() == Serve.TARGET).isPresent();
     var config =
-        moved && status.config().switchover().isPresent()
-            ? status.config().onTarget(Optional.empty())
+        moved && SwitchoverConfig.of(status.config()).target().isPresent()
+            ? SwitchoverConfig.onTarget(status.config(), Optional.empty())
             : status.config();
     var gateways =
         status.config().gateways().stream()
@@ -209,11 +212,11 @@ public record VirtualClusterJson(
         config.topicPrefix().isEmpty() ? null : config.topicPrefix(),
         config.bootstrapServers().stream().map(Object::toString).toList(),
         config.upstreamTls().isPresent(),
-        status.config().map().map(MapFile::id).orElse(null),
+        SwitchoverConfig.of(status.config()).map().map(MapFile::id).orElse(null),
         UpstreamJson.of(status),
         status.logins().stream().map(Login::of).toList(),
         status.loginProblems().stream().map(LoginProblem::toString).toList(),
-        status.switchover().map(SwitchoverJson::of).orElse(null),
+        SwitchoverProgress.of(status).map(SwitchoverJson::of).orElse(null),
         status.connections(),
         status.requestsInFlight(),
         status.removedApiRequests(),

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.api;
 import static dev.sluice.app.http.HttpServers.respond;
 import static dev.sluice.app.proxy.api.ReloadRoutes.DRY_RUN;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ProblemException;
@@ -17,14 +18,18 @@ import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.switchover.protocol.CopyProgress;
 import dev.sluice.switchover.protocol.LoginReport;
+import dev.sluice.switchover.proxy.SwitchoverController;
+import dev.sluice.switchover.proxy.SwitchoverProgress;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -76,8 +81,8 @@ final class VirtualClusterRoutes {
   private void showMap(Context ctx) {
     var name = status(ctx).lifecycle().name();
     var map =
-        proxy
-            .servedMap(name)
+        call(name, it -> completedFuture(it.servedMap()))
+            .join()
             .orElseThrow(
                 () -> new ProblemException(404, "Virtual cluster " + name + " serves no map."));
     ctx.contentType("application/json").result(map.format());
@@ -87,10 +92,8 @@ final class VirtualClusterRoutes {
     var _ = QueryFlags.parse(ctx);
     var name = status(ctx).lifecycle().name();
     var progress = parseBody(ctx, CopyProgress.class, "CopyProgress");
-    if (!proxy.reportCopy(name, progress)) {
-      throw noSwitchover(name);
-    }
-    respond(ctx, SwitchoverJson.of(status(ctx).switchover().orElseThrow(() -> noSwitchover(name))));
+    var reported = call(name, it -> completedFuture(it.reportCopy(progress))).join();
+    respond(ctx, SwitchoverJson.of(reported.orElseThrow(() -> noSwitchover(name))));
   }
 
   private static <T> T parseBody(Context ctx, Class<T> type, String schema) {
@@ -110,10 +113,16 @@ final class VirtualClusterRoutes {
   private void checkTargetLogins(Context ctx) {
     var _ = QueryFlags.parse(ctx);
     var name = ctx.pathParam("name");
-    var _ = status(ctx).switchover().orElseThrow(() -> noSwitchover(name));
-    var report =
-        proxy.checkTargetLogins(name, parseBody(ctx, LoginReport.Request.class, "LoginCheck"));
-    respond(ctx, report.orElseThrow(() -> notFound(name)).toCompletableFuture().join());
+    var _ = SwitchoverProgress.of(status(ctx)).orElseThrow(() -> noSwitchover(name));
+    var request = parseBody(ctx, LoginReport.Request.class, "LoginCheck");
+    respond(ctx, call(name, it -> it.checkTargetLogins(request)).join());
+  }
+
+  private <T> CompletableFuture<T> call(
+      String name, Function<SwitchoverController, CompletionStage<T>> call) {
+    return SwitchoverController.call(proxy, name, call)
+        .orElseThrow(() -> notFound(name))
+        .toCompletableFuture();
   }
 
   private static ProblemException noSwitchover(String name) {
@@ -125,14 +134,11 @@ final class VirtualClusterRoutes {
     var _ = QueryFlags.parse(ctx);
     var name = ctx.pathParam("name");
     var progress =
-        proxy
-            .syncSwitchover(name)
-            .orElseThrow(() -> notFound(name))
-            .toCompletableFuture()
+        call(name, SwitchoverController::sync)
             .copy()
             .completeOnTimeout(Optional.empty(), SYNC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .join()
-            .or(() -> status(ctx).switchover())
+            .or(() -> SwitchoverProgress.of(status(ctx)))
             .orElseThrow(() -> noSwitchover(name));
     respond(ctx, SwitchoverJson.of(progress));
   }

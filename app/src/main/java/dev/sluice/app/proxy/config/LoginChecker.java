@@ -6,6 +6,7 @@ import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.IdentitySource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TrustConfig;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -21,7 +22,7 @@ final class LoginChecker {
    */
   static void check(ConfigNode cluster, ConfigNode source, VirtualClusterConfig config) {
     var to = cluster.child("switchover").child("to");
-    boolean moves = config.switchover().isPresent();
+    boolean moves = SwitchoverConfig.of(config).target().isPresent();
     if (moves && source.has("logins") && !to.has("logins")) {
       to.error(
           "needs logins, because the source has them and its clients have no broker credentials");
@@ -37,7 +38,7 @@ final class LoginChecker {
     }
     checkTarget(cluster, source.child("logins"), config);
     if (moves) {
-      checkTarget(cluster, to.child("logins"), config.onTarget(Optional.empty()));
+      checkTarget(cluster, to.child("logins"), SwitchoverConfig.onTarget(config, Optional.empty()));
     }
   }
 

@@ -80,7 +80,8 @@ record ProxyFile(
           .get(i)
           .filters()
           .forEach(filter -> shared.filters().nodeOf(filter.name()).ifPresent(nodes::add));
-      digests.put(clusters.get(i).name(), ConfigDigests.digestOf(nodes) + clusters.get(i).mapId());
+      digests.put(
+          clusters.get(i).name(), ConfigDigests.digestOf(nodes) + clusters.get(i).translationId());
     }
     return digests;
   }

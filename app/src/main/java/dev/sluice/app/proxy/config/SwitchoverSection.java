@@ -1,7 +1,8 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.proxy.config.SwitchoverTarget;
+import dev.sluice.switchover.proxy.config.BuiltInSwitchoverFilters;
+import dev.sluice.switchover.proxy.config.SwitchoverTarget;
 import java.util.Optional;
 
 /** The {@code switchover} of a virtual cluster. */

@@ -5,6 +5,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.util.List;
 import java.util.Optional;
 
@@ -32,8 +33,12 @@ final class TargetLoopDetector {
   static void check(
       ConfigNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> owners) {
     check(section, section.has("target") ? "target" : "targetCluster", cluster, owners);
-    if (cluster.switchover().isPresent()) {
-      check(section.child("switchover"), "to", cluster.onTarget(Optional.empty()), owners);
+    if (SwitchoverConfig.of(cluster).target().isPresent()) {
+      check(
+          section.child("switchover"),
+          "to",
+          SwitchoverConfig.onTarget(cluster, Optional.empty()),
+          owners);
     }
   }
 

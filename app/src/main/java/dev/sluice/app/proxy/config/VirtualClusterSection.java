@@ -6,9 +6,11 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.MapFile;
-import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.switchover.proxy.config.BuiltInSwitchoverFilters;
+import dev.sluice.switchover.proxy.config.MapFile;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
+import dev.sluice.switchover.proxy.config.SwitchoverFilters;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -67,8 +69,7 @@ record VirtualClusterSection(
             clusterId.or(
                 () -> map.flatMap(MapFile::move).map(SwitchoverFilters.Move::targetClusterId)),
             ConfigRedactor.redact(this, filterConfigs, shared),
-            switchover.flatMap(SwitchoverSection::toConfig),
-            map,
+            new SwitchoverConfig(switchover.flatMap(SwitchoverSection::toConfig), map).toSelector(),
             authentication.map(AuthenticationSection::toConfig),
             target.map(TargetSection::readLogins).orElse(List.of()));
     target.ifPresent(section -> LoginChecker.check(node, section.node(), config));

@@ -34,6 +34,7 @@ import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.switchover.protocol.LoginReport;
+import dev.sluice.switchover.proxy.SwitchoverSelectors;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -95,7 +96,9 @@ class ManagementServerTest {
                 List.of(cluster("orders", basePort), cluster("payments", basePort + 2))),
             registry,
             Clock.systemUTC(),
-            metrics);
+            List.of(metrics),
+            new SwitchoverSelectors(),
+            Optional.empty());
     metrics.bindTo(proxy, Clock.systemUTC());
     server =
         ManagementServer.start(

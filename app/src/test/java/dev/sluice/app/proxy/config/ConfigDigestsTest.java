@@ -143,7 +143,7 @@ class ConfigDigestsTest {
                     it.upstreamTls(),
                     it.discoveryProperties(),
                     it.clusterId(),
-                    it.switchover()))
+                    it.selector()))
         .toList();
   }
 

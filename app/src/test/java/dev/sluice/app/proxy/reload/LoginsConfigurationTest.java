@@ -10,6 +10,7 @@ import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.TlsConfigValidator;
 import dev.sluice.proxy.login.UsersFile;
 import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +70,10 @@ class LoginsConfigurationTest {
     var cluster = config.proxy().virtualClusters().getFirst();
     assertThat(cluster.mappedClients().map(Object::toString))
         .containsExactly("user alice", "token subject reports", "certificate CN=billing,O=Shop");
-    assertThat(cluster.onTarget(Optional.empty()).mappedClients().map(Object::toString))
+    assertThat(
+            SwitchoverConfig.onTarget(cluster, Optional.empty())
+                .mappedClients()
+                .map(Object::toString))
         .containsExactly("user bob");
     assertThat(config.referencedFiles())
         .containsKeys(dir.resolve("users.txt"), Path.of("/keys/b.p12"));

@@ -15,6 +15,7 @@ import dev.sluice.switchover.protocol.map.CommittedMap;
 import dev.sluice.switchover.protocol.map.ProducerTable;
 import dev.sluice.switchover.protocol.map.SwitchoverMap;
 import dev.sluice.switchover.protocol.map.SwitchoverPlan;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,8 +65,14 @@ class SwitchoverConfigurationTest {
     var cluster = cluster(CONFIG);
 
     var moved =
-        cluster.onTarget(
-            Optional.of(cluster.switchover().orElseThrow().filters().parse(plan.format())));
+        SwitchoverConfig.onTarget(
+            cluster,
+            Optional.of(
+                SwitchoverConfig.of(cluster)
+                    .target()
+                    .orElseThrow()
+                    .filters()
+                    .parse(plan.format())));
 
     assertThat(moved.bootstrapServers()).hasToString("[target:9092]");
     assertThat(moved.clusterId()).contains("new");
@@ -86,11 +93,13 @@ class SwitchoverConfigurationTest {
 
     assertThat(cluster).isEqualTo(cluster(text));
     assertThat(cluster.clusterId()).contains("new");
-    assertThat(cluster.servedMap().orElseThrow().format()).isEqualTo(mapFile("a."));
-    assertThat(leaving.onSource(() -> false).filters())
+    assertThat(SwitchoverConfig.of(cluster).servedMap().orElseThrow().format())
+        .isEqualTo(mapFile("a."));
+    assertThat(SwitchoverConfig.onSource(leaving, () -> false).filters())
         .extracting(FilterConfig::name)
         .containsExactly("tenant", "switchover-fence", "switchover");
-    assertThat(leaving.controlTopic()).isNotEqualTo(cluster(CONFIG).controlTopic());
+    assertThat(SwitchoverConfig.controlTopic(leaving))
+        .isNotEqualTo(SwitchoverConfig.controlTopic(cluster(CONFIG)));
   }
 
   @Test
@@ -106,7 +115,7 @@ class SwitchoverConfigurationTest {
           .contains("Cannot use the map");
     }
     assertThat(
-            cluster(withMap(good).replace("map: ", "clusterId: old, map: "))
+            SwitchoverConfig.of(cluster(withMap(good).replace("map: ", "clusterId: old, map: ")))
                 .map()
                 .orElseThrow()
                 .problem())

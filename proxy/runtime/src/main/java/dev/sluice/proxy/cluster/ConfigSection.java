@@ -1,7 +1,6 @@
 package dev.sluice.proxy.cluster;
 
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
-import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.Collection;
@@ -31,12 +30,14 @@ public enum ConfigSection {
   DISCOVERY("discovery credentials", SwitchMode.IN_PLACE),
   LOGINS("logins", SwitchMode.IN_PLACE),
   CLIENT_CREDENTIALS("client credentials", SwitchMode.IN_PLACE),
-  SWITCHOVER("switchover", SwitchMode.IN_PLACE),
+  UPSTREAM_SELECTION("upstream selection", SwitchMode.IN_PLACE),
   /** Everything about the gateways except their keys and whom they trust. */
   GATEWAYS("gateways", SwitchMode.HANDOVER),
   /** A client presents its certificate only in the handshake. */
   AUTHENTICATION("authentication", SwitchMode.HANDOVER),
-  /** To clients, a change of the names or the map looks like a different Kafka cluster. */
+  /**
+   * To clients, a change of the names or of their translation looks like a different Kafka cluster.
+   */
   NAMES("topic and group names", SwitchMode.DRAIN),
   /** Stands for a difference that no other section shows. */
   OTHER("other settings", SwitchMode.IN_PLACE);
@@ -68,14 +69,14 @@ public enum ConfigSection {
       case CERTIFICATES -> tlsByGateway(config, TlsConfig::files);
       case FILTERS ->
           config.filters().stream()
-              .filter(filter -> !filter.factory().type().equals(SwitchoverFilters.TYPE))
+              .filter(filter -> config.selector().filter(it -> it.hasAdded(filter)).isEmpty())
               .toList();
       case UPSTREAM_ADDRESSES -> List.of(config.bootstrapServers(), config.clusterId());
       case UPSTREAM_TLS -> config.upstreamTls();
       case DISCOVERY -> config.discoveryProperties();
       case LOGINS -> config.logins();
       case CLIENT_CREDENTIALS -> config.authentication();
-      case SWITCHOVER -> List.of(config.switchover(), config.map());
+      case UPSTREAM_SELECTION -> config.selector();
       case GATEWAYS ->
           List.of(
               config.gateways().stream().map(gateway -> gateway.withTls(Optional.empty())).toList(),
@@ -83,7 +84,7 @@ public enum ConfigSection {
       case AUTHENTICATION -> tlsByGateway(config, TlsConfig::clientAuth);
       case NAMES ->
           List.of(
-              config.mapId(),
+              config.translationId(),
               config.filters().stream()
                   .filter(filter -> filter.factory().rewritesNames())
                   .toList());

@@ -92,9 +92,9 @@ public final class CrlRegistry {
     }
   }
 
-  /** The two clusters of a switchover have TLS settings of their own. */
+  /** Each upstream cluster that a selector may choose has its own TLS settings. */
   private static List<String> targetKeys(VirtualClusterConfig config) {
-    var suffix = config.hasMoved() ? " switchover.to" : " targetCluster";
+    var suffix = " " + config.upstreamKey();
     return Stream.concat(
             Stream.of(config.name()),
             config.gateways().stream().map(GatewayConfig::bootstrapAddress))

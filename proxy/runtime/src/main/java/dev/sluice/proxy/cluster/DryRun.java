@@ -4,15 +4,11 @@ import static dev.sluice.proxy.net.NettyFutures.toStage;
 
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.proxy.config.NodeAddressMapping;
-import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
-import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
-import dev.sluice.switchover.protocol.InstanceState.Serve;
-import dev.sluice.switchover.protocol.LoginReport;
 import io.netty.util.concurrent.Future;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +16,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Predicts what an operation would do to the connections of a virtual cluster, without changing it.
@@ -79,7 +74,7 @@ public final class DryRun {
     var generations = cluster.generations();
     var current = generations.get(cluster.lifecycle().generation());
 
-    var chosen = cluster.switchover().choose(config, true);
+    var chosen = cluster.selector().select(config, true);
     return toStage(
             NettyFutures.then(
                 chosen,
@@ -136,15 +131,16 @@ public final class DryRun {
       VirtualClusterConfig requested,
       Baseline baseline,
       Set<String> replaced,
-      ClusterRegistries registries,
+      VirtualClusterManager manager,
       ProxyContext proxy) {
+    var registries = manager.registries();
     var resources = GenerationFactory.ClusterResources.temporary(requested, registries, proxy);
     var control = proxy.controlExecutor();
     var prepared =
         NettyFutures.then(
-            SwitchoverController.predict(requested, registries.clusterIds(), proxy),
+            manager.selectors().predict(requested, registries.clusterIds(), proxy),
             control,
-            config -> prepare(config, resources, Optional.empty(), baseline, replaced));
+            selection -> prepare(selection, resources, Optional.empty(), baseline, replaced));
     return toStage(
         NettyFutures.map(
             prepared,
@@ -156,107 +152,36 @@ public final class DryRun {
   }
 
   /**
-   * Tries the logins of the switchover's target, and predicts whom they would not serve. An attempt
-   * needs a check without refusals.
+   * Prepares a generation as if none were serving, so that it tries every login and signing key.
+   * The generation has no filters or ports, and the caller must release it.
    */
-  public CompletionStage<LoginReport> checkTargetLogins(LoginReport.Request request) {
-    var generations = cluster.generations();
-    var source = generations.find(cluster.lifecycle().generation());
-    var targetId =
-        cluster
-            .switchover()
-            .progress(cluster.lifecycle())
-            .filter(it -> it.serving() == Serve.SOURCE)
-            .flatMap(SwitchoverProgress::targetClusterId);
-    if (source.isEmpty() || targetId.isEmpty()) {
-      return CompletableFuture.completedFuture(
-          LoginReport.refused(
-              "Cannot try the logins, because the source of a switchover is not being served."));
-    }
-    var requested = cluster.config();
-    var config = requested.onTarget(Optional.empty(), targetId);
-    if (config.logins().isEmpty()) {
-      return CompletableFuture.completedFuture(
-          LoginReport.refused(
-              "The clients would lose their broker logins. Add logins to switchover.to, and reload."));
-    }
+  public Future<Generation> rehearse(VirtualClusterConfig config) {
     var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
-
-    // Without the serving generation, no login and no signing key counts as proven.
-    var factory =
-        new GenerationFactory(
+    return new GenerationFactory(
             0,
-            config,
+            () -> config,
             gateways,
-            generations.resources(),
+            cluster.generations().resources(),
             Optional.empty(),
             Optional.empty(),
             Baseline.NONE,
-            GenerationFactory.Purpose.REHEARSAL);
-    var report =
-        NettyFutures.then(
-            factory.start(),
-            proxy.controlExecutor(),
-            target -> checkClients(source.get(), target, request));
-    var recorded =
-        NettyFutures.map(
-            report,
-            proxy.controlExecutor(),
-            it -> {
-              if (it.refusals().isEmpty()) {
-                cluster.switchover().onLoginsChecked(requested);
-              }
-              return it;
-            });
-    return toStage(recorded)
-        .exceptionally(
-            e ->
-                LoginReport.refused(
-                    "The check of switchover.to.logins has failed: "
-                        + SwitchoverTarget.withOwnKeys(String.valueOf(e.getMessage()))));
-  }
-
-  /** Releases the target's generation afterwards. */
-  private Future<LoginReport> checkClients(
-      Generation source, Generation target, LoginReport.Request request) {
-    var loop = proxy.workerGroup().next();
-    var clients =
-        cluster
-            .generations()
-            .connections()
-            .map(
-                it ->
-                    it.eventLoop()
-                        .submit(
-                            () ->
-                                it.hasShownIdentity()
-                                    ? Stream.of(it.info())
-                                    : Stream.<ConnectionInfo>empty()))
-            .toList();
-    var report =
-        NettyFutures.then(
-            NettyFutures.allDone(clients, proxy.controlExecutor()),
-            loop,
-            _ ->
-                new TargetLoginCheck(source, target, loop)
-                    .run(request, clients.stream().flatMap(Future::getNow).toList()));
-    NettyFutures.whenDone(report, proxy.controlExecutor(), target::release);
-    return report;
+            GenerationFactory.Purpose.DRY_RUN)
+        .start();
   }
 
   /** Prepares a generation without filters or ports, which the caller must release. */
   private static Future<Generation> prepare(
-      VirtualClusterConfig config,
+      Selection selection,
       GenerationFactory.ClusterResources resources,
       Optional<Generation> serving,
       Baseline baseline,
       Set<String> replaced) {
     var control = resources.proxy().controlExecutor();
-    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
+    var gateways = selection.config().gateways().stream().map(NodeAddressMapping::new).toList();
     var factory =
         new GenerationFactory(
             0,
-            config,
+            selection,
             gateways,
             resources,
             serving,

@@ -24,6 +24,7 @@ import java.util.Set;
 public final class Generation {
 
   private final SharedConnectionContext context;
+  private final Selection selection;
   private final ConnectionRegistry connections;
   private final GatewayEndpoints endpoints;
   private final Set<ListenerKey> listenerKeys;
@@ -31,11 +32,13 @@ public final class Generation {
   private final List<String> warnings;
 
   Generation(
+      Selection selection,
       ConnectionRegistry connections,
       GatewayEndpoints endpoints,
       Set<ListenerKey> listenerKeys,
       List<GatewayBypass> bypasses,
       List<String> warnings) {
+    this.selection = selection;
     this.warnings = List.copyOf(warnings);
     this.context = connections.context();
     this.connections = connections;
@@ -44,11 +47,15 @@ public final class Generation {
     this.bypasses = List.copyOf(bypasses);
   }
 
-  VirtualClusterConfig config() {
+  public Selection selection() {
+    return selection;
+  }
+
+  public VirtualClusterConfig config() {
     return context.config();
   }
 
-  UpstreamCluster upstream() {
+  public UpstreamCluster upstream() {
     return context.upstream();
   }
 
@@ -56,11 +63,11 @@ public final class Generation {
     return connections;
   }
 
-  LoginRegistry logins() {
+  public LoginRegistry logins() {
     return context.logins();
   }
 
-  TlsContexts tlsContexts() {
+  public TlsContexts tlsContexts() {
     return context.tlsContexts();
   }
 
@@ -113,7 +120,7 @@ public final class Generation {
    *
    * @return the listeners that the caller must release
    */
-  Set<ListenerKey> release() {
+  public Set<ListenerKey> release() {
     connections.release();
     context.filters().close();
     context.upstream().close();

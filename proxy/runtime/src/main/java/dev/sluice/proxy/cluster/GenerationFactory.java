@@ -41,7 +41,6 @@ import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.LoginTrial;
 import dev.sluice.proxy.upstream.SharedProbes;
 import dev.sluice.proxy.upstream.UpstreamCluster;
-import dev.sluice.switchover.protocol.FenceLog;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -50,7 +49,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -83,18 +81,14 @@ final class GenerationFactory {
   /** The same for a new target, a bypass, or a login while another generation or process serves. */
   private static final Duration LONG_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final Duration DEPARTURE_TIMEOUT = Duration.ofSeconds(5);
-
   /** Why a generation is prepared. */
   enum Purpose {
     /** The generation is going to serve clients. */
     SERVE,
-    /** A switchover's attempt; see {@link SwitchoverController#onLoginsChecked}. */
-    ATTEMPT,
+    /** The generation is going to serve after a {@link Selection#pause}. */
+    PAUSE,
     /** The filters and ports are omitted, so the generation must never serve. */
-    DRY_RUN,
-    /** A dry run for the target of a switchover that has no map yet. */
-    REHEARSAL
+    DRY_RUN
   }
 
   /** The resources that all generations of a virtual cluster share. */
@@ -151,6 +145,7 @@ final class GenerationFactory {
   }
 
   private final int number;
+  private final Selection selection;
   private final VirtualClusterConfig config;
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
@@ -180,7 +175,7 @@ final class GenerationFactory {
    */
   GenerationFactory(
       int number,
-      VirtualClusterConfig config,
+      Selection selection,
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<Generation> serving,
@@ -189,13 +184,14 @@ final class GenerationFactory {
       Purpose purpose) {
     this.baseline = baseline;
     this.number = number;
-    this.config = config;
+    this.selection = selection;
+    this.config = selection.config();
     this.gateways = gateways;
     this.cluster = cluster;
     this.serving = serving;
     this.previous = previous;
     this.purpose = purpose;
-    this.dryRun = purpose == Purpose.DRY_RUN || purpose == Purpose.REHEARSAL;
+    this.dryRun = purpose == Purpose.DRY_RUN;
     this.proxy = cluster.proxy();
     this.identity = cluster.clusterIds().open(config);
     this.result = proxy.controlExecutor().newPromise();
@@ -267,16 +263,11 @@ final class GenerationFactory {
     await(this::afterEarlierTenants);
     failIfPresent(onControlThread(() -> findUpstreamError(context).or(this::claimTenant)));
 
-    // A virtual cluster that is serving these topics already checks afterwards, so as not to delay
-    // a renewal.
-    if (purpose != Purpose.REHEARSAL
-        && serving.filter(current -> servesSameTopics(current, upstream)).isEmpty()) {
-      begin("looking for a switchover that has left the Kafka cluster");
-      failIfPresent(await(() -> findDeparture(upstream)));
-    }
+    begin("checking that the upstream cluster may be served");
+    failIfPresent(await(() -> selection.verify(upstream, serving.map(Generation::upstream))));
 
     var warnings = List.<String>of();
-    if (!config.logins().isEmpty() && purpose != Purpose.ATTEMPT) {
+    if (!config.logins().isEmpty() && purpose != Purpose.PAUSE) {
       begin("trying the logins, which needs every broker and the identity provider");
       verifyLogins(context);
       begin("comparing the permissions of the previous and the new logins");
@@ -293,7 +284,7 @@ final class GenerationFactory {
     var _ = newContexts(tls).reloadCrls();
     var _ = logins.reloadUsers();
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
-    return new Generation(connections, endpoints, listenerKeys, bypasses, warnings);
+    return new Generation(selection, connections, endpoints, listenerKeys, bypasses, warnings);
   }
 
   private TlsContexts newContexts(TlsContexts tls) {
@@ -580,51 +571,6 @@ final class GenerationFactory {
       return error;
     }
     return upstream.findTargetError(previous, wasAnonymous);
-  }
-
-  private boolean servesSameTopics(Generation current, UpstreamCluster upstream) {
-    var earlier = current.config();
-    boolean dropsAttempt =
-        earlier.switchover().isPresent() && !earlier.hasMoved() && config.switchover().isEmpty();
-    return !dropsAttempt
-        // A later check would come too late for clients that leave.
-        && !hasBypass()
-        && earlier.mapId().equals(config.mapId())
-        && earlier.topicPrefix().equals(config.topicPrefix())
-        && current.clusterId().equals(upstream.clusterId())
-        && current.upstream().identity().departure().isEmpty();
-  }
-
-  /**
-   * Without a map, a check that fails or takes too long is repeated while the generation serves. No
-   * fence would stop the clients of an outdated map.
-   */
-  private CompletionStage<Optional<InitializationException>> findDeparture(
-      UpstreamCluster upstream) {
-    var check = upstream.checkDeparture();
-    if (check.isEmpty()) {
-      return CompletableFuture.completedFuture(unverifiedMap("no broker has responded"));
-    }
-    return toStage(check.get())
-        .toCompletableFuture()
-        .thenApply(
-            found -> found.map(reason -> new InitializationException("switched_over", reason)))
-        .exceptionally(e -> unverifiedMap(Objects.requireNonNullElse(e.getCause(), e).getMessage()))
-        .completeOnTimeout(
-            unverifiedMap("the read has timed out"),
-            DEPARTURE_TIMEOUT.toMillis(),
-            TimeUnit.MILLISECONDS);
-  }
-
-  private Optional<InitializationException> unverifiedMap(@Nullable String reason) {
-    if (config.mapId().isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new InitializationException(
-            "map_unverified",
-            "Cannot check in topic %s that the map is current: %s."
-                .formatted(FenceLog.TOPIC, reason)));
   }
 
   private Optional<InitializationException> claimTenant() {

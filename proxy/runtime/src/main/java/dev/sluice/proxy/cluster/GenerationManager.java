@@ -6,7 +6,6 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.GenerationFactory.ClusterResources;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
-import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.listener.ListenerManager;
@@ -48,8 +47,8 @@ public final class GenerationManager {
   /** The active generations that remain only for connections that wait for their switch. */
   private final Set<Integer> retired = new TreeSet<>();
 
-  /** The configuration of the generation that is being prepared, until it is known. */
-  private @Nullable Future<VirtualClusterConfig> choosing;
+  /** The selection for the generation that is being prepared, until it is known. */
+  private @Nullable Future<Selection> choosing;
 
   /** The factory of the generation that is being prepared, if any. */
   private @Nullable GenerationFactory preparing;
@@ -89,56 +88,54 @@ public final class GenerationManager {
   /**
    * Starts preparing a generation. Only one is prepared at a time.
    *
-   * @param config see {@link SwitchoverController#choose}
+   * @param selection see {@code UpstreamSelector.select}
    * @param serving the generation that is serving meanwhile, if any
    * @param baseline used if no generation is serving; empty if only renewable files have changed
    * @param onResult receives the result, unless the preparation is cancelled
    */
   void prepare(
       int number,
-      Future<VirtualClusterConfig> config,
+      Future<Selection> selection,
       Optional<Generation> serving,
       Optional<Baseline> baseline,
       Consumer<Future<Generation>> onResult) {
     var control = resources.proxy().controlExecutor();
     Runnable proceed =
         () -> {
-          if (config.equals(choosing)) {
+          if (selection.equals(choosing)) {
             choosing = null;
-            if (config.isSuccess()) {
-              startFactory(number, config.getNow(), serving, baseline, onResult);
+            if (selection.isSuccess()) {
+              startFactory(number, selection.getNow(), serving, baseline, onResult);
             } else {
-              onResult.accept(control.newFailedFuture(config.cause()));
+              onResult.accept(control.newFailedFuture(selection.cause()));
             }
           }
         };
-    choosing = config;
-    if (config.isSuccess()) {
+    choosing = selection;
+    if (selection.isSuccess()) {
       proceed.run();
     } else {
       // Deferred so that the caller can finish its transition first.
-      config.addListener(_ -> control.execute(proceed));
+      selection.addListener(_ -> control.execute(proceed));
     }
   }
 
   private void startFactory(
       int number,
-      VirtualClusterConfig config,
+      Selection selection,
       Optional<Generation> serving,
       Optional<Baseline> baseline,
       Consumer<Future<Generation>> onResult) {
+    var config = selection.config();
     var process = Optional.ofNullable(inherited);
     var previous =
         serving.map(Generation::routing).or(() -> process.flatMap(InheritedRouting::namesake));
-    // The ports of a switchover's target must be those that an instance would assign after a
-    // restart.
-    boolean keepsPorts =
-        !config.hasMoved() || config.clusterId().equals(resources.clusterIds().find(config));
+
     var gateways = new ArrayList<NodeAddressMapping>();
     for (var gateway : config.gateways()) {
       var nodeIds = process.map(routing -> routing.nodeIdsByPort(gateway)).orElse(Map.of());
       var mapping =
-          keepsPorts
+          selection.keepsPorts()
               ? new NodeAddressMapping(gateway, admittedGateways, nodeIds)
               : new NodeAddressMapping(gateway);
       mapping.sniHosts().ifPresent(listenerManager::addKnownHosts);
@@ -147,14 +144,14 @@ public final class GenerationManager {
     var purpose = GenerationFactory.Purpose.SERVE;
     var before =
         serving.map(it -> Baseline.of(it.config())).or(() -> baseline).orElse(Baseline.of(config));
-    if (serving.isPresent() && resources.clusterIds().hasLeft(serving.get().config())) {
-      before = Baseline.of(config); // The switchover is committed, so there is no way back.
-    } else if (config.hasMoved() && serving.filter(it -> !it.config().hasMoved()).isPresent()) {
-      purpose = GenerationFactory.Purpose.ATTEMPT;
+    if (serving.filter(it -> it.selection().isAbandoned()).isPresent()) {
+      before = Baseline.of(config); // The serving generation is no alternative.
+    } else if (selection.pause().isPresent()) {
+      purpose = GenerationFactory.Purpose.PAUSE;
     }
     var factory =
         new GenerationFactory(
-            number, config, gateways, resources, serving, previous, before, purpose);
+            number, selection, gateways, resources, serving, previous, before, purpose);
     preparing = factory;
     var result = factory.start();
 
@@ -221,33 +218,24 @@ public final class GenerationManager {
     active.values().forEach(instance -> instance.connections().enforce(policy));
   }
 
-  /** Exchanges the numbers of a drained generation and its successor, so that it serves again. */
-  void swap(int drained, int successor) {
-    var resumed = get(drained);
-    active.put(drained, get(successor));
-    active.put(successor, resumed);
-    resumed.connections().setDrainListener(null);
-  }
-
   /**
-   * Closes the generations of a Kafka cluster that a switchover has left, and queues new clients.
+   * Closes the {@linkplain Selection#isAbandoned abandoned} generations, and queues new clients.
    */
-  void closeAbandoned() {
+  public void closeAbandoned() {
     for (var generation : active.values()) {
-      if (!generation.connections().isClosed()
-          && resources.clusterIds().hasLeft(generation.config())) {
+      if (!generation.connections().isClosed() && generation.selection().isAbandoned()) {
         listenerManager.pauseAccepting();
         generation.connections().close();
       }
     }
   }
 
-  /** Sends new connections to a generation, unless a switchover has left its Kafka cluster. */
+  /** Sends new connections to a generation, unless it is abandoned. */
   void admit(Generation generation) {
-    if (resources.clusterIds().hasLeft(generation.config())) {
+    if (generation.selection().isAbandoned()) {
       LOG.atWarn()
           .addKeyValue("virtualCluster", generation.config().name())
-          .log("Not serving the Kafka cluster that a switchover has left");
+          .log("Not serving the Kafka cluster that the clients have left");
       closeAbandoned();
       return;
     }
@@ -331,11 +319,11 @@ public final class GenerationManager {
   }
 
   /** Returns a generation that is prepared and not released. Thread-safe. */
-  Optional<Generation> find(int generation) {
+  public Optional<Generation> find(int generation) {
     return Optional.ofNullable(active.get(generation));
   }
 
-  Generation get(int generation) {
+  public Generation get(int generation) {
     return find(generation)
         .orElseThrow(
             () -> new IllegalStateException("Generation " + generation + " is not active"));
@@ -347,7 +335,7 @@ public final class GenerationManager {
   }
 
   /** Returns the number of connections of all active generations. Thread-safe. */
-  int connectionCount() {
+  public int connectionCount() {
     return active.values().stream().mapToInt(generation -> generation.connections().size()).sum();
   }
 
@@ -356,7 +344,7 @@ public final class GenerationManager {
    * connection joins the newer generation before it leaves the older one, so it is not missed
    * unless that generation was prepared after this call.
    */
-  Stream<ClientConnection> connections() {
+  public Stream<ClientConnection> connections() {
     var generations = List.copyOf(active.values());
     var connections = generations.stream().flatMap(generation -> generation.connections().stream());
     return generations.size() > 1 ? connections.distinct() : connections;
@@ -370,7 +358,7 @@ public final class GenerationManager {
         upstream.flatMap(UpstreamCluster::discoveryError),
         upstream.flatMap(UpstreamCluster::clusterId),
         upstream.flatMap(it -> it.identity().overlap()),
-        upstream.flatMap(it -> it.identity().departure()));
+        upstream.flatMap(it -> it.identity().clientRefusal()));
   }
 
   /** Returns the advertised addresses of known brokers by gateway name and ID. Thread-safe. */

@@ -19,8 +19,6 @@ import dev.sluice.proxy.config.InitializationException;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.config.SwitchoverFilters;
-import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionInfo;
@@ -46,7 +44,6 @@ import dev.sluice.proxy.net.VirtualClusterTimers;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
-import dev.sluice.switchover.protocol.CopyProgress;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.time.Instant;
@@ -103,7 +100,7 @@ public final class VirtualCluster {
   private final GenerationManager generations;
   private final DrainManager drainManager;
   private final VirtualClusterTimers timers;
-  private final SwitchoverController switchover;
+  private final UpstreamSelector selector;
   private final List<Waiter> waiters = new ArrayList<>();
 
   private volatile Snapshot snapshot;
@@ -136,6 +133,7 @@ public final class VirtualCluster {
       ProxyContext proxy,
       ListenerRegistries listenerContext,
       ClusterRegistries registries,
+      UpstreamSelector.Factory selectors,
       LifecycleListener listener) {
     this.proxyConfig = proxyConfig;
     this.proxy = proxy;
@@ -161,7 +159,7 @@ public final class VirtualCluster {
     this.timers = new VirtualClusterTimers(proxy);
     this.latestConfig = config;
     this.snapshot = new Snapshot(initial, config, ConfigHash.of(config, proxyConfig));
-    this.switchover = new SwitchoverController(this, clusterIds, metrics, proxy);
+    this.selector = selectors.create(this, clusterIds, proxy);
     updateTenantReservation();
   }
 
@@ -177,25 +175,12 @@ public final class VirtualCluster {
     return generations;
   }
 
-  SwitchoverController switchover() {
-    return switchover;
+  public UpstreamSelector selector() {
+    return selector;
   }
 
-  /** Keeps the copy's progress for the status. Returns false without a switchover. Thread-safe. */
-  public boolean reportCopy(CopyProgress progress) {
-    return switchover.reportCopy(progress);
-  }
-
-  /** Returns the map that clients are being served with, if any. Thread-safe. */
-  public Optional<SwitchoverFilters.Move> servedMap() {
-    return state() instanceof Serving(int number, _)
-        ? generations.find(number).flatMap(it -> it.config().servedMap())
-        : Optional.empty();
-  }
-
-  /** Reads the switchover's logs and acts on them. The stage is empty without a switchover. */
-  public CompletionStage<Optional<SwitchoverProgress>> syncSwitchover() {
-    return toStage(switchover.sync()).thenApply(_ -> switchover.progress(lifecycle()));
+  public VirtualClusterMetrics metrics() {
+    return metrics;
   }
 
   /** Returns the configuration of the current generation, as it was requested. */
@@ -263,7 +248,7 @@ public final class VirtualCluster {
         generation.map(it -> it.logins().problems()).orElse(List.of()),
         startedLater,
         generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty(),
-        switchover.progress(current.lifecycle));
+        selector.status(current.lifecycle));
   }
 
   /**
@@ -276,7 +261,7 @@ public final class VirtualCluster {
     loginMonitor.poll(
         state() instanceof Serving(int number, _) ? generations.find(number) : Optional.empty());
     generations.find(lifecycle().generation()).ifPresent(Generation::pollBypasses);
-    switchover.poll();
+    selector.poll();
     updatePortMetrics();
     maybeLogBackpressure();
     logLimiter.flushSuppressed(
@@ -337,7 +322,7 @@ public final class VirtualCluster {
   void initialize(boolean later, Baseline before) {
     baseline = before;
     startedLater = later;
-    prepare(lifecycle().generation(), 1, switchover.choose(latestConfig, false));
+    prepare(lifecycle().generation(), 1, selector.select(latestConfig, false));
   }
 
   /** Starts a stopped virtual cluster with the given configuration, or retries a failed one. */
@@ -358,7 +343,7 @@ public final class VirtualCluster {
     baseline = Baseline.of(config);
     latestConfig = config;
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
-    switchover.followConfig();
+    selector.onChanged();
     updateTenantReservation();
   }
 
@@ -437,15 +422,16 @@ public final class VirtualCluster {
       // The preparation has failed, or a shutdown has cancelled it.
       return new TransitionResult.Updated(state(), List.of(), lifecycle().reason());
     }
-    if (switchover.isMove(current, next)) {
-      var deadline = proxy.clock().instant().plus(switchover.drainTimeout());
-      var description =
-          "Pausing for the switchover to Kafka cluster "
-              + generations.get(next).clusterId().orElseThrow()
-              + ".";
+    var pause = generations.get(next).selection().pause();
+    if (pause.isPresent()) {
+      var deadline = proxy.clock().instant().plus(pause.get().drainTimeout());
       return handle(
           new LifecycleEvent.SwitchRequested(
-              next, VirtualClusterState.SwitchMode.DRAIN, deadline, false, description));
+              next,
+              VirtualClusterState.SwitchMode.DRAIN,
+              deadline,
+              false,
+              pause.get().description()));
     }
     boolean close = restart.equals(Optional.of(RestartMode.CLOSE_CONNECTIONS));
     var decision = SwitchDecision.choose(generations.get(current), generations.get(next), close);
@@ -491,7 +477,7 @@ public final class VirtualCluster {
     var before = lifecycle();
     long hash = config.equals(config()) ? snapshot.configHash : ConfigHash.of(config, proxyConfig);
     snapshot = new Snapshot(update.snapshot(), config, hash);
-    switchover.followConfig();
+    selector.onChanged();
     updateTenantReservation();
     proxy.memoryManager().reconfigure(memory, config.limits().maxMemory());
     listener.onTransition(before, update.snapshot(), update.result());
@@ -566,7 +552,7 @@ public final class VirtualCluster {
     metrics.remove();
     proxy.memoryManager().deregister(memory);
     portMetrics.update(Map.of());
-    switchover.removeMetrics();
+    selector.close();
     loginMonitor.poll(Optional.empty());
     healthMonitor.stop();
     certificateMetrics.update(Map.of());
@@ -575,12 +561,14 @@ public final class VirtualCluster {
   private void execute(LifecycleAction action) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
-          prepare(generation, attempt, chooseConfig());
+          prepare(generation, attempt, select());
       // Deferred so that the remaining actions of this transition run first.
       case LifecycleAction.InstallGeneration(int generation) ->
           proxy.controlExecutor().execute(() -> install(generation));
       case LifecycleAction.AdmitClients(int generation) -> {
         drainManager.complete();
+        // After a cancelled switch, the generation still has the listener of its drain.
+        generations.get(generation).connections().setDrainListener(null);
         admit(generations.get(generation));
       }
       case LifecycleAction.SwitchGeneration next -> switchGeneration(next);
@@ -605,23 +593,69 @@ public final class VirtualCluster {
   }
 
   private void install(int generation) {
-    if (switchover.isMoving(state())) {
+    if (findPause(state()).isPresent()) {
       drainManager.complete();
-      switchover.reconcile();
+      selector.onPaused();
     } else {
       handle(new LifecycleEvent.Prepared(generation, 1));
     }
   }
 
+  /** Returns the pause for which the clients are being drained or are waiting. Thread-safe. */
+  public Optional<Selection.Pause> findPause(VirtualClusterState state) {
+    var next =
+        switch (state) {
+          case VirtualClusterState.Draining(_, DrainPurpose.Reload(int number), _) ->
+              generations.find(number);
+          case VirtualClusterState.Initializing(int number, _, Setup.AfterDrain _, _) ->
+              generations.find(number);
+          default -> Optional.<Generation>empty();
+        };
+    return next.flatMap(it -> it.selection().pause());
+  }
+
   /**
-   * Returns the configuration of the next generation. A start or a retry loads the key and users
+   * Ends a pause whose drain has ended, and serves the waiting connections.
+   *
+   * @param proceed true to serve the next generation, or false to return to the drained generation
+   */
+  public void endPause(boolean proceed) {
+    int next = lifecycle().generation();
+    handle(
+        proceed ? new LifecycleEvent.Prepared(next, 1) : new LifecycleEvent.SwitchCancelled(next));
+  }
+
+  /**
+   * Closes the connections of a generation and refuses new ones, or stops doing so. The virtual
+   * cluster stays in its state, but is not ready. Idempotent.
+   *
+   * @param reason why, and what the operator can do; empty to accept clients again
+   */
+  public void refuseClients(Generation generation, Optional<String> reason) {
+    var identity = generation.upstream().identity();
+    boolean news = reason.isPresent() && identity.clientRefusal().isEmpty();
+    identity.setClientRefusal(reason);
+    if (news) {
+      LOG.atError()
+          .addKeyValue("virtualCluster", config().name())
+          .log("Refusing all clients. {}", reason.get());
+      var _ =
+          CloseOperation.start(
+              generation.connections().stream().toList(),
+              config().drain(),
+              proxy.controlExecutor());
+    }
+  }
+
+  /**
+   * Asks the selector what the next generation serves. A start or a retry loads the key and users
    * files as they are now, so this first records their current digests. Otherwise a file that is
    * later reverted would look unchanged, and would not be loaded.
    */
-  private Future<VirtualClusterConfig> chooseConfig() {
+  private Future<Selection> select() {
     var requested = latestConfig;
     if (state() instanceof Serving || requested.files().isEmpty()) {
-      return switchover.choose(requested, false);
+      return selector.select(requested, false);
     }
     return NettyFutures.then(
         NettyFutures.runBlocking(
@@ -633,11 +667,11 @@ public final class VirtualCluster {
           if (config().equals(requested)) {
             reconfigureIdle(current);
           }
-          return switchover.choose(current, false);
+          return selector.select(current, false);
         });
   }
 
-  private void prepare(int generation, int attempt, Future<VirtualClusterConfig> config) {
+  private void prepare(int generation, int attempt, Future<Selection> selection) {
     var serving =
         state() instanceof Serving
             ? generations.find(lifecycle().generation())
@@ -649,23 +683,18 @@ public final class VirtualCluster {
     baseline = Baseline.of(latestConfig); // A retry changes nothing.
     generations.prepare(
         generation,
-        config,
+        selection,
         serving,
         before,
-        result -> handle(onPrepared(generation, attempt, config, result)));
+        result -> handle(onPrepared(generation, attempt, selection, result)));
   }
 
   private LifecycleEvent onPrepared(
-      int generation, int attempt, Future<VirtualClusterConfig> config, Future<Generation> result) {
+      int generation, int attempt, Future<Selection> selection, Future<Generation> result) {
     var cause = result.cause();
-    if (result.isSuccess() && switchover.isObsolete(result.getNow())) {
-      cause =
-          new InitializationException(
-              "switchover_aborted", "The attempt to switch over has ended.");
-    } else if (cause instanceof InitializationException e
-        && config.isSuccess()
-        && config.getNow().hasMoved()) {
-      cause = new InitializationException(e.code(), SwitchoverTarget.withOwnKeys(e.message()));
+    if (cause instanceof InitializationException e && selection.isSuccess()) {
+      var key = selection.getNow().config().upstreamKey();
+      cause = new InitializationException(e.code(), e.message().replace("targetCluster", key));
     }
     return cause == null
         ? new LifecycleEvent.Prepared(generation, attempt)
@@ -732,9 +761,9 @@ public final class VirtualCluster {
 
   private void quiesce(LifecycleAction.Quiesce quiesce) {
     listenerManager.pauseAccepting();
-    // A client that a switchover's target has no login for is still entitled to the source.
-    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next)
-        && !switchover.isMove(quiesce.generation(), next)) {
+    var pause = findPause(state());
+    // A pause can be cancelled, so a client that the next generation would refuse is not cut off.
+    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next) && pause.isEmpty()) {
       generations.enforceTrust(generations.get(next));
     }
     drainManager.start(
@@ -745,10 +774,10 @@ public final class VirtualCluster {
         quiesce.deadline(),
         () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));
     scheduleDeadline(quiesce.deadline());
-    if (switchover.isMoving(state())) {
+    if (pause.isPresent()) {
       generations
           .connections()
-          .forEach(connection -> connection.closePromptly(switchover.drainTimeout()));
+          .forEach(connection -> connection.closePromptly(pause.get().drainTimeout()));
     }
     if (!(quiesce.purpose() instanceof DrainPurpose.Reload)) {
       drainToStop(quiesce.purpose());

@@ -45,7 +45,7 @@ import java.util.SortedSet;
  * @param startedLater whether a reload or a command started the virtual cluster, rather than the
  *     start of the process
  * @param configHash the {@link ConfigHash} of {@code config}, or empty if it is not running
- * @param switchover empty if {@code config} has none
+ * @param selector what the {@link UpstreamSelector} reports, if anything
  */
 public record VirtualClusterStatus(
     VirtualClusterLifecycle lifecycle,
@@ -65,4 +65,4 @@ public record VirtualClusterStatus(
     List<LoginProblem> loginProblems,
     boolean startedLater,
     OptionalLong configHash,
-    Optional<SwitchoverProgress> switchover) {}
+    Optional<UpstreamSelector.Status> selector) {}

@@ -67,7 +67,7 @@ public final class ConfigHash {
             cluster.upstreamTlsSettings(),
             cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
             cluster.discoveryProperties().isPresent(),
-            cluster.clusterId() + cluster.mapId() + loginSettings(cluster));
+            cluster.clusterId() + cluster.translationId() + loginSettings(cluster));
   }
 
   private static String loginSettings(VirtualClusterConfig cluster) {

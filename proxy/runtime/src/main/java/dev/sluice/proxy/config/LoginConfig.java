@@ -73,7 +73,7 @@ public record LoginConfig(
     return Stream.concat(Stream.of(propertiesFile), keyStore.stream()).toList();
   }
 
-  LoginConfig withKeyStore(Function<String, UnaryOperator<FileReference>> byPart) {
+  public LoginConfig withKeyStore(Function<String, UnaryOperator<FileReference>> byPart) {
     return new LoginConfig(
         clients,
         propertiesFile,

@@ -4,13 +4,11 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
-import dev.sluice.switchover.protocol.ControlLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -30,10 +28,8 @@ import java.util.stream.Stream;
  * @param discoveryProperties the Kafka client properties with which the proxy discovers the brokers
  * @param clusterId the ID that the upstream cluster must have; otherwise it is learned
  * @param source the configuration as the operator wrote it, without secrets
- * @param switchover where the virtual cluster moves to. A generation then has the configuration
- *     {@link #onSource} or {@link #onTarget}.
- * @param map the map of the last finished switchover. Without another switchover, a generation has
- *     the configuration {@link #withMap}.
+ * @param selector the settings with which an {@code UpstreamSelector} chooses another upstream
+ *     cluster or adds filters, if any
  * @param authentication how SASL credentials are checked while there are {@code logins}
  * @param logins the broker credentials for each client, or none to pass logins through
  */
@@ -48,8 +44,7 @@ public record VirtualClusterConfig(
     Optional<FileReference> discoveryProperties,
     Optional<String> clusterId,
     RedactedSource source,
-    Optional<SwitchoverTarget> switchover,
-    Optional<MapFile> map,
+    Optional<SelectorConfig> selector,
     Optional<AuthenticationConfig> authentication,
     List<LoginConfig> logins) {
 
@@ -60,7 +55,7 @@ public record VirtualClusterConfig(
     logins = List.copyOf(logins);
   }
 
-  /** Creates a configuration that passes logins through, and has no switchover. */
+  /** Creates a configuration that passes logins through, and has no selector settings. */
   public VirtualClusterConfig(
       String name,
       DrainConfig drain,
@@ -85,7 +80,6 @@ public record VirtualClusterConfig(
         source,
         Optional.empty(),
         Optional.empty(),
-        Optional.empty(),
         List.of());
   }
 
@@ -102,8 +96,7 @@ public record VirtualClusterConfig(
         discoveryProperties,
         clusterId,
         source,
-        switchover,
-        map,
+        selector,
         authentication,
         logins);
   }
@@ -155,8 +148,7 @@ public record VirtualClusterConfig(
         discoveryProperties.map(byPart.apply("discovery")),
         clusterId,
         source,
-        switchover.map(target -> target.withFiles(part -> byPart.apply("switchover " + part))),
-        map,
+        selector.map(it -> it.withFiles(byPart)),
         authentication.map(it -> it.withFiles(byPart)),
         logins.stream().map(login -> login.withKeyStore(byPart)).toList());
   }
@@ -218,12 +210,8 @@ public record VirtualClusterConfig(
 
   /** Returns what the clients of a gateway would lose by connecting to the brokers, if anything. */
   public Optional<String> findBypassObstacle(GatewayConfig gateway) {
-    // Only a virtual cluster with a switchover can adopt a map while it runs.
-    if (switchover.isPresent()) {
-      return Optional.of("clients would not follow the switchover");
-    }
-    if (map.isPresent()) {
-      return Optional.of("clients would lose the offsets and topic IDs of targetCluster.map");
+    if (selector.isPresent()) {
+      return selector.map(SelectorConfig::bypassObstacle);
     }
     if (!filters.isEmpty()) {
       return Optional.of("clients would skip filter '" + filters.getFirst().name() + "'");
@@ -249,100 +237,20 @@ public record VirtualClusterConfig(
         .collect(Collectors.joining());
   }
 
-  /**
-   * Returns the configuration that serves the source of the switchover, which must be present.
-   *
-   * @param mayBeFenced see {@link SwitchoverFilters#forSource}
-   */
-  public VirtualClusterConfig onSource(BooleanSupplier mayBeFenced) {
-    return withMapAfter(switchover.orElseThrow().filters().forSource(topicPrefix(), mayBeFenced));
+  /** See {@link SelectorConfig#translationId}. */
+  public String translationId() {
+    return selector.map(SelectorConfig::translationId).orElse("");
   }
 
-  /** Returns the configuration that applies {@code targetCluster.map}, if there is one. */
-  public VirtualClusterConfig withMap() {
-    return map.isEmpty() ? this : withMapAfter(List.of());
-  }
-
-  private VirtualClusterConfig withMapAfter(List<FilterConfig> first) {
-    var last = map.flatMap(MapFile::move).map(SwitchoverFilters.Move::filters).orElse(List.of());
-    var added = Stream.concat(first.stream(), last.stream()).distinct().toList();
-    return new VirtualClusterConfig(
-        name,
-        drain,
-        bootstrapServers,
-        gateways,
-        limits,
-        Stream.concat(filters.stream(), added.stream()).toList(),
-        upstreamTls,
-        discoveryProperties,
-        clusterId,
-        source,
-        switchover,
-        map,
-        authentication,
-        logins);
-  }
-
-  /**
-   * Returns the configuration for the target of the switchover, which must be present.
-   *
-   * @param move empty if no client is going to be served with it
-   */
-  public VirtualClusterConfig onTarget(Optional<SwitchoverFilters.Move> move) {
-    return onTarget(move, move.map(SwitchoverFilters.Move::targetClusterId));
-  }
-
-  /** Like {@link #onTarget(Optional)}, with the ID that the target is known to have. */
-  public VirtualClusterConfig onTarget(
-      Optional<SwitchoverFilters.Move> move, Optional<String> targetId) {
-    var to = switchover.orElseThrow();
-    return new VirtualClusterConfig(
-        name,
-        drain,
-        to.bootstrapServers(),
-        gateways,
-        limits,
-        Stream.concat(filters.stream(), move.stream().flatMap(it -> it.filters().stream()))
-            .toList(),
-        to.tls(),
-        to.discoveryProperties(),
-        targetId.or(to::clusterId),
-        source,
-        Optional.of(to.with(move)),
-        Optional.empty(),
-        authentication,
-        to.logins());
-  }
-
-  /** Returns the map with which this configuration serves the target, if it does. */
-  public Optional<SwitchoverFilters.Move> move() {
-    return switchover.flatMap(SwitchoverTarget::move);
-  }
-
-  /** Returns the map that clients get, from a control log or from a file. */
-  public Optional<SwitchoverFilters.Move> servedMap() {
-    return move().or(() -> map.flatMap(MapFile::move));
-  }
-
-  /** Returns the ID of the {@link #servedMap}, or an empty string. */
-  public String mapId() {
-    return move().map(SwitchoverFilters.Move::mapId).or(() -> map.map(MapFile::id)).orElse("");
-  }
-
-  /** Returns the topic that decides the switchover. */
-  public String controlTopic() {
-    return ControlLog.topicFor(
-        topicPrefix(), move().map(SwitchoverFilters.Move::previousMapId).orElseGet(this::mapId));
-  }
-
-  /** Returns whether this configuration serves the target of its switchover. */
-  public boolean hasMoved() {
-    return move().isPresent();
+  /** See {@link SelectorConfig#upstreamKey}. */
+  public String upstreamKey() {
+    return selector.map(SelectorConfig::upstreamKey).orElse("targetCluster");
   }
 
   /** Returns one configuration for each Kafka cluster that the virtual cluster may connect to. */
   public Stream<VirtualClusterConfig> upstreams() {
-    return switchover.isPresent() ? Stream.of(this, onTarget(Optional.empty())) : Stream.of(this);
+    return Stream.concat(
+        Stream.of(this), selector.stream().flatMap(it -> it.alternatives(this).stream()));
   }
 
   /**

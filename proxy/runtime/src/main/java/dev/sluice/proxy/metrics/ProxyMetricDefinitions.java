@@ -2,7 +2,6 @@ package dev.sluice.proxy.metrics;
 
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
-import dev.sluice.switchover.protocol.InstancePhase;
 import java.util.Arrays;
 import java.util.stream.Stream;
 
@@ -237,27 +236,6 @@ public final class ProxyMetricDefinitions {
               NODE_ID_LABEL,
               ADDRESS_LABEL)
           .withUnit("seconds");
-
-  static final MetricDefinition SWITCHOVER_PHASE =
-      MetricDefinition.gauge(
-          "sluice.switchover.phase",
-          "Phase of the virtual cluster's switchover: 1 for the current phase, 0 for the others. Present only with `switchover`.",
-          "Checking that every instance has moved. `sluice status NAME` shows why one has not.",
-          CLUSTER_LABEL,
-          Label.of(
-              "phase",
-              "the phase on this instance",
-              Arrays.stream(InstancePhase.values()).map(InstancePhase::label)));
-  static final MetricDefinition SWITCHOVER_SERVING =
-      MetricDefinition.gauge(
-          "sluice.switchover.serving",
-          "Whether the virtual cluster serves a Kafka cluster of its switchover: 1 if it does, otherwise 0. Present only with `switchover`.",
-          "Finding out which cluster clients use. Both are 0 during the pause.",
-          CLUSTER_LABEL,
-          Label.of(
-              "kafka_cluster",
-              "the Kafka cluster's role in the switchover",
-              Stream.of("source", "target")));
 
   private ProxyMetricDefinitions() {}
 }

@@ -17,9 +17,7 @@ public final class VirtualClusterTimers {
     /** The time to close the next retired listener. */
     RETIRED_LISTENER,
     /** The next automatic retry. */
-    RETRY,
-    /** The next look at the logs during the pause of a switchover. */
-    SWITCHOVER
+    RETRY
   }
 
   private final ProxyContext proxy;

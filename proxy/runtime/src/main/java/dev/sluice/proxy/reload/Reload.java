@@ -189,7 +189,7 @@ final class Reload {
     if (change.kind() == Kind.REMOVED) {
       return remove(change, cluster);
     }
-    // A restart, a renewal or the pause of a switchover ends first.
+    // A restart, a renewal or a pause ends first.
     return cluster.when(() -> !cluster.state().isReloading(), () -> reconfigure(change, cluster));
   }
 
@@ -309,11 +309,7 @@ final class Reload {
 
   private CompletionStage<DryRun.StartCheck> checkStart(ClusterChange change) {
     return DryRun.start(
-        plan.config(change.name()),
-        baseline(change),
-        change.portOwners(),
-        clusters.registries(),
-        proxy);
+        plan.config(change.name()), baseline(change), change.portOwners(), clusters, proxy);
   }
 
   private Baseline baseline(ClusterChange change) {

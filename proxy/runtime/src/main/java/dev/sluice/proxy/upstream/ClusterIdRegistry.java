@@ -1,8 +1,6 @@
 package dev.sluice.proxy.upstream;
 
-import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.switchover.protocol.ControlLog;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -29,16 +27,8 @@ import java.util.stream.Stream;
 public final class ClusterIdRegistry {
   private static final int MAX_REMEMBERED = 100_000;
 
-  /** Starts the keys of the ID of the map that clients have been served with. */
-  private static final String MAP = "map/";
-
-  /** Starts the keys of a move's committed attempt, and is followed by the previous map's ID. */
-  private static final String COMMIT = "commit/";
-
-  /** These start the keys of that attempt's two payloads, and are followed by its ID. */
-  private static final String PLAN = "plan/";
-
-  private static final String PRODUCERS = "producers/";
+  /** Starts the keys of the ID of the translation that clients have been served with. */
+  private static final String TRANSLATION = "translation/";
 
   /**
    * By virtual cluster name, by a gateway's {@code host:port}, and by {@link #targetKey}. The keys
@@ -79,55 +69,37 @@ public final class ClusterIdRegistry {
         .findFirst();
   }
 
-  /** Remembers the commit of the configuration's switchover, even if its topic is deleted. */
-  public synchronized void onCommitted(VirtualClusterConfig config, ControlLog log) {
-    keys(config).forEach(key -> clusterIds.putLast(commitKey(config) + key, log.attempt()));
-    clusterIds.putLast(PLAN + log.attempt(), log.plan());
-    clusterIds.putLast(PRODUCERS + log.attempt(), log.producers());
+  /**
+   * Remembers a selector's note about a virtual cluster for as long as that cluster's ID. A process
+   * that takes over inherits the note.
+   */
+  public synchronized void putNote(VirtualClusterConfig config, String name, String value) {
+    keys(config).forEach(key -> clusterIds.putLast(name + "/" + key, value));
   }
 
-  private static String commitKey(VirtualClusterConfig config) {
-    return COMMIT + config.mapId() + "/";
+  /** Returns the value of the last {@link #putNote} with this name. */
+  public synchronized Optional<String> findNote(VirtualClusterConfig config, String name) {
+    return find(name + "/", config);
   }
 
-  /** Returns the commit with which clients have moved on from a configuration's map, or none. */
-  public synchronized Optional<ControlLog> findCommit(VirtualClusterConfig config) {
-    return find(commitKey(config), config)
-        .map(
-            attempt ->
-                new ControlLog(
-                    "",
-                    0,
-                    ControlLog.State.COMMITTED,
-                    "",
-                    attempt,
-                    clusterIds.getOrDefault(PLAN + attempt, ""),
-                    clusterIds.getOrDefault(PRODUCERS + attempt, "")));
+  /** Stores a large value once, under a unique key that a note refers to. */
+  public synchronized void putValue(String key, String value) {
+    clusterIds.putLast("value/" + key, value);
   }
 
-  /** Returns whether a generation would serve a Kafka cluster that a switchover has left. */
-  public synchronized boolean hasLeft(VirtualClusterConfig config) {
-    return find(commitKey(config), config).isPresent();
+  /** Returns what {@link #putValue} has stored, or an empty string. */
+  public synchronized String findValue(String key) {
+    return clusterIds.getOrDefault("value/" + key, "");
   }
 
-  /** Returns why a generation must not have this configuration because of a switchover, if so. */
-  public synchronized Optional<String> findSwitchoverConflict(VirtualClusterConfig config) {
-    var served = find(MAP, config);
-    boolean keepsOffsets =
-        served.isEmpty()
-            || served.get().equals(config.mapId())
-            || served.equals(config.move().map(SwitchoverFilters.Move::previousMapId));
-    if (keepsOffsets && !hasLeft(config)) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        "Virtual cluster %s has been switched over, and this configuration lacks its latest map. Keep switchover, or use the targetCluster that 'sluice switchover finish' prints. A process that has missed a move must be restarted."
-            .formatted(config.name()));
+  /** Returns the last translation that the clients of this virtual cluster were served with. */
+  public synchronized Optional<String> findTranslationId(VirtualClusterConfig config) {
+    return find(TRANSLATION, config);
   }
 
   /** Returns a warning if the configuration gives clients another Kafka cluster. */
   public synchronized Optional<String> changeWarning(VirtualClusterConfig config) {
-    if (config.switchover().isPresent() || config.map().isPresent()) {
+    if (config.selector().isPresent()) {
       return Optional.empty();
     }
     return config
@@ -162,8 +134,8 @@ public final class ClusterIdRegistry {
   synchronized void remember(VirtualClusterConfig config, String clusterId) {
     clusterIds.putLast(targetKey(config), clusterId);
     keys(config).forEach(key -> clusterIds.putLast(key, clusterId));
-    if (!config.mapId().isEmpty()) {
-      keys(config).forEach(key -> clusterIds.putLast(MAP + key, config.mapId()));
+    if (!config.translationId().isEmpty()) {
+      keys(config).forEach(key -> clusterIds.putLast(TRANSLATION + key, config.translationId()));
     }
     while (clusterIds.size() > MAX_REMEMBERED) {
       clusterIds.pollFirstEntry();

@@ -44,7 +44,7 @@ public final class ClusterIdentity {
   private volatile @Nullable String disagreement;
 
   private volatile @Nullable String overlap;
-  private volatile Optional<String> departure = Optional.empty();
+  private volatile Optional<String> clientRefusal = Optional.empty();
   private boolean serving;
 
   ClusterIdentity(VirtualClusterConfig config, ClusterIdRegistry registry) {
@@ -53,7 +53,7 @@ public final class ClusterIdentity {
     this.clusterId = config.clusterId().or(() -> registry.find(config)).orElse(null);
   }
 
-  VirtualClusterConfig config() {
+  public VirtualClusterConfig config() {
     return config;
   }
 
@@ -108,7 +108,7 @@ public final class ClusterIdentity {
       return Optional.of(onForeignBroker(route, reported, expected));
     }
     foreignAddresses.remove(route.address());
-    var refusal = serving ? departure.or(this::claim) : Optional.<String>empty();
+    var refusal = serving ? clientRefusal.or(this::claim) : Optional.<String>empty();
     if (refusal.isEmpty()) {
       route.onClusterVerified(expected);
     }
@@ -195,13 +195,13 @@ public final class ClusterIdentity {
     return overlap == null ? Optional.empty() : claim();
   }
 
-  /** Returns why no broker is used because a switchover has left the Kafka cluster, if so. */
-  public Optional<String> departure() {
-    return departure;
+  /** Returns why the virtual cluster's selector has all clients refused, if it does. */
+  public Optional<String> clientRefusal() {
+    return clientRefusal;
   }
 
-  public void setDeparture(Optional<String> reason) {
-    departure = reason;
+  public void setClientRefusal(Optional<String> reason) {
+    clientRefusal = reason;
   }
 
   /** Returns whether this identity would make a probe avoid or fail any address. */

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Only {@link #call} blocks.
  */
-final class SaslBrokerClient implements AutoCloseable {
+public final class SaslBrokerClient implements AutoCloseable {
 
   /** Indicates that the login failed or that a broker rejected the credentials. */
   static final class CredentialsRejectedException extends IOException {
@@ -78,7 +78,7 @@ final class SaslBrokerClient implements AutoCloseable {
    * @param timeout the limit for waiting for earlier requests, connecting, authenticating and
    *     receiving the response
    */
-  SaslBrokerClient(ClientProperties credentials, Duration timeout, int maxResponseBytes) {
+  public SaslBrokerClient(ClientProperties credentials, Duration timeout, int maxResponseBytes) {
     this.maxResponseBytes = maxResponseBytes;
     this.credentials = credentials;
     this.timeout = timeout;
@@ -182,7 +182,7 @@ final class SaslBrokerClient implements AutoCloseable {
    *
    * @throws IOException with a message that contains no secret
    */
-  synchronized <T> T call(
+  public synchronized <T> T call(
       Endpoint server,
       InetAddress address,
       Function<ByteBufAllocator, ByteBuf> request,

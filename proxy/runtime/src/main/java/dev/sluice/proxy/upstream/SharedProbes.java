@@ -5,7 +5,6 @@ import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
-import dev.sluice.switchover.protocol.FenceLog;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
@@ -86,34 +85,34 @@ public final class SharedProbes {
   public record Subscription(SharedProbes probes, long sinceNanos) {}
 
   /** One execution of a probe, which several generations may wait for. */
-  static final class Run<T> {
+  public static final class Run<T> {
 
     private final long startedNanos = System.nanoTime();
     private final T value;
     private volatile OptionalLong completedNanos = OptionalLong.empty();
 
-    Run(T value, Future<?> completion) {
+    public Run(T value, Future<?> completion) {
       this.value = value;
       completion.addListener(_ -> completedNanos = OptionalLong.of(System.nanoTime()));
     }
 
-    T value() {
+    public T value() {
       return value;
     }
 
-    long startedNanos() {
+    public long startedNanos() {
       return startedNanos;
     }
 
     /** Returns whether the interval has passed since this run completed. */
-    boolean isOlderThan(Duration interval) {
+    public boolean isOlderThan(Duration interval) {
       var completed = completedNanos;
       return completed.isPresent()
           && System.nanoTime() - completed.getAsLong() >= interval.toNanos();
     }
 
     /** Returns whether this run is recent, and was started after the given time. */
-    boolean isNews(long sinceNanos, Duration interval) {
+    public boolean isNews(long sinceNanos, Duration interval) {
       return startedNanos - sinceNanos > 0 && !isOlderThan(interval);
     }
   }
@@ -146,7 +145,6 @@ public final class SharedProbes {
 
   private final Map<Endpoint, Run<Future<InetAddress>>> health = new ConcurrentHashMap<>();
   private volatile @Nullable Run<Discovery> discovery;
-  private volatile @Nullable Run<Future<LogFollower.Reading<FenceLog>>> fenceLog;
 
   private SharedProbes(Settings settings) {
     this.settings = settings;
@@ -164,14 +162,6 @@ public final class SharedProbes {
 
   @Nullable Run<Discovery> latestDiscovery() {
     return discovery;
-  }
-
-  @Nullable Run<Future<LogFollower.Reading<FenceLog>>> latestFenceLog() {
-    return fenceLog;
-  }
-
-  void publishFenceLog(Run<Future<LogFollower.Reading<FenceLog>>> run) {
-    fenceLog = run;
   }
 
   void publishDiscovery(Run<Discovery> run) {

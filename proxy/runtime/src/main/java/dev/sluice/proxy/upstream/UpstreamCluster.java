@@ -49,7 +49,10 @@ import org.jspecify.annotations.Nullable;
 /** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
 public final class UpstreamCluster {
 
-  /** How long after a switchover clients are expected on the ports of the source's brokers. */
+  /**
+   * How long clients that come from another cluster are expected on the ports of that cluster's
+   * brokers.
+   */
   private static final Duration STALE_ROUTES_PERIOD = Duration.ofMinutes(1);
 
   /** Amazon MSK accepts 100 new IAM connections per second on a broker. */
@@ -65,7 +68,7 @@ public final class UpstreamCluster {
   private final BrokerProber prober;
   private final ClusterIdentity identity;
   private final SharedProbes.Subscription shared;
-  private final DepartureCheck departureCheck;
+
   private final Optional<ClientProperties> credentials;
 
   public UpstreamCluster(
@@ -84,7 +87,7 @@ public final class UpstreamCluster {
     this.identity = identity;
     this.shared = shared;
     this.credentials = credentials;
-    this.departureCheck = new DepartureCheck(config, shared, proxy);
+
     this.prober = new BrokerProber(brokers, identity, connector, shared, proxy);
     this.discovery =
         new BrokerDiscovery(
@@ -208,17 +211,6 @@ public final class UpstreamCluster {
         new InitializationException(code, "Cannot use the target cluster: " + problem + "."));
   }
 
-  /**
-   * Starts a {@link DepartureCheck}, if one is due and the brokers can be asked.
-   *
-   * @return see {@link DepartureCheck#run}
-   */
-  public Optional<Future<Optional<String>>> checkDeparture() {
-    return isConfirmed() && departureCheck.isDue()
-        ? clusterId().map(departureCheck::run)
-        : Optional.empty();
-  }
-
   public ClusterIdentity identity() {
     return identity;
   }
@@ -250,6 +242,11 @@ public final class UpstreamCluster {
   /** Returns the discovery credentials as they were loaded. Thread-safe. */
   public Optional<ClientProperties> credentials() {
     return credentials;
+  }
+
+  /** Returns this generation's access to the probes that it shares with other generations. */
+  public SharedProbes.Subscription subscription() {
+    return shared;
   }
 
   SharedProbes sharedProbes() {
@@ -459,7 +456,7 @@ public final class UpstreamCluster {
 
   /** Looking for an unknown broker would then only prolong its clients' pause. */
   private boolean expectsStaleRoutes() {
-    return !identity.config().mapId().isEmpty()
+    return !identity.config().translationId().isEmpty()
         && !brokers.addresses().isEmpty()
         && System.nanoTime() - createdNanos < STALE_ROUTES_PERIOD.toNanos();
   }

@@ -12,8 +12,6 @@ import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.memory.MemoryManager;
-import dev.sluice.switchover.protocol.InstancePhase;
-import dev.sluice.switchover.protocol.InstanceState.Serve;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
@@ -61,7 +59,7 @@ class VirtualClusterMetricsTest {
     metrics.registerMemory(MemoryManager.forJvm().register(OptionalLong.empty()));
     new CertificateMetrics(registry, "one").update(Map.of("tls", Instant.EPOCH));
     new LoginMetrics(registry, "one").update(0);
-    new SwitchoverMetrics(registry, "one").update(InstancePhase.READY, Serve.SOURCE);
+
     new BrokerPortMetrics(registry, "one")
         .update(Map.of("local", new TreeMap<>(Map.of(1, new Endpoint("a", 1)))));
     new BrokerHealthMetrics(registry, "one")

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.integration.fixture.ControlLogs;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
@@ -69,12 +70,15 @@ class AwsIamLoginIT {
     var brokerName = new AtomicReference<>("b-1");
     try (var broker =
             new StubBroker(
-                client -> serve(client, brokerName.get() + DOMAIN, client.socket().getLocalPort()),
-                TestSocket::disconnect);
+                    client ->
+                        serve(client, brokerName.get() + DOMAIN, client.socket().getLocalPort()),
+                    TestSocket::disconnect)
+                .withUnsupportedRequest(ControlLogs.fenceLogLookup());
         var bootstrap =
             new StubBroker(
-                client -> serve(client, "boot" + DOMAIN, broker.endpoint().port()),
-                TestSocket::disconnect);
+                    client -> serve(client, "boot" + DOMAIN, broker.endpoint().port()),
+                    TestSocket::disconnect)
+                .withUnsupportedRequest(ControlLogs.fenceLogLookup());
         var proxy = new LoginProxy(directory, "alice")) {
       proxy.configure(
           LoginProxy.USERS_FILE,

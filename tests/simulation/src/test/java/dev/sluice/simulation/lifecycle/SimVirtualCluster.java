@@ -158,7 +158,11 @@ final class SimVirtualCluster {
     LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE.require(
         resources.isComplete(generation),
         () -> "generation " + generation + " was installed before it was prepared");
-    time.schedule(random.durationMs(1, 300), () -> handle(new Prepared(generation, 1)));
+    LifecycleEvent decision =
+        random.oneIn(4)
+            ? new LifecycleEvent.SwitchCancelled(generation)
+            : new Prepared(generation, 1);
+    time.schedule(random.durationMs(1, 300), () -> handle(decision));
   }
 
   private void admit(int generation) {

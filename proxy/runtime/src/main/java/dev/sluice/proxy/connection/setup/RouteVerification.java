@@ -96,13 +96,13 @@ final class RouteVerification {
   }
 
   /**
-   * After a switchover, clients may know only brokers that no longer exist. Another one then tells
-   * them that it is not the leader or coordinator, and answers their Metadata requests. Closing the
-   * connection instead could keep them from ever sending one.
+   * Clients that have come from another Kafka cluster may know only brokers that no longer exist.
+   * Another one then tells them that it is not the leader or coordinator, and answers their
+   * Metadata requests. Closing the connection instead could keep them from ever sending one.
    */
   private boolean mayStandIn(short apiKey) {
     var context = state.context();
-    return !context.config().mapId().isEmpty()
+    return !context.config().translationId().isEmpty()
         && !context.upstream().brokers().addresses().containsKey(broker.resolveNodeId())
         && !BROKER_SCOPED.contains(ApiKeys.forId(apiKey));
   }

@@ -1,5 +1,7 @@
-package dev.sluice.proxy.cluster;
+package dev.sluice.switchover.proxy;
 
+import dev.sluice.proxy.cluster.UpstreamSelector;
+import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.metrics.ApiUsage;
 import dev.sluice.switchover.protocol.CopyProgress;
 import dev.sluice.switchover.protocol.InstancePhase;
@@ -28,7 +30,13 @@ public record SwitchoverProgress(
     List<ApiUsage.Entry> apisInUse,
     boolean mapsLogins,
     Optional<String> error,
-    Optional<CopyReport> copy) {
+    Optional<CopyReport> copy)
+    implements UpstreamSelector.Status {
+
+  /** Returns the progress in a virtual cluster's status, or empty if it has no switchover. */
+  public static Optional<SwitchoverProgress> of(VirtualClusterStatus status) {
+    return status.selector().map(SwitchoverProgress.class::cast);
+  }
 
   /** The progress of the copy, and when it was reported. */
   public record CopyReport(CopyProgress progress, Instant time) {}

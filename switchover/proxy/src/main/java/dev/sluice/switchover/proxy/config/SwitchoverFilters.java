@@ -1,9 +1,10 @@
-package dev.sluice.proxy.config;
+package dev.sluice.switchover.proxy.config;
 
+import dev.sluice.proxy.config.FilterConfig;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** Creates the filters of a switchover, which the runtime does not depend on. Thread-safe. */
+/** Creates the filters of a switchover. Thread-safe. */
 public interface SwitchoverFilters {
 
   /** The type of all these filters. */

@@ -1,16 +1,18 @@
-package dev.sluice.proxy.cluster;
+package dev.sluice.switchover.proxy;
 
-import dev.sluice.proxy.config.SwitchoverFilters.Move;
-import dev.sluice.proxy.config.SwitchoverTarget;
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.controlTopic;
+
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
-import dev.sluice.proxy.upstream.LogFollower;
 import dev.sluice.switchover.protocol.ControlLog;
 import dev.sluice.switchover.protocol.FenceLog;
 import dev.sluice.switchover.protocol.InstanceState;
 import dev.sluice.switchover.protocol.InstanceState.Serve;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
+import dev.sluice.switchover.proxy.config.SwitchoverFilters.Move;
+import dev.sluice.switchover.proxy.config.SwitchoverTarget;
+import dev.sluice.switchover.proxy.log.LogFollower;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.Optional;
@@ -29,8 +31,8 @@ final class SwitchoverMonitor {
   /**
    * What has been read.
    *
-   * @param move that of the control log's latest attempt
-   * @param brokerIds those of the target
+   * @param move the map of the control log's latest attempt
+   * @param brokerIds the IDs of the target's brokers
    */
   record View(
       InstanceState state,
@@ -54,7 +56,7 @@ final class SwitchoverMonitor {
       ControlLog log, Optional<Move> move, String clusterId, Set<Integer> brokerIds) {}
 
   private final VirtualClusterConfig config;
-  private final ClusterIdRegistry clusterIds;
+  private final SelectorContext context;
   private final ProxyContext proxy;
   private final LogFollower<ControlLog> controlLog;
   private final LogFollower<FenceLog> fenceLog;
@@ -67,12 +69,11 @@ final class SwitchoverMonitor {
   private boolean closed;
 
   /** Creates a monitor that starts with what is known, and has done no I/O yet. */
-  SwitchoverMonitor(
-      VirtualClusterConfig config, View known, ClusterIdRegistry clusterIds, ProxyContext proxy) {
+  SwitchoverMonitor(VirtualClusterConfig config, View known, SelectorContext context) {
     this.config = config;
     this.view = known;
-    this.clusterIds = clusterIds;
-    this.proxy = proxy;
+    this.context = context;
+    this.proxy = context.proxy();
     this.controlLog = LogFollower.ofControlLog(config, proxy.config().connectTimeout());
     this.fenceLog = LogFollower.ofFenceLog(config, proxy.config().connectTimeout());
     this.readingTarget = proxy.controlExecutor().newSucceededFuture(true);
@@ -96,7 +97,7 @@ final class SwitchoverMonitor {
   private Optional<String> findMapConflict() {
     return view.isCommitted()
         ? Optional.empty()
-        : view.state().fence().findMapConflict(config.name(), config.mapId(), "");
+        : view.state().fence().findMapConflict(config.name(), config.translationId(), "");
   }
 
   /** Returns why neither Kafka cluster may be served, if that is so. */
@@ -108,7 +109,7 @@ final class SwitchoverMonitor {
         findMapConflict()
             .orElse(
                 "A switchover has moved these topics to another Kafka cluster, according to topic %s, but topic %s in switchover.to does not have it. Check switchover.to. If that topic was deleted, 'sluice switchover finish' gets the map from a running instance."
-                    .formatted(FenceLog.TOPIC, config.controlTopic())));
+                    .formatted(FenceLog.TOPIC, controlTopic(config))));
   }
 
   Optional<SwitchoverProgress.CopyReport> copyReport() {
@@ -162,7 +163,7 @@ final class SwitchoverMonitor {
 
   /** Blocks. A commit that this or an earlier process has seen needs no topic. */
   private Reading readControlLog(View known) throws IOException {
-    var remembered = clusterIds.findCommit(config);
+    var remembered = context.commits().find(config);
     if (remembered.isPresent()) {
       var move = parse(remembered.get());
       move.commit(remembered.get().producers());
@@ -172,7 +173,7 @@ final class SwitchoverMonitor {
     var log = reading.get("");
     if (log.state() == ControlLog.State.DAMAGED) {
       throw new IOException(
-          "topic " + config.controlTopic() + " has a record that cannot be parsed");
+          "topic " + controlTopic(config) + " has a record that cannot be parsed");
     }
     var move = known.move();
     if ((log.isUnfinished() || log.isCommitted())
@@ -187,11 +188,11 @@ final class SwitchoverMonitor {
   }
 
   private Move parse(ControlLog log) throws IOException {
-    var move = config.switchover().orElseThrow().filters().parse(log.plan());
+    var move = SwitchoverConfig.of(config).target().orElseThrow().filters().parse(log.plan());
     if (!move.prefix().equals(config.topicPrefix())) {
       throw new IOException("its map is for the topic prefix '" + move.prefix() + "'");
     }
-    if (!move.previousMapId().equals(config.mapId())) {
+    if (!move.previousMapId().equals(config.translationId())) {
       throw new IOException("its map does not continue that of targetCluster");
     }
     return move;
@@ -202,7 +203,7 @@ final class SwitchoverMonitor {
     if (!move.targetClusterId().equals(targetClusterId)) {
       throw new IOException("it was copied from Kafka cluster " + move.targetClusterId());
     }
-    var served = clusterIds.find(config);
+    var served = context.clusterIds().find(config);
     var source = served.or(config::clusterId).or(this::askSource).orElse(move.sourceClusterId());
     // After the move, targetCluster may name the target too.
     if (!source.equals(move.sourceClusterId())

@@ -1,14 +1,23 @@
-package dev.sluice.proxy.upstream;
+package dev.sluice.switchover.proxy;
+
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.controlTopic;
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.hasMoved;
 
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
+import dev.sluice.proxy.upstream.SharedProbes;
 import dev.sluice.proxy.upstream.SharedProbes.Run;
+import dev.sluice.proxy.upstream.UpstreamCluster;
 import dev.sluice.switchover.protocol.FenceLog;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
+import dev.sluice.switchover.proxy.log.LogFollower;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
+import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,9 +28,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A generation without a map serves even if it cannot read the {@link FenceLog}, because most
  * discovery users have no ACL for it. The fence keeps its clients from writing to topics that have
- * left. Thread-safe.
+ * left. Use only on the control thread.
  */
-public final class DepartureCheck {
+final class DepartureCheck {
 
   private static final Logger LOG = LoggerFactory.getLogger(DepartureCheck.class);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
@@ -33,21 +42,40 @@ public final class DepartureCheck {
   private static final int MAX_FAILURES = 3;
 
   private final VirtualClusterConfig config;
-  private final SharedProbes.Subscription shared;
+  private final UpstreamCluster upstream;
+  private final SharedReads reads;
   private final ProxyContext proxy;
   private @Nullable Run<Future<LogFollower.Reading<FenceLog>>> last;
   private int failures;
 
-  DepartureCheck(
-      VirtualClusterConfig config, SharedProbes.Subscription shared, ProxyContext proxy) {
-    this.config = config;
-    this.shared = shared;
+  /**
+   * The latest read of the fence log for each set of upstream settings. Use on the control thread.
+   */
+  static final class SharedReads {
+    private final Map<SharedProbes, Run<Future<LogFollower.Reading<FenceLog>>>> latest =
+        new WeakHashMap<>();
+  }
+
+  DepartureCheck(UpstreamCluster upstream, SharedReads reads, ProxyContext proxy) {
+    this.config = upstream.identity().config();
+    this.upstream = upstream;
+    this.reads = reads;
     this.proxy = proxy;
   }
 
-  /** Returns whether it is time to ask. */
-  synchronized boolean isDue() {
-    boolean hopeful = failures < MAX_FAILURES || !config.mapId().isEmpty();
+  /**
+   * Starts a check, if one is due and the brokers can be asked.
+   *
+   * @return see {@link #run}
+   */
+  Optional<Future<Optional<String>>> start() {
+    return upstream.isConfirmed() && isDue()
+        ? upstream.clusterId().map(this::run)
+        : Optional.empty();
+  }
+
+  private boolean isDue() {
+    boolean hopeful = failures < MAX_FAILURES || !config.translationId().isEmpty();
     return last == null || last.isOlderThan(hopeful ? INTERVAL : BACKOFF);
   }
 
@@ -56,14 +84,15 @@ public final class DepartureCheck {
    *
    * @return why the Kafka cluster must not be served, if that is so; fails if it is unknown
    */
-  synchronized Future<Optional<String>> run(String clusterId) {
+  private Future<Optional<String>> run(String clusterId) {
     var control = proxy.controlExecutor();
-    var run = shared.probes().latestFenceLog();
+    var shared = upstream.subscription();
+    var run = reads.latest.get(shared.probes());
     if (run == null
         || !run.isNews(last == null ? shared.sinceNanos() : last.startedNanos(), INTERVAL)) {
       var read = NettyFutures.runBlocking("switchover-fence", control, this::read);
       run = new Run<>(read, read);
-      shared.probes().publishFenceLog(run);
+      reads.latest.put(shared.probes(), run);
     }
     last = run;
     return NettyFutures.then(
@@ -87,7 +116,7 @@ public final class DepartureCheck {
   private Optional<String> judge(LogFollower.Reading<FenceLog> reading) {
     var prefix = config.topicPrefix();
     // The source of a switchover is served during an attempt, which the control log explains.
-    boolean followsAttempts = config.switchover().isPresent() && !config.hasMoved();
+    boolean followsAttempts = SwitchoverConfig.of(config).target().isPresent() && !hasMoved(config);
     for (var tenant : reading.states().entrySet()) {
       var log = tenant.getValue();
       boolean own = tenant.getKey().equals(prefix);
@@ -102,10 +131,10 @@ public final class DepartureCheck {
     return reading
         .get(prefix)
         .findMapConflict(
-            config.name(), config.mapId(), config.hasMoved() ? config.controlTopic() : "");
+            config.name(), config.translationId(), hasMoved(config) ? controlTopic(config) : "");
   }
 
-  private synchronized void onEnded(@Nullable Throwable failure) {
+  private void onEnded(@Nullable Throwable failure) {
     failures = failure == null ? 0 : failures + 1;
     if (failure != null) {
       LOG.atDebug()

@@ -1,4 +1,4 @@
-package dev.sluice.proxy.cluster;
+package dev.sluice.switchover.proxy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -79,17 +79,16 @@ final class SwitchoverStubCluster implements AutoCloseable {
     this.port = socket.getLocalPort();
     this.broker =
         new StubBroker(
-                socket,
-                this::serve,
-                client ->
-                    serve(
-                        client.write(
-                            KafkaFrames.response(
-                                ApiKeys.METADATA,
-                                MetadataProbeCodec.VERSION,
-                                0,
-                                metadata(List.of())))))
-            .scriptFenceLog();
+            socket,
+            this::serve,
+            client ->
+                serve(
+                    client.write(
+                        KafkaFrames.response(
+                            ApiKeys.METADATA,
+                            MetadataProbeCodec.VERSION,
+                            0,
+                            metadata(List.of())))));
   }
 
   Endpoint endpoint() {

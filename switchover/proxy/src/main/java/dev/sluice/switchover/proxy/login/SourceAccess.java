@@ -1,4 +1,4 @@
-package dev.sluice.proxy.cluster;
+package dev.sluice.switchover.proxy.login;
 
 import dev.sluice.proxy.upstream.Permission;
 import dev.sluice.proxy.upstream.PermissionProbe;

@@ -1,6 +1,7 @@
-package dev.sluice.proxy.config;
+package dev.sluice.switchover.proxy.config;
 
 import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.config.LoginConfig;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import java.util.List;

@@ -1,4 +1,7 @@
-package dev.sluice.proxy.upstream;
+package dev.sluice.switchover.proxy.log;
+
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.controlTopic;
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.onTarget;
 
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.config.VirtualClusterConfig;
@@ -68,8 +71,8 @@ public final class LogFollower<T> implements AutoCloseable {
   public static LogFollower<ControlLog> ofControlLog(
       VirtualClusterConfig config, Duration timeout) {
     return new LogFollower<>(
-        new UpstreamPoller(config.onTarget(Optional.empty()), timeout),
-        config.controlTopic(),
+        new UpstreamPoller(onTarget(config, Optional.empty()), timeout),
+        controlTopic(config),
         false,
         ControlLog::empty,
         ControlLog::apply);

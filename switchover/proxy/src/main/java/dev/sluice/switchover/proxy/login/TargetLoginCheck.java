@@ -1,17 +1,26 @@
-package dev.sluice.proxy.cluster;
+package dev.sluice.switchover.proxy.login;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.sluice.filter.ClientIdentity;
+import dev.sluice.proxy.cluster.DryRun;
+import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.IdentitySource;
+import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionInfo;
 import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.login.ScramVerifier;
 import dev.sluice.proxy.net.NettyFutures;
+import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.upstream.AccessProbes;
 import dev.sluice.proxy.upstream.Permission;
 import dev.sluice.proxy.upstream.PermissionProbe;
 import dev.sluice.switchover.protocol.LoginReport;
+import dev.sluice.switchover.proxy.config.SwitchoverTarget;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.util.ArrayList;
@@ -22,7 +31,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Finds the clients of a switchover's source that the target's logins would not serve, or would
@@ -31,7 +42,7 @@ import java.util.function.Supplier;
  *
  * <p>Use an instance once, and only on its event loop.
  */
-final class TargetLoginCheck {
+public final class TargetLoginCheck {
   private record Credential(String user, String mechanism) {}
 
   private final Generation source;
@@ -47,15 +58,66 @@ final class TargetLoginCheck {
   private final Map<Optional<BrokerLogin>, Future<Set<Permission>>> sourceProbes = new HashMap<>();
   private Future<Boolean> probes;
 
+  /**
+   * Prepares a temporary generation for the target, which tries its logins, and checks the clients
+   * against it. Call on the control thread.
+   *
+   * @return a stage that never fails, because an error is a refusal too
+   */
+  public static CompletionStage<LoginReport> run(
+      VirtualCluster cluster,
+      Generation source,
+      VirtualClusterConfig target,
+      LoginReport.Request request,
+      ProxyContext proxy) {
+    if (target.logins().isEmpty()) {
+      return completedFuture(
+          LoginReport.refused(
+              "The clients would lose their broker logins. Add logins to switchover.to, and reload."));
+    }
+    var control = proxy.controlExecutor();
+    var report =
+        NettyFutures.then(
+            new DryRun(cluster, proxy).rehearse(target),
+            control,
+            generation -> {
+              var loop = proxy.workerGroup().next();
+              var clients =
+                  cluster.generations().connections().map(TargetLoginCheck::describe).toList();
+              var check =
+                  NettyFutures.then(
+                      NettyFutures.allDone(clients, control),
+                      loop,
+                      _ ->
+                          new TargetLoginCheck(source, generation, loop)
+                              .run(request, clients.stream().flatMap(Future::getNow).toList()));
+              NettyFutures.whenDone(check, control, generation::release);
+              return check;
+            });
+    return NettyFutures.toStage(report)
+        .exceptionally(
+            e ->
+                LoginReport.refused(
+                    "The check of switchover.to.logins has failed: "
+                        + SwitchoverTarget.withOwnKeys(String.valueOf(e.getMessage()))));
+  }
+
+  private static Future<Stream<ConnectionInfo>> describe(ClientConnection connection) {
+    return connection
+        .eventLoop()
+        .submit(
+            () -> connection.hasShownIdentity() ? Stream.of(connection.info()) : Stream.empty());
+  }
+
   /** Creates a check of a target whose logins have passed their trial. */
-  TargetLoginCheck(Generation source, Generation target, EventLoop loop) {
+  public TargetLoginCheck(Generation source, Generation target, EventLoop loop) {
     this.source = source;
     this.target = target;
     this.loop = loop;
     this.probes = loop.newSucceededFuture(true);
   }
 
-  Future<LoginReport> run(LoginReport.Request request, List<ConnectionInfo> clients) {
+  private Future<LoginReport> run(LoginReport.Request request, List<ConnectionInfo> clients) {
     for (var gateway : target.config().gateways()) {
       clients.stream()
           .filter(it -> it.gateway().equals(gateway.name()))
@@ -92,7 +154,7 @@ final class TargetLoginCheck {
   }
 
   /** Returns why the target would refuse a connected client, if it would. */
-  Optional<String> findProblem(ClientIdentity client, GatewayConfig gateway) {
+  public Optional<String> findProblem(ClientIdentity client, GatewayConfig gateway) {
     var expected = target.config().identitySource(gateway);
     if (client.sasl().isPresent() != (expected == IdentitySource.SASL)) {
       return Optional.of(

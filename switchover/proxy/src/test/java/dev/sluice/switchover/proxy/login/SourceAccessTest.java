@@ -1,4 +1,4 @@
-package dev.sluice.proxy.cluster;
+package dev.sluice.switchover.proxy.login;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

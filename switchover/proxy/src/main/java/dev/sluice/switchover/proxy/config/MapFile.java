@@ -1,4 +1,4 @@
-package dev.sluice.proxy.config;
+package dev.sluice.switchover.proxy.config;
 
 import dev.sluice.proxy.tls.FileReference;
 import java.util.Optional;

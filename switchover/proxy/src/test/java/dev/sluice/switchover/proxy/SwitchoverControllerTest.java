@@ -1,4 +1,4 @@
-package dev.sluice.proxy.cluster;
+package dev.sluice.switchover.proxy;
 
 import static dev.sluice.proxy.ProxyFixture.NAME;
 import static dev.sluice.proxy.ProxyOperations.awaitResult;
@@ -25,10 +25,7 @@ import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.LoginConfig;
-import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.config.RoutingSnapshot;
-import dev.sluice.proxy.config.SwitchoverFilters;
-import dev.sluice.proxy.config.SwitchoverTarget;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.login.ScramVerifier;
 import dev.sluice.proxy.login.UsersFile;
@@ -43,6 +40,11 @@ import dev.sluice.switchover.protocol.InstancePhase;
 import dev.sluice.switchover.protocol.InstanceState;
 import dev.sluice.switchover.protocol.InstanceState.Serve;
 import dev.sluice.switchover.protocol.LoginReport;
+import dev.sluice.switchover.proxy.config.MapFile;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
+import dev.sluice.switchover.proxy.config.SwitchoverFilters;
+import dev.sluice.switchover.proxy.config.SwitchoverTarget;
+import dev.sluice.switchover.proxy.login.TargetLoginCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -164,6 +166,7 @@ class SwitchoverControllerTest {
       }
       assertThat(awaitPhase(proxy, InstancePhase.READY).attempt()).contains("1");
       await().until(() -> mapFilter.closeCount.get() == 1);
+      assertThat(proxy.status().lifecycle().generation()).as("the drained generation").isOne();
 
       start(2);
       assertThat(awaitPhase(proxy, InstancePhase.PAUSED).unansweredRequests()).isZero();
@@ -359,18 +362,19 @@ class SwitchoverControllerTest {
 
   private static LoginReport checkLogins(ProxyFixture proxy) {
     return awaitResult(
-        proxy
-            .proxy()
-            .checkTargetLogins(
-                NAME,
-                new LoginReport.Request(
-                    List.of("orders"),
-                    List.of(),
-                    List.of(),
-                    Map.of(),
-                    List.of(),
-                    true,
-                    List.of())));
+        SwitchoverController.call(
+            proxy.proxy(),
+            NAME,
+            it ->
+                it.checkTargetLogins(
+                    new LoginReport.Request(
+                        List.of("orders"),
+                        List.of(),
+                        List.of(),
+                        Map.of(),
+                        List.of(),
+                        true,
+                        List.of()))));
   }
 
   @Test
@@ -430,7 +434,8 @@ class SwitchoverControllerTest {
       routing = awaitResult(proxy.proxy().takeOver().routing());
       clusterIds = proxy.clusterManager().registries().clusterIds().snapshot();
     }
-    try (var next = ProxyFixture.takingOver(config, routing, clusterIds)) {
+    try (var next =
+        ProxyFixture.takingOver(config, routing, clusterIds, new SwitchoverSelectors())) {
       assertServedBy(target, next);
     }
   }
@@ -491,7 +496,7 @@ class SwitchoverControllerTest {
       source.fenceLog.addAll(List.of("prepared - 0 " + NAME, "fenced 1 0 ", "claimed 1 0 "));
       source.fenceLog.add("incoming %s 2 %s".formatted(ControlLog.topicFor("", MAP), NAME));
       source.log.add("prepared - 0 ");
-      var back = withSwitchover(plain, source, Optional.empty()).switchover();
+      var back = SwitchoverConfig.of(withSwitchover(plain, source, Optional.empty())).target();
       assertThat(reload(proxy, withMap(MAP, back)).outcome()).isEqualTo(Outcome.APPLIED);
       assertThat(sync(proxy).phase()).isEqualTo(InstancePhase.READY);
       assertServedBy(target, proxy);
@@ -522,8 +527,10 @@ class SwitchoverControllerTest {
         plain.discoveryProperties(),
         Optional.of("new"),
         plain.source(),
-        switchover,
-        Optional.of(new MapFile(new FileReference(Path.of(id), id), Optional.of(move), "")),
+        new SwitchoverConfig(
+                switchover,
+                Optional.of(new MapFile(new FileReference(Path.of(id), id), Optional.of(move), "")))
+            .toSelector(),
         Optional.empty(),
         List.of());
   }
@@ -563,7 +570,7 @@ class SwitchoverControllerTest {
         source.denyTopics = false;
 
         assertThat(client.awaitData()).isFalse();
-        assertThat(proxy.status().discovery().departure()).isPresent();
+        assertThat(proxy.status().discovery().refusal()).isPresent();
         try (var next = proxy.connect()) {
           assertThat(next.write(KafkaFrames.heartbeat(1)).awaitData()).isFalse();
         }
@@ -631,10 +638,13 @@ class SwitchoverControllerTest {
     try (var proxy = serving(plain);
         var client = proxy.connect()) {
       assertServedBy(source, client);
-      assertThat(awaitResult(proxy.proxy().syncSwitchover(NAME))).isEmpty();
+      assertThat(
+              awaitResult(
+                  SwitchoverController.call(proxy.proxy(), NAME, SwitchoverController::sync)))
+          .isEmpty();
 
       assertThat(reload(proxy, config).clusters().getFirst().message())
-          .isEqualTo("Changed switchover.");
+          .isEqualTo("Changed upstream selection.");
       assertThat(sync(proxy).apisInUse()).isEmpty();
       assertServedBy(source, client);
       assertThat(
@@ -777,8 +787,7 @@ class SwitchoverControllerTest {
         base.discoveryProperties(),
         base.clusterId(),
         base.source(),
-        Optional.of(switchover),
-        Optional.empty(),
+        new SwitchoverConfig(Optional.of(switchover), Optional.empty()).toSelector(),
         base.authentication(),
         base.logins());
   }
@@ -793,7 +802,7 @@ class SwitchoverControllerTest {
 
   private ProxyFixture start(VirtualClusterConfig cluster) {
     InstantSource time = () -> now;
-    return ProxyFixture.start(cluster, time.withZone(ZoneOffset.UTC));
+    return ProxyFixture.start(cluster, time.withZone(ZoneOffset.UTC), new SwitchoverSelectors());
   }
 
   private void append(String type, int attempt) {
@@ -891,7 +900,8 @@ class SwitchoverControllerTest {
   }
 
   private static SwitchoverProgress sync(ProxyFixture proxy) {
-    return awaitResult(proxy.proxy().syncSwitchover(NAME)).orElseThrow();
+    return awaitResult(SwitchoverController.call(proxy.proxy(), NAME, SwitchoverController::sync))
+        .orElseThrow();
   }
 
   private static SwitchoverProgress awaitPhase(ProxyFixture proxy, InstancePhase phase) {

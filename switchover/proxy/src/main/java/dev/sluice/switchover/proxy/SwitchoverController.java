@@ -1,37 +1,48 @@
-package dev.sluice.proxy.cluster;
+package dev.sluice.switchover.proxy;
+
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.controlTopic;
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.hasMoved;
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.onSource;
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.onTarget;
+import static dev.sluice.switchover.proxy.config.SwitchoverConfig.withMap;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.sluice.lifecycle.InitializationFailure;
-import dev.sluice.lifecycle.LifecycleEvent;
 import dev.sluice.lifecycle.TransitionReason;
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.lifecycle.VirtualClusterState.Draining;
 import dev.sluice.lifecycle.VirtualClusterState.Initializing;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.proxy.cluster.SwitchoverMonitor.View;
+import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.cluster.Generation;
+import dev.sluice.proxy.cluster.GenerationManager;
+import dev.sluice.proxy.cluster.Selection;
+import dev.sluice.proxy.cluster.UpstreamSelector;
+import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayHostnameChecker;
 import dev.sluice.proxy.config.InitializationException;
-import dev.sluice.proxy.config.MapFile;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.drain.CloseOperation;
-import dev.sluice.proxy.metrics.SwitchoverMetrics;
 import dev.sluice.proxy.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.UnexpectedErrors;
-import dev.sluice.proxy.net.VirtualClusterTimers;
-import dev.sluice.proxy.upstream.ClusterIdRegistry;
+import dev.sluice.proxy.upstream.UpstreamHealth.Status;
 import dev.sluice.switchover.protocol.CopyProgress;
 import dev.sluice.switchover.protocol.InstancePhase;
 import dev.sluice.switchover.protocol.InstanceState;
 import dev.sluice.switchover.protocol.InstanceState.Serve;
+import dev.sluice.switchover.protocol.LoginReport;
+import dev.sluice.switchover.proxy.SwitchoverMonitor.View;
+import dev.sluice.switchover.proxy.config.MapFile;
+import dev.sluice.switchover.proxy.config.SwitchoverConfig;
+import dev.sluice.switchover.proxy.config.SwitchoverFilters;
+import dev.sluice.switchover.proxy.login.TargetLoginCheck;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,8 +50,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,14 +65,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The pause is a generation change in drain mode. The target's generation is prepared while the
  * source is served, but after the drain it is installed only once the attempt is committed. If the
- * attempt is cleaned up or the pause ends, the drained generation takes its place.
+ * attempt is cleaned up or the pause ends, the drained generation serves again.
  *
  * <p>A commit that finds the source still served closes its connections at once, in any state. New
  * ones are queued until the target's generation is ready.
  *
- * <p>{@link #progress} is thread-safe. All other methods must be called on the control thread.
+ * <p>{@link #call} and {@link #status} are thread-safe. All other methods must be called on the
+ * control thread.
  */
-final class SwitchoverController {
+public final class SwitchoverController implements UpstreamSelector {
 
   private static final Logger LOG = LoggerFactory.getLogger(SwitchoverController.class);
 
@@ -71,16 +85,19 @@ final class SwitchoverController {
 
   private final VirtualCluster cluster;
   private final GenerationManager generations;
-  private final ClusterIdRegistry clusterIds;
+  private final SelectorContext context;
   private final VirtualClusterMetrics metrics;
   private final ProxyContext proxy;
   private final SwitchoverMetrics gauges;
-  private final VirtualClusterTimers timers;
+  private @Nullable Future<?> nextSync;
 
-  /** That of the current configuration, if it has a switchover. */
+  /** The monitor for the current configuration, or null if it has no switchover. */
   private volatile @Nullable SwitchoverMonitor monitor;
 
-  /** That of the last reload, which has read the logs once. */
+  /**
+   * The monitor with which the last reload has read the logs once. The next monitor starts from
+   * there.
+   */
   private @Nullable SwitchoverMonitor candidate;
 
   /** Why the target's generation could not be prepared. */
@@ -96,37 +113,44 @@ final class SwitchoverController {
   private InstancePhase loggedPhase = InstancePhase.READY;
   private boolean loggedError;
 
-  SwitchoverController(
-      VirtualCluster cluster,
-      ClusterIdRegistry clusterIds,
-      VirtualClusterMetrics metrics,
-      ProxyContext proxy) {
+  SwitchoverController(VirtualCluster cluster, SelectorContext context) {
     this.cluster = cluster;
     this.generations = cluster.generations();
-    this.clusterIds = clusterIds;
-    this.metrics = metrics;
-    this.proxy = proxy;
+    this.context = context;
+    this.metrics = cluster.metrics();
+    this.proxy = context.proxy();
     this.gauges = new SwitchoverMetrics(proxy.meterRegistry(), cluster.config().name());
-    this.timers = new VirtualClusterTimers(proxy);
-    followConfig();
+    onChanged();
   }
 
-  /** Monitors the current configuration unless it is stopped. Call when either has changed. */
-  void followConfig() {
+  /**
+   * Calls the controller of a virtual cluster on the control thread. Allowed in any state.
+   *
+   * @param proxy a proxy that was started with {@link SwitchoverSelectors}
+   * @return empty if the virtual cluster does not exist
+   */
+  public static <T> Optional<CompletionStage<T>> call(
+      Proxy proxy, String name, Function<SwitchoverController, CompletionStage<T>> call) {
+    return proxy.callSelector(name, selector -> call.apply((SwitchoverController) selector));
+  }
+
+  /** Monitors the current configuration unless it is stopped. */
+  @Override
+  public void onChanged() {
     var config = cluster.config();
     boolean stopped = cluster.state() instanceof Stopped;
     var previous = monitor;
     if (previous == null
         || !previous.config().equals(config)
         || (previous.isClosed() && !stopped)) {
-      monitor = config.switchover().isEmpty() ? null : newMonitor(config);
+      monitor = SwitchoverConfig.of(config).target().isEmpty() ? null : newMonitor(config);
       if (previous != null) {
         previous.close();
       }
       if (monitor == null) {
         gauges.clear();
       }
-      metrics.apiUsage().setEnabled(monitor != null && clusterIds.findCommit(config).isEmpty());
+      metrics.apiUsage().setEnabled(monitor != null && context.commits().find(config).isEmpty());
     }
     var current = monitor;
     if (current != null && stopped) {
@@ -136,24 +160,51 @@ final class SwitchoverController {
 
   /** A commit is final. Anything else is known only about the logs that it was read from. */
   private SwitchoverMonitor newMonitor(VirtualClusterConfig config) {
-    var servers = config.switchover().orElseThrow().bootstrapServers();
+    var servers = SwitchoverConfig.of(config).target().orElseThrow().bootstrapServers();
     var known = View.UNREAD;
     for (var other :
         Stream.concat(Stream.ofNullable(monitor), Stream.ofNullable(candidate)).toList()) {
       boolean sameLogs =
-          other.config().switchover().orElseThrow().bootstrapServers().equals(servers);
-      if (other.config().controlTopic().equals(config.controlTopic())
+          SwitchoverConfig.of(other.config())
+              .target()
+              .orElseThrow()
+              .bootstrapServers()
+              .equals(servers);
+      if (controlTopic(other.config()).equals(controlTopic(config))
           && !known.isCommitted()
           && (other.view().isCommitted() || (sameLogs && known.targetClusterId().isEmpty()))) {
         known = other.view();
       }
     }
-    return new SwitchoverMonitor(config, known, clusterIds, proxy);
+    return new SwitchoverMonitor(config, known, context);
   }
 
-  /** Lets attempts with this configuration pause. They have no time to check the logins again. */
-  void onLoginsChecked(VirtualClusterConfig config) {
-    checkedConfig = config;
+  /**
+   * Tries the logins of the target, and predicts which clients they would not serve. An attempt has
+   * no time for that, so it pauses only with a configuration that has passed this check.
+   */
+  public CompletionStage<LoginReport> checkTargetLogins(LoginReport.Request request) {
+    var source = generations.find(cluster.lifecycle().generation());
+    var targetId =
+        progress(cluster.lifecycle())
+            .filter(it -> it.serving() == Serve.SOURCE)
+            .flatMap(SwitchoverProgress::targetClusterId);
+    if (source.isEmpty() || targetId.isEmpty()) {
+      return completedFuture(
+          LoginReport.refused(
+              "Cannot try the logins, because the source of a switchover is not being served."));
+    }
+    var requested = cluster.config();
+    var target = onTarget(requested, Optional.empty(), targetId);
+    return TargetLoginCheck.run(cluster, source.get(), target, request, proxy)
+        .thenApplyAsync(
+            report -> {
+              if (report.refusals().isEmpty()) {
+                checkedConfig = requested;
+              }
+              return report;
+            },
+            proxy.controlExecutor());
   }
 
   /** Called on event loops. */
@@ -162,26 +213,46 @@ final class SwitchoverController {
     return current != null && current.view().state().mayBeFenced(proxy.clock().instant());
   }
 
-  /**
-   * Returns the configuration that the next generation gets in place of the requested one.
-   *
-   * @return a future that may fail with {@link InitializationException}
-   */
-  Future<VirtualClusterConfig> choose(VirtualClusterConfig config, boolean dryRun) {
+  @Override
+  public Future<Selection> select(VirtualClusterConfig requested, boolean dryRun) {
+    return NettyFutures.map(
+        choose(requested, dryRun),
+        proxy.controlExecutor(),
+        config ->
+            new SwitchoverSelection(config, findPause(config), () -> isObsolete(config), context));
+  }
+
+  /** A generation that takes the clients from the source to the target needs the pause. */
+  private Optional<Selection.Pause> findPause(VirtualClusterConfig next) {
+    if (!hasMoved(next)
+        || !(cluster.state() instanceof Serving(int number, _))
+        || hasMoved(generations.get(number).config())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Selection.Pause(
+            Collections.min(List.of(cluster.config().drainTimeout(), MAX_DRAIN)),
+            "Pausing for the switchover to Kafka cluster " + next.clusterId().orElseThrow() + "."));
+  }
+
+  /** Returns the configuration that the next generation gets in place of the requested one. */
+  private Future<VirtualClusterConfig> choose(VirtualClusterConfig config, boolean dryRun) {
     var current = monitor;
     var control = proxy.controlExecutor();
-    if (config.switchover().isEmpty() || findMapProblem(config).isPresent()) {
-      return check(config.withMap(), clusterIds, proxy);
+    if (SwitchoverConfig.of(config).target().isEmpty() || findMapProblem(config).isPresent()) {
+      return check(withMap(config), context);
     }
     if (current == null
-        || !current.config().switchover().equals(config.switchover())
-        || !current.config().controlTopic().equals(config.controlTopic())) {
+        || !SwitchoverConfig.of(current.config())
+            .target()
+            .equals(SwitchoverConfig.of(config).target())
+        || !controlTopic(current.config()).equals(controlTopic(config))) {
       var next = newMonitor(config);
       candidate = dryRun ? candidate : next;
       return NettyFutures.then(
           requireRead(next, proxy).addListener(_ -> next.close()),
           control,
-          _ -> select(config, next, dryRun));
+          _ -> chooseFromLogs(config, next, dryRun));
     }
     if (!(cluster.state() instanceof Serving)) {
       return NettyFutures.then(
@@ -189,7 +260,8 @@ final class SwitchoverController {
     }
     // Any other change is applied first, so that an abort can return to the drained generation.
     if (current.serve() == Serve.PAUSE && config.equals(current.config())) {
-      if (!config.switchover().get().logins().isEmpty() && !config.equals(checkedConfig)) {
+      if (!SwitchoverConfig.of(config).target().get().logins().isEmpty()
+          && !config.equals(checkedConfig)) {
         return fail(
             "login_failed",
             "The logins of switchover.to have not been checked since the last start or change of the configuration. List this instance in 'instances', and repeat 'sluice switchover run'.",
@@ -197,29 +269,36 @@ final class SwitchoverController {
       }
       return findUnexposed(current)
           .map(error -> fail("switchover_unexposed", error, proxy))
-          .orElseGet(() -> check(config.onTarget(current.view().move()), clusterIds, proxy));
+          .orElseGet(() -> check(onTarget(config, current.view().move()), context));
     }
-    return select(config, current, dryRun);
+    return chooseFromLogs(config, current, dryRun);
   }
 
-  /** Like {@link #choose}, for the dry run of a virtual cluster that is not serving. */
-  static Future<VirtualClusterConfig> predict(
-      VirtualClusterConfig config, ClusterIdRegistry clusterIds, ProxyContext proxy) {
-    if (config.switchover().isEmpty() || findMapProblem(config).isPresent()) {
-      return check(config.withMap(), clusterIds, proxy);
+  /** Like {@link #select}, for the dry run of a virtual cluster that is not serving. */
+  static Future<Selection> predict(VirtualClusterConfig config, SelectorContext context) {
+    var proxy = context.proxy();
+    Future<VirtualClusterConfig> chosen;
+    if (SwitchoverConfig.of(config).target().isEmpty() || findMapProblem(config).isPresent()) {
+      chosen = check(withMap(config), context);
+    } else {
+      var once = new SwitchoverMonitor(config, View.UNREAD, context);
+      chosen =
+          NettyFutures.then(
+              requireRead(once, proxy).addListener(_ -> once.close()),
+              proxy.controlExecutor(),
+              _ -> chooseFromLogs(config, once, () -> false, context));
     }
-    var once = new SwitchoverMonitor(config, View.UNREAD, clusterIds, proxy);
-    return NettyFutures.then(
-        requireRead(once, proxy).addListener(_ -> once.close()),
+    return NettyFutures.map(
+        chosen,
         proxy.controlExecutor(),
-        _ -> select(config, once, () -> false, clusterIds, proxy));
+        it -> new SwitchoverSelection(it, Optional.empty(), () -> false, context));
   }
 
   private Future<VirtualClusterConfig> chooseAfterPause(SwitchoverMonitor current) {
     if (current.isClosed() || current.serve() != Serve.PAUSE) {
-      return select(current.config(), current, false);
+      return chooseFromLogs(current.config(), current, false);
     }
-    var _ = sync();
+    var _ = readLogs();
     var control = proxy.controlExecutor();
     var later =
         control.schedule(() -> true, PAUSED_POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -240,41 +319,40 @@ final class SwitchoverController {
                 : reader.readSource());
   }
 
-  private Future<VirtualClusterConfig> select(
+  private Future<VirtualClusterConfig> chooseFromLogs(
       VirtualClusterConfig config, SwitchoverMonitor reader, boolean dryRun) {
     if (!dryRun) {
       rememberCommit(reader);
     }
-    return select(config, reader, this::mayBeFenced, clusterIds, proxy);
+    return chooseFromLogs(config, reader, this::mayBeFenced, context);
   }
 
   /** Must precede the first client of the target, so that no reload can take the map away. */
   private void rememberCommit(SwitchoverMonitor reader) {
     var view = reader.view();
     if (view.isCommitted()) {
-      clusterIds.onCommitted(reader.config(), view.state().control());
+      context.commits().add(reader.config(), view.state().control());
     }
   }
 
-  private static Future<VirtualClusterConfig> select(
+  private static Future<VirtualClusterConfig> chooseFromLogs(
       VirtualClusterConfig config,
       SwitchoverMonitor reader,
       BooleanSupplier mayBeFenced,
-      ClusterIdRegistry clusterIds,
-      ProxyContext proxy) {
+      SelectorContext context) {
     return switch (reader.serve()) {
-      case SOURCE, PAUSE -> check(config.onSource(mayBeFenced), clusterIds, proxy);
-      case TARGET -> check(config.onTarget(reader.view().move()), clusterIds, proxy);
-      case NOTHING -> fail("switched_over", reader.refusal().orElse(""), proxy);
+      case SOURCE, PAUSE -> check(onSource(config, mayBeFenced), context);
+      case TARGET -> check(onTarget(config, reader.view().move()), context);
+      case NOTHING -> fail("switched_over", reader.refusal().orElse(""), context.proxy());
     };
   }
 
   private static Future<VirtualClusterConfig> check(
-      VirtualClusterConfig config, ClusterIdRegistry clusterIds, ProxyContext proxy) {
+      VirtualClusterConfig config, SelectorContext context) {
     return findMapProblem(config)
-        .or(() -> clusterIds.findSwitchoverConflict(config))
-        .map(conflict -> fail("switchover_conflict", conflict, proxy))
-        .orElseGet(() -> proxy.controlExecutor().newSucceededFuture(config));
+        .or(() -> context.commits().findConflict(config))
+        .map(conflict -> fail("switchover_conflict", conflict, context.proxy()))
+        .orElseGet(() -> context.proxy().controlExecutor().newSucceededFuture(config));
   }
 
   private static Future<VirtualClusterConfig> fail(
@@ -283,7 +361,10 @@ final class SwitchoverController {
   }
 
   private static Optional<String> findMapProblem(VirtualClusterConfig config) {
-    return config.map().map(MapFile::problem).filter(problem -> !problem.isEmpty());
+    return SwitchoverConfig.of(config)
+        .map()
+        .map(MapFile::problem)
+        .filter(problem -> !problem.isEmpty());
   }
 
   /** Returns which of the target's brokers clients could not reach after the move, if any. */
@@ -329,45 +410,47 @@ final class SwitchoverController {
     return Optional.empty();
   }
 
-  /** Returns whether a prepared generation is that of an attempt which has ended meanwhile. */
-  boolean isObsolete(Generation prepared) {
+  /**
+   * Returns whether a generation's configuration is for an attempt that has ended without a commit.
+   */
+  private boolean isObsolete(VirtualClusterConfig prepared) {
     var current = monitor;
-    return prepared.config().hasMoved()
+    return hasMoved(prepared)
         && current != null
-        && current.config().onTarget(prepared.config().move()).equals(prepared.config())
+        && onTarget(current.config(), SwitchoverConfig.of(prepared).move()).equals(prepared)
         && !isWanted(current, prepared);
   }
 
-  private static boolean isWanted(SwitchoverMonitor current, Generation target) {
+  private static boolean isWanted(SwitchoverMonitor current, VirtualClusterConfig target) {
     var serve = current.serve();
     return (serve == Serve.PAUSE || serve == Serve.TARGET)
-        && current.view().move().equals(target.config().move());
+        && current.view().move().equals(SwitchoverConfig.of(target).move());
+  }
+
+  @Override
+  public void onPaused() {
+    reconcile();
   }
 
   /**
-   * Returns whether the second generation takes the virtual cluster from the source to the target.
+   * Reads both logs now, and acts on them. The read can take as long as the connect timeout for
+   * each server.
+   *
+   * @return the progress afterwards, or empty if the virtual cluster has no switchover
    */
-  boolean isMove(int from, int to) {
-    return generations.find(from).filter(it -> !it.config().hasMoved()).isPresent()
-        && generations.find(to).filter(it -> it.config().hasMoved()).isPresent();
+  public CompletionStage<Optional<SwitchoverProgress>> sync() {
+    return NettyFutures.toStage(readLogs()).thenApply(_ -> progress(cluster.lifecycle()));
   }
 
-  /** Returns whether the source is being drained, or has been, for the target's generation. */
-  boolean isMoving(VirtualClusterState state) {
-    return switch (state) {
-      case Draining(int from, DrainPurpose.Reload(int to), _) -> isMove(from, to);
-      case Initializing(int to, _, Setup.AfterDrain(int from), _) -> isMove(from, to);
-      default -> false;
-    };
-  }
-
-  /** Returns how long the pause waits for requests in flight. */
-  Duration drainTimeout() {
-    return Collections.min(List.of(cluster.config().drainTimeout(), MAX_DRAIN));
+  /** Returns the committed map that clients are being served with, if any. */
+  public Optional<SwitchoverFilters.Move> servedMap() {
+    return cluster.state() instanceof Serving(int number, _)
+        ? SwitchoverConfig.of(generations.get(number).config()).servedMap()
+        : Optional.empty();
   }
 
   /** Reads both logs and acts on them. The future always succeeds, and waits for the target's. */
-  Future<?> sync() {
+  private Future<?> readLogs() {
     var current = monitor;
     reconcile(); // The pause must also end while a read hangs.
     if (current == null) {
@@ -377,48 +460,29 @@ final class SwitchoverController {
     return current.readTarget().addListener(_ -> reconcile());
   }
 
-  /** Like {@link #sync}, for the periodic check. */
-  void poll() {
+  @Override
+  public void poll() {
     if (monitor != null) {
-      var _ = sync();
+      var _ = readLogs();
     }
-    // The monitor follows the source's log.
+    // While the source of a switchover is served, the monitor follows its fence log.
     if (cluster.state() instanceof Serving(int number, _)
-        && (monitor == null || generations.get(number).config().hasMoved())) {
+        && (monitor == null || hasMoved(generations.get(number).config()))) {
       var generation = generations.get(number);
-      generation
-          .upstream()
-          .checkDeparture()
-          .ifPresent(
-              check ->
-                  check.addListener(
-                      _ -> {
-                        if (check.isSuccess()) {
-                          setDeparture(generation, check.getNow());
-                        }
-                      }));
-    }
-  }
-
-  /** Closes the connections to a Kafka cluster that has been left, and refuses new ones. */
-  private void setDeparture(Generation generation, Optional<String> reason) {
-    var identity = generation.upstream().identity();
-    boolean news = reason.isPresent() && identity.departure().isEmpty();
-    identity.setDeparture(reason);
-    if (news) {
-      LOG.atError()
-          .addKeyValue("virtualCluster", cluster.config().name())
-          .log("Refusing all clients. {}", reason.get());
-      var _ =
-          CloseOperation.start(
-              generation.connections().stream().toList(),
-              cluster.config().drain(),
-              proxy.controlExecutor());
+      var check = ((SwitchoverSelection) generation.selection()).checkDeparture();
+      check.ifPresent(
+          result ->
+              result.addListener(
+                  _ -> {
+                    if (result.isSuccess()) {
+                      cluster.refuseClients(generation, result.getNow());
+                    }
+                  }));
     }
   }
 
   /** Takes the next step towards what the logs say. Idempotent. */
-  void reconcile() {
+  private void reconcile() {
     var current = monitor;
     if (current == null) {
       return;
@@ -437,17 +501,13 @@ final class SwitchoverController {
       generations.closeAbandoned();
     }
     var state = cluster.state();
-    var source = generations.find(state.generation()).filter(it -> !it.config().hasMoved());
-    source.ifPresent(it -> setDeparture(it, current.refusal()));
+    var source = generations.find(state.generation()).filter(it -> !hasMoved(it.config()));
+    source.ifPresent(it -> cluster.refuseClients(it, current.refusal()));
     boolean mustMove = source.isPresent() && (serve == Serve.PAUSE || serve == Serve.TARGET);
-    if (isMoving(state)
-        && state instanceof Initializing(int next, _, Setup.AfterDrain(int drained), _)) {
-      boolean wanted = isWanted(current, generations.get(next));
-      if (!wanted) {
-        generations.swap(drained, next);
-      }
+    if (cluster.findPause(state).isPresent() && state instanceof Initializing) {
+      boolean wanted = isWanted(current, generations.get(state.generation()).config());
       if (!wanted || serve == Serve.TARGET) {
-        cluster.handle(new LifecycleEvent.Prepared(next, 1));
+        cluster.endPause(wanted);
       }
     } else if (mustMove
         && state instanceof Serving
@@ -457,8 +517,16 @@ final class SwitchoverController {
       UnexpectedErrors.watch(cluster.reconfigure(current.config()).thenAccept(this::onMoveStarted));
     }
     if (mustMove || serve == Serve.PAUSE) {
-      timers.schedule(
-          VirtualClusterTimers.Type.SWITCHOVER, now.plus(PAUSED_POLL_INTERVAL), this::sync);
+      if (nextSync != null) {
+        nextSync.cancel(false);
+      }
+      nextSync =
+          proxy
+              .controlExecutor()
+              .schedule(
+                  (Runnable) this::readLogs,
+                  PAUSED_POLL_INTERVAL.toMillis(),
+                  TimeUnit.MILLISECONDS);
     } else {
       moveError = Optional.empty();
       nextMove = Instant.MIN;
@@ -498,7 +566,12 @@ final class SwitchoverController {
     loggedError = progress.error().isPresent();
   }
 
-  Optional<SwitchoverProgress> progress(VirtualClusterLifecycle lifecycle) {
+  @Override
+  public Optional<Status> status(VirtualClusterLifecycle lifecycle) {
+    return progress(lifecycle).map(Status.class::cast);
+  }
+
+  private Optional<SwitchoverProgress> progress(VirtualClusterLifecycle lifecycle) {
     var current = monitor;
     if (current == null) {
       return Optional.empty();
@@ -511,7 +584,7 @@ final class SwitchoverController {
                 it ->
                     (state instanceof Serving || state instanceof Draining)
                         && !it.connections().isClosed())
-            .map(it -> it.config().hasMoved() ? Serve.TARGET : Serve.SOURCE)
+            .map(it -> hasMoved(it.config()) ? Serve.TARGET : Serve.SOURCE)
             .orElse(Serve.NOTHING);
     var phase = phase(current, state, serving);
     boolean held = phase == InstancePhase.PAUSING || phase == InstancePhase.PAUSED;
@@ -544,27 +617,28 @@ final class SwitchoverController {
     if (serving == Serve.TARGET) {
       return InstancePhase.MOVED;
     }
-    if (!isMoving(state) && !current.view().isCommitted()) {
+    if (cluster.findPause(state).isEmpty() && !current.view().isCommitted()) {
       return current.serve() == Serve.PAUSE ? InstancePhase.PAUSING : InstancePhase.READY;
     }
     // A pause for an earlier attempt is going to end.
-    boolean outdated = generations.active().stream().anyMatch(this::isObsolete);
+    boolean outdated =
+        generations.active().stream().map(Generation::config).anyMatch(this::isObsolete);
     return serving == Serve.NOTHING && generations.connectionCount() == 0 && !outdated
         ? InstancePhase.PAUSED
         : InstancePhase.PAUSING;
   }
 
-  /** Keeps what a command has reported about the copy, if there is a switchover. Thread-safe. */
-  boolean reportCopy(CopyProgress progress) {
+  /** Keeps a command's report about the copy for the status. Returns empty without a switchover. */
+  public Optional<SwitchoverProgress> reportCopy(CopyProgress progress) {
     var current = monitor;
     if (current != null) {
       current.setCopyReport(new SwitchoverProgress.CopyReport(progress, proxy.clock().instant()));
     }
-    return current != null;
+    return progress(cluster.lifecycle());
   }
 
-  /** Called when the virtual cluster has been removed. */
-  void removeMetrics() {
+  @Override
+  public void close() {
     monitor = null;
     gauges.clear();
   }

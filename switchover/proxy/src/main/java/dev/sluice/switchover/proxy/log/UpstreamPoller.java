@@ -1,4 +1,4 @@
-package dev.sluice.proxy.upstream;
+package dev.sluice.switchover.proxy.log;
 
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MessageCodec;
@@ -9,6 +9,7 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.upstream.SaslBrokerClient;
 import dev.sluice.switchover.protocol.ControlRecord;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,11 +1,9 @@
-package dev.sluice.app.proxy.config;
+package dev.sluice.switchover.proxy.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.filter.Settings;
 import dev.sluice.proxy.config.FilterConfig;
-import dev.sluice.proxy.config.MapFile;
-import dev.sluice.proxy.config.SwitchoverFilters;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.switchover.protocol.ControlRecord;
 import dev.sluice.switchover.protocol.map.ClientMap;
@@ -24,8 +22,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Gives the proxy's runtime the filters of a switchover, and the format of its plan. */
-enum BuiltInSwitchoverFilters implements SwitchoverFilters {
+/** Creates the filters of a switchover from the records of its control log, or from a map file. */
+public enum BuiltInSwitchoverFilters implements SwitchoverFilters {
   INSTANCE;
 
   @Override
@@ -39,7 +37,7 @@ enum BuiltInSwitchoverFilters implements SwitchoverFilters {
   }
 
   /** Reads a {@code targetCluster.map}, for a virtual cluster with that ID and prefix. Blocking. */
-  static MapFile load(FileReference file, Optional<String> clusterId, String prefix) {
+  public static MapFile load(FileReference file, Optional<String> clusterId, String prefix) {
     String problem;
     try (var in = Files.newInputStream(file.path())) {
       var committed = CommittedMap.parse(new String(in.readNBytes(FileReference.MAX_BYTES), UTF_8));
