@@ -192,8 +192,12 @@ public final class ProxyServer implements AutoCloseable {
     var changes = config.digests().findChanges(config.proxy().virtualClusters(), running);
     if (!changes.isEmpty()) {
       throw new TakeOverException(
-          "This process would change the configuration of: %s. Undo the edit, or apply it with 'sluice reload' first. If an environment variable differs, restore it, or write its new value into the configuration file and reload. To take over with an edit that cannot be reloaded, confirm that the configuration file is complete: start it with the line '# sha256: DIGEST', where DIGEST is what sha256sum prints for the rest."
-              .formatted(TruncatedListFormat.format(changes)));
+          "This process would change the configuration of: %s. Undo the edit, or apply it with 'sluice reload' first. If an environment variable differs, restore it, or write its new value into the configuration file and reload.%s"
+              .formatted(
+                  TruncatedListFormat.format(changes),
+                  config.digests().hasChecksum()
+                      ? ""
+                      : " To take over with an edit of the configuration file that cannot be reloaded, confirm that the file is complete: start it with the line '# sha256: DIGEST', where DIGEST is what sha256sum prints for the rest."));
     }
   }
 

@@ -102,21 +102,24 @@ public record ConfigDigests(
 
   /**
    * Names the changes that a take-over with this file would make without a reload. A changed file
-   * with a checksum may make any change. A file that the running process has already applied is
-   * compared despite its checksum, which does not cover environment variables or login files.
+   * with a checksum may change anything but the content of a login's file, which the checksum does
+   * not cover. A file that the running process has already applied is compared despite its
+   * checksum, because an environment variable may differ.
    *
    * @param running the {@link #offer} of the running process
    */
   public List<String> findChanges(
       List<VirtualClusterConfig> clusters, Map<String, String> running) {
-    if (hasChecksum && !file.equals(running.get(FILE))) {
-      return List.of();
-    }
     var own = offer(clusters);
     var names = new TreeSet<>(own.keySet());
-    names.remove(MANAGEMENT_TLS); // Only a new process can turn it on, and that exposes nothing.
-    names.addAll(running.keySet());
-    names.remove(FILE);
+    if (hasChecksum && !file.equals(running.get(FILE))) {
+      names.retainAll(running.keySet());
+      names.removeAll(offer(List.of()).keySet());
+    } else {
+      names.remove(MANAGEMENT_TLS); // Only a new process can turn it on, and that exposes nothing.
+      names.addAll(running.keySet());
+      names.remove(FILE);
+    }
     names.removeIf(name -> Objects.equals(own.get(name), running.get(name)));
     return List.copyOf(names);
   }

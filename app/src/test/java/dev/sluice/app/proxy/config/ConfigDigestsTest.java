@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -12,6 +14,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -204,6 +208,25 @@ class ConfigDigestsTest {
 
     assertThat(String.join(" ", changes(running, next)))
         .isEqualTo(Objects.requireNonNullElse(keys, ""));
+  }
+
+  @Test
+  void shouldNotLetChecksumVouchForLoginFile(@TempDir Path dir) throws IOException {
+    var login = Files.writeString(dir.resolve("app.properties"), "client.id=first");
+    var file =
+        """
+     virtualClusters:
+       - name: orders
+         targetCluster: { bootstrapServers: "kafka:9092", logins: [ { anonymous: true, propertiesFile: '%s' } ] }
+         gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "localhost:9192" } } ]
+     """
+            .formatted(login);
+    var running = tryLoad(file).orElseThrow();
+
+    Files.writeString(login, "client.id=second");
+
+    assertThat(changes(running, tryLoad(withChecksum(file)).orElseThrow()))
+        .containsExactly("app.properties of virtual cluster orders");
   }
 
   private static List<String> changes(ProxyServerConfig running, ProxyServerConfig next) {
