@@ -1,5 +1,5 @@
 # A proxy in front of one Kafka cluster. Set bootstrapServers, and run `sluice proxy -c conf/proxy.yaml`.
-# The proxy reloads this file when you edit it. `sluice schema` prints every key with its description and default value.
+# Run `sluice reload` after you edit this file. `sluice schema` prints every key with its description and default value.
 management:
   port: 9190 # The dashboard, API and metrics.
 virtualClusters:

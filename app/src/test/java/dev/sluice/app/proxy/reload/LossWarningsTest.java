@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Changes which data the clients at an address reach. No Kafka cluster is needed. */
 class LossWarningsTest {
 
-  private final int port = LoopbackPorts.consecutive(3);
+  private final int port = LoopbackPorts.consecutive(5);
   private final String yaml =
       """
       filterDefinitions: [ { name: tenant, type: TopicPrefix, config: { prefix: one. } } ]
@@ -80,6 +80,25 @@ class LossWarningsTest {
 
     assertThat(plan.warnings().toString())
         .contains("reach other data", "would skip filter 'tenant'");
+  }
+
+  @Test
+  void shouldWarnIfPreviousPortOfOneTenantGoesToAnother() {
+    var moved = yaml.replace(":" + port + "\"", ":" + (port + 3) + "\"");
+    proxy.reload(load(moved).virtualClusters()).toCompletableFuture().join();
+    var other =
+        load(yaml.replace("one.", "two.").replace("orders", "billing"))
+            .virtualClusters()
+            .getFirst();
+
+    var plan =
+        proxy
+            .planReload(List.of(load(moved).virtualClusters().getFirst(), other))
+            .toCompletableFuture()
+            .join();
+
+    assertThat(plan.warnings().toString())
+        .contains("orders reach other data", "'two.' instead of the prefix 'one.'");
   }
 
   private void drain() {

@@ -40,7 +40,8 @@ final class PermissionComparison {
   /** Leaves time for the other steps of a preparation. */
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
-  private record LoginChange(BrokerLogin before, BrokerLogin after) {}
+  /** A client that is new has no previous login. */
+  private record LoginChange(Optional<BrokerLogin> before, BrokerLogin after) {}
 
   private final UpstreamCluster previousUpstream;
   private final SharedConnectionContext next;
@@ -57,21 +58,20 @@ final class PermissionComparison {
     this.loop = next.proxy().workerGroup().next();
     for (var client : next.config().mappedClients().toList()) {
       var after = next.logins().loginOf(client).orElseThrow();
-      previousLogins
-          .loginOf(client)
-          .filter(before -> !before.hasSamePrincipal(after))
-          .ifPresent(
-              before ->
-                  changes
-                      .computeIfAbsent(new LoginChange(before, after), _ -> new ArrayList<>())
-                      .add(client));
+      var before = previousLogins.loginOf(client);
+      var known = before.isPresent() ? List.of(before.get()) : previousLogins.all();
+      if (known.stream().noneMatch(it -> it.hasSamePrincipal(after))) {
+        changes.computeIfAbsent(new LoginChange(before, after), _ -> new ArrayList<>()).add(client);
+      }
     }
   }
 
   /**
-   * Returns a warning for each login that loses permissions, or that cannot be compared.
+   * Returns a warning for each login that loses permissions, that has none, or that cannot be
+   * compared.
    *
-   * @return fails with an {@link InitializationException} if a new login may do nothing at all
+   * @return fails with an {@link InitializationException} if a client would lose all its
+   *     permissions
    */
   CompletionStage<List<String>> run() {
     var warnings = new ArrayList<String>();
@@ -90,7 +90,11 @@ final class PermissionComparison {
   }
 
   private Future<List<String>> compare(LoginChange change) {
-    var before = probe(previousUpstream, change.before());
+    var before =
+        change
+            .before()
+            .map(login -> probe(previousUpstream, login))
+            .orElseGet(() -> loop.newSucceededFuture(Set.of()));
     return NettyFutures.handle(
         before,
         loop,
@@ -117,6 +121,16 @@ final class PermissionComparison {
                 change.after().file(),
                 TruncatedListFormat.format(Objects.requireNonNull(changes.get(change))),
                 next.name());
+    if (change.before().isEmpty()
+        || (!before.isSuccess() && after.isSuccess() && after.getNow().isEmpty())) {
+      // This is no error, because a new tenant has no topics yet.
+      return loop.newSucceededFuture(
+          after.isSuccess() && after.getNow().isEmpty()
+              ? List.of(
+                  "The new %s has no permission on any existing topic or group. Unless its topics have yet to be created, check its ACLs."
+                      .formatted(subject))
+              : List.of());
+    }
     if (!before.isSuccess() || !after.isSuccess()) {
       var cause = (before.isSuccess() ? after : before).cause().getMessage();
       return loop.newSucceededFuture(
@@ -131,7 +145,7 @@ final class PermissionComparison {
     }
     var loss =
         "The new %s lacks these permissions of %s: %s."
-            .formatted(subject, change.before().name(), Permission.describe(lost));
+            .formatted(subject, change.before().get().name(), Permission.describe(lost));
     if (after.getNow().isEmpty()) {
       return loop.newFailedFuture(
           new InitializationException(

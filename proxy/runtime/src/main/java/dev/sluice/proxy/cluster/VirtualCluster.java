@@ -53,6 +53,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -217,6 +218,11 @@ public final class VirtualCluster {
               description);
     }
     return CloseOperation.start(selected, config().drain(), proxy.controlExecutor());
+  }
+
+  /** Returns the ports that gateways no longer have, but that still serve clients for a while. */
+  public Set<Integer> retiredPorts() {
+    return listenerManager.retiredPorts().keySet();
   }
 
   private LimitsConfig limits() {

@@ -111,6 +111,9 @@ public final class UsersFile {
 
   static UsersFile parse(String text) {
     var lines = text.stripTrailing().lines().map(String::strip).toList();
+    while (!lines.isEmpty() && (lines.getLast().isEmpty() || lines.getLast().startsWith("#"))) {
+      lines = lines.subList(0, lines.size() - 1);
+    }
     if (lines.isEmpty() || !lines.getLast().equals(END)) {
       throw new IllegalArgumentException("its last line must be '" + END + "'");
     }

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,6 +90,10 @@ final class Reload {
       results.put(change.name(), new CompletableFuture<>());
       plan.renamedTo(change).ifPresent(name -> warnings.add(renameWarning(change.name(), name)));
     }
+    var previousOwners = new HashMap<Integer, VirtualClusterConfig>();
+    scope.forEach(
+        cluster ->
+            cluster.retiredPorts().forEach(port -> previousOwners.put(port, cluster.config())));
     for (var change : plan.changes()) {
       if (change.kind() != Kind.UNCHANGED && change.kind() != Kind.REMOVED) {
         clusters
@@ -96,9 +101,14 @@ final class Reload {
             .clusterIds()
             .changeWarning(plan.config(change.name()))
             .ifPresent(warnings::add);
-        Stream.concat(
+        var onPreviousPorts =
+            plan.config(change.name()).gateways().stream()
+                .flatMap(it -> Stream.ofNullable(previousOwners.get(it.bootstrapAddress().port())));
+        Stream.of(
                 plan.predecessorOf(change.name()).stream(),
-                plan.withAddressOf(change.name()).stream())
+                plan.withAddressOf(change.name()).stream(),
+                onPreviousPorts)
+            .flatMap(Function.identity())
             .distinct()
             .forEach(
                 before ->

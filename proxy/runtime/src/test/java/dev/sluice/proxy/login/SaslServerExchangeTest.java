@@ -264,4 +264,11 @@ class SaslServerExchangeTest {
   private static Outcome evaluate(SaslServerExchange exchange, byte[] token) {
     return exchange.evaluate(token, Runnable::run).join();
   }
+
+  @Test
+  void shouldIgnoreCommentAfterLastLine() {
+    var text = UsersFile.empty().format();
+
+    assertThat(UsersFile.parse(text + "\n# removed bob\n").format()).isEqualTo(text);
+  }
 }

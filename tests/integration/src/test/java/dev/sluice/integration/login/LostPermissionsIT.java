@@ -59,6 +59,16 @@ class LostPermissionsIT {
       assertThat(withoutAcls.path("outcome").asText()).as("%s", withoutAcls).isEqualTo("failed");
       assertThat(withoutAcls.toString()).contains("has no permission on any");
 
+      proxy.configure(
+          LoginProxy.USERS_FILE,
+          LoginProxy.target(cluster, SharedSecuredClusters.PLAIN_LISTENER),
+          "{ users: [renamed], propertiesFile: app.properties }");
+      assertThat(proxy.dryRun()).as("for a new client").contains("has no permission on any");
+      proxy.configure(
+          LoginProxy.USERS_FILE,
+          LoginProxy.target(cluster, SharedSecuredClusters.PLAIN_LISTENER),
+          "{ users: [alice], propertiesFile: app.properties }");
+
       cluster.allow(newUser, SecuredCluster.topic(name), AclOperation.READ);
       var losses = List.of("READ, DESCRIBE on GROUP " + name, "; WRITE on TOPIC " + name);
       assertThat(proxy.dryRun()).contains(losses);
