@@ -51,6 +51,13 @@ record ResourceUsage(long sockets, long threads, long series, long buffers) {
   /** Measures after one client connection, so that lazily created resources are included. */
   static ResourceUsage measureAfterWarmup(
       EmbeddedProxy proxy, Endpoint endpoint, LiveBufferCounter buffers) throws IOException {
+    // The first periodic check registers this gauge.
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () ->
+                proxy.registry().find("sluice.login.problems").gauges().size()
+                    == proxy.proxy().virtualClusters().size());
     long before = OpenSockets.count();
     try (var client = new RawKafkaClient(endpoint)) {
       var _ = client.sendAndReceive(new ApiVersionsRequestData(), (short) 0);
