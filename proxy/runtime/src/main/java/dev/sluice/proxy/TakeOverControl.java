@@ -1,6 +1,7 @@
 package dev.sluice.proxy;
 
 import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.cluster.Baseline;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.ClientPrincipal;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The steps of a proxy in a take-over, in which a new process replaces a running one and receives
@@ -33,7 +35,7 @@ public final class TakeOverControl {
    *     ones
    * @param crls the CRLs that they have applied
    * @param drained the virtual clusters that an operator has stopped
-   * @param failingClients the clients that have a login problem, by virtual cluster
+   * @param failingClients the clients that cannot be served, by virtual cluster
    */
   public record State(
       List<FileDescriptor> sockets,
@@ -103,9 +105,12 @@ public final class TakeOverControl {
   }
 
   private static List<String> failingClients(VirtualCluster cluster) {
-    return cluster.status().loginProblems().stream()
-        .flatMap(problem -> problem.clients().stream())
-        .map(ClientPrincipal::toString)
+    var status = cluster.status();
+    return Stream.concat(
+            status.loginProblems().stream()
+                .flatMap(problem -> problem.clients().stream())
+                .map(ClientPrincipal::toString),
+            status.discovery().refusal().stream().map(_ -> Baseline.ALL_CLIENTS))
         .toList();
   }
 

@@ -21,6 +21,9 @@ import java.util.Optional;
  */
 public record Baseline(Optional<VirtualClusterConfig> config, List<String> failingClients) {
 
+  /** The element of {@code failingClients} that says that the old process refuses all clients. */
+  public static final String ALL_CLIENTS = "*";
+
   /** Tolerates nothing. */
   public static final Baseline NONE = new Baseline(Optional.empty(), List.of());
 

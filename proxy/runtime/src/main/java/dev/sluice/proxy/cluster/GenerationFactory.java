@@ -264,7 +264,10 @@ final class GenerationFactory {
     failIfPresent(onControlThread(() -> findUpstreamError(context).or(this::claimTenant)));
 
     begin("checking that the upstream cluster may be served");
-    failIfPresent(await(() -> selection.verify(upstream, serving.map(Generation::upstream))));
+    var refusal = await(() -> selection.verify(upstream, serving.map(Generation::upstream)));
+    if (!mayRefuseClients()) {
+      failIfPresent(refusal);
+    }
 
     var warnings = List.<String>of();
     if (!config.logins().isEmpty() && purpose != Purpose.PAUSE) {
@@ -283,8 +286,25 @@ final class GenerationFactory {
     // A revocation since the files were loaded has not reached this generation.
     var _ = newContexts(tls).reloadCrls();
     var _ = logins.reloadUsers();
+    identity.setClientRefusal(refusal.map(InitializationException::message));
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
     return new Generation(selection, connections, endpoints, listenerKeys, bypasses, warnings);
+  }
+
+  /**
+   * Returns whether this generation should start although it must refuse its clients. That is so if
+   * nothing serves those clients now either. Failing instead could stop the whole process, and
+   * would keep the virtual cluster from recovering by itself.
+   */
+  private boolean mayRefuseClients() {
+    if (previous.isEmpty()) {
+      return baseline.config().equals(Optional.of(config));
+    }
+    boolean refusing =
+        serving.isPresent()
+            ? serving.get().upstream().identity().clientRefusal().isPresent()
+            : baseline.failingClients().contains(Baseline.ALL_CLIENTS);
+    return refusing && !previous.get().isTargetChanged(config);
   }
 
   private TlsContexts newContexts(TlsContexts tls) {

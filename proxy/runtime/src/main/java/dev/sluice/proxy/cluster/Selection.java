@@ -43,7 +43,8 @@ public interface Selection {
    * Runs while the generation is prepared, after the discovery of its brokers.
    *
    * @param serving the upstream cluster of the generation that is serving meanwhile, if any
-   * @return why the preparation must fail, if it must
+   * @return why clients must not be served, if they must not. That fails a change. After a start,
+   *     the generation refuses its clients until {@code VirtualCluster.refuseClients} ends that.
    */
   default CompletionStage<Optional<InitializationException>> verify(
       UpstreamCluster upstream, Optional<UpstreamCluster> serving) {

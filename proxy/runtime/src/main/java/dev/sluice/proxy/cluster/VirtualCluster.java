@@ -642,9 +642,7 @@ public final class VirtualCluster {
     boolean news = reason.isPresent() && identity.clientRefusal().isEmpty();
     identity.setClientRefusal(reason);
     if (news) {
-      LOG.atError()
-          .addKeyValue("virtualCluster", config().name())
-          .log("Refusing all clients. {}", reason.get());
+      logRefusal(reason.get());
       var _ =
           CloseOperation.start(
               generation.connections().stream().toList(),
@@ -740,8 +738,15 @@ public final class VirtualCluster {
   private void admit(Generation generation) {
     generations.enforceTrust(generation);
     generations.admit(generation);
+    generation.upstream().identity().clientRefusal().ifPresent(this::logRefusal);
     certificateMetrics.update(generation.tlsContexts().certificateExpiries());
     healthMonitor.start(generation.upstream());
+  }
+
+  private void logRefusal(String reason) {
+    LOG.atError()
+        .addKeyValue("virtualCluster", config().name())
+        .log("Refusing all clients. {}", reason);
   }
 
   private void switchGeneration(LifecycleAction.SwitchGeneration action) {

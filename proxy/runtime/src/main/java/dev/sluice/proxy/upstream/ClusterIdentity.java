@@ -108,7 +108,7 @@ public final class ClusterIdentity {
       return Optional.of(onForeignBroker(route, reported, expected));
     }
     foreignAddresses.remove(route.address());
-    var refusal = serving ? clientRefusal.or(this::claim) : Optional.<String>empty();
+    var refusal = serving ? claim() : Optional.<String>empty();
     if (refusal.isEmpty()) {
       route.onClusterVerified(expected);
     }

@@ -226,7 +226,7 @@ public final class UpstreamCluster {
    * @return why the connection must not be used, or empty if it may be
    */
   public Optional<String> verify(BrokerRouteVerifier route, ClusterMetadata metadata) {
-    return identity.verify(route, metadata.clusterId());
+    return identity.clientRefusal().or(() -> identity.verify(route, metadata.clusterId()));
   }
 
   /** Returns why TLS negotiation failed in the last discovery, if it did. Thread-safe. */
