@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The idempotent producers' last batches on the source of a switchover. The mirror copies a batch
@@ -34,7 +35,7 @@ public final class ProducerTable {
   public static final Duration EXPIRY = Duration.ofDays(1);
 
   /** For a batch that was not compared. No producer can wrap its sequence numbers so quickly. */
-  static final Duration INEXACT_EXPIRY = Duration.ofMinutes(15);
+  public static final Duration INEXACT_EXPIRY = Duration.ofMinutes(15);
 
   /** More records than a producer can have in flight for one partition. */
   private static final int WINDOW = 1 << 24;
@@ -54,8 +55,10 @@ public final class ProducerTable {
   /**
    * A producer's state on the fenced source.
    *
-   * @param batches its last ones, oldest first. Those that were not compared are missing.
-   * @param ageMs for an entry of an earlier move, how long before this table's fence that one's was
+   * @param batches the producer's last batches, oldest first. A batch that was not compared is
+   *     missing.
+   * @param ageMs the time between the fence of the move that recorded this entry and this table's
+   *     fence
    */
   public record Entry(int epoch, int lastSequence, List<Batch> batches, long ageMs) {
     /** Creates an entry of the latest move. */
@@ -80,18 +83,31 @@ public final class ProducerTable {
 
   private final Instant fencedAt;
   private final Map<Key, Entry> entries;
+  private final Map<Long, Integer> mirrorEpochs;
   private final Map<Key, Acknowledged> acknowledged = new ConcurrentHashMap<>();
 
+  /** Creates a table for a target whose partitions remember no producer. */
   public ProducerTable(Instant fencedAt, Map<Key, Entry> entries) {
+    this(fencedAt, entries, Map.of());
+  }
+
+  /**
+   * Creates a table.
+   *
+   * @param mirrorEpochs the latest epoch of each producer ID that the copies remember
+   */
+  public ProducerTable(Instant fencedAt, Map<Key, Entry> entries, Map<Long, Integer> mirrorEpochs) {
     this.fencedAt = fencedAt;
     this.entries = new ConcurrentHashMap<>(entries);
+    this.mirrorEpochs = new TreeMap<>(mirrorEpochs);
   }
 
   /**
    * Returns this table with the unexpired entries of the previous move's, because a retry can be
    * late by more than one move.
    *
-   * @param delta the measured one of an entry's partition, or empty if its topic was deleted since
+   * @param delta returns this move's offset delta for an entry's partition, or empty if the topic
+   *     has been deleted
    */
   public ProducerTable inherit(ProducerTable previous, Function<Key, OptionalLong> delta) {
     var merged = new HashMap<>(entries);
@@ -115,26 +131,24 @@ public final class ProducerTable {
                 Entry::after);
           }
         });
-    return new ProducerTable(fencedAt, merged);
+    return new ProducerTable(fencedAt, merged, mirrorEpochs);
   }
 
   public int size() {
     return entries.size();
   }
 
-  /** Returns whether no batch can be a retry any more. */
+  /** Returns whether no batch has to be checked against this table any more. */
   public boolean isEmpty(Instant now) {
-    return entries.isEmpty() || now.isAfter(fencedAt.plus(EXPIRY));
+    return (entries.isEmpty() && mirrorEpochs.isEmpty()) || now.isAfter(fencedAt.plus(EXPIRY));
   }
 
-  /** Returns the source's batch that this one repeats, and that must not be appended again. */
+  /**
+   * Returns the batch in the source's log that this batch repeats, if that is known for certain.
+   */
   public Optional<Batch> findOriginal(Key key, int epoch, int first, int last, Instant now) {
-    var entry = entries.get(key);
-    if (entry == null || entry.epoch() != epoch) {
-      return Optional.empty();
-    }
-    var since = fencedAt.minusMillis(entry.ageMs());
-    if (now.isAfter(since.plus(EXPIRY))) {
+    var entry = findEntry(key, epoch, EXPIRY, now);
+    if (entry == null) {
       return Optional.empty();
     }
     for (var batch : entry.batches()) {
@@ -142,15 +156,42 @@ public final class ProducerTable {
         return Optional.of(batch);
       }
     }
-    int firstKnown =
-        entry.batches().isEmpty()
-            ? increment(entry.lastSequence())
-            : entry.batches().getFirst().firstSequence();
-    boolean uncompared =
-        entry.batches().size() < RETAINED_BATCHES
-            && isBefore(last, firstKnown)
-            && now.isBefore(since.plus(INEXACT_EXPIRY));
-    return uncompared ? Optional.of(new Batch(first, last, -1)) : Optional.empty();
+    // The source's broker has reported the last sequence number that it appended.
+    return entry.batches().isEmpty()
+            && last == entry.lastSequence()
+            && findEntry(key, epoch, INEXACT_EXPIRY, now) != null
+        ? Optional.of(new Batch(first, last, -1))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns whether the given batch comes before the producer's last batch on the source. The
+   * source has not necessarily appended the given batch, because a broker accepts any sequence
+   * number from a producer that it does not know yet. So unless {@link #findOriginal} finds the
+   * given batch, the proxy must neither acknowledge it, which could lose it, nor forward it, which
+   * could duplicate it.
+   */
+  public boolean isOvertaken(Key key, int epoch, int last, Instant now) {
+    var entry = findEntry(key, epoch, INEXACT_EXPIRY, now);
+    return entry != null && isBefore(last, entry.lastSequence());
+  }
+
+  /**
+   * Returns whether the target knows this producer ID and epoch from the mirror. Each cluster hands
+   * out its own IDs, so a client can have got the mirror's ID from the source. The target could
+   * then take the client's batch for a retry of the mirror's batch, and drop it.
+   */
+  public boolean collidesWithMirror(long producerId, int epoch) {
+    return epoch <= mirrorEpochs.getOrDefault(producerId, -1);
+  }
+
+  private @Nullable Entry findEntry(Key key, int epoch, Duration expiry, Instant now) {
+    var entry = entries.get(key);
+    return entry == null
+            || entry.epoch() != epoch
+            || now.isAfter(fencedAt.minusMillis(entry.ageMs()).plus(expiry))
+        ? null
+        : entry;
   }
 
   /** Returns whether no earlier batch of the producer can be on its way to the target. */
@@ -189,7 +230,10 @@ public final class ProducerTable {
     return (sequence + 1) & Integer.MAX_VALUE;
   }
 
-  /** Returns the time, and for each topic a line with its name and a line for each entry. */
+  /**
+   * Returns a line with the time and the mirror's producers, and for each topic a line with its
+   * name and a line for each entry.
+   */
   public String format() {
     var byTopic = new TreeMap<String, StringBuilder>();
     entries.forEach(
@@ -203,7 +247,9 @@ public final class ProducerTable {
             text.append(' ').append(batch.offset());
           }
         });
-    return fencedAt.toEpochMilli() + String.join("", byTopic.values());
+    var head = new StringBuilder().append(fencedAt.toEpochMilli());
+    mirrorEpochs.forEach((id, epoch) -> head.append(' ').append(id).append(' ').append(epoch));
+    return head + String.join("", byTopic.values());
   }
 
   /**
@@ -233,6 +279,11 @@ public final class ProducerTable {
           new Key(topic, (int) fields[0], fields[1]),
           new Entry((int) fields[2], (int) fields[3], List.copyOf(batches), fields[4]));
     }
-    return new ProducerTable(Instant.ofEpochMilli(Long.parseLong(lines[0])), entries);
+    var head = lines[0].split(" ", -1);
+    var mirrorEpochs = new HashMap<Long, Integer>();
+    for (int i = 2; i < head.length; i += 2) {
+      mirrorEpochs.put(Long.parseLong(head[i - 1]), Integer.parseInt(head[i]));
+    }
+    return new ProducerTable(Instant.ofEpochMilli(Long.parseLong(head[0])), entries, mirrorEpochs);
   }
 }

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** What a later move inherits. {@link SequenceGuardTest} covers a single move. */
+/** What a later move inherits. {@code SequenceGuardTest} covers a single move. */
 class ProducerTableTest {
 
   private static final ProducerTable.Key KEY = new ProducerTable.Key("orders", 0, 7);

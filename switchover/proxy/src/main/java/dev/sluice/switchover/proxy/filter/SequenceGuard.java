@@ -31,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>A batch that the source has already appended gets its response from the proxy.
+ *   <li>An earlier batch that may or may not be in the log gets a retriable error, until its
+ *       producer gives up.
+ *   <li>A batch with the mirror's producer ID gets UNKNOWN_PRODUCER_ID, so that its producer starts
+ *       a new epoch (KIP-360).
  *   <li>The batch that follows the source's last one is forwarded.
  *   <li>Any other may have overtaken one that is on its way to the source's leader ID. Producers
  *       retry in order, however. So until the partition has acknowledged a batch on this
@@ -45,6 +49,14 @@ final class SequenceGuard {
   /** How long after a move a producer may still have the source's metadata. */
   static final Duration STALE_METADATA_AGE = Duration.ofMinutes(15);
 
+  private static final Rejection UNKNOWN_OUTCOME =
+      new Rejection(
+          Errors.NOT_ENOUGH_REPLICAS,
+          "After a switchover, the proxy cannot tell whether the previous cluster has appended this batch.");
+  private static final Rejection ID_IN_USE =
+      new Rejection(
+          Errors.UNKNOWN_PRODUCER_ID, "After a switchover, this producer ID needs a new epoch.");
+
   private static final int MAGIC_INDEX = 16;
   private static final int LAST_OFFSET_DELTA_INDEX = 23;
   private static final int PRODUCER_ID_INDEX = 43;
@@ -55,17 +67,21 @@ final class SequenceGuard {
   /** A request has either the topic's ID or its name. */
   private record Partition(Uuid topicId, String name, int index) {}
 
+  private record Rejection(Errors error, String message) {}
+
   private record Header(ProducerTable.Key key, int epoch, int first, int last) {}
 
   /**
    * The idempotent batches of a request.
    *
    * @param retries the offsets of their originals, or -1
+   * @param rejected the errors of those that must not be appended
    * @param delayed the base sequences
    */
   private record Batches(
       Map<Partition, Header> forwarded,
       Map<Partition, Long> retries,
+      Map<Partition, Rejection> rejected,
       Map<Partition, Integer> delayed) {}
 
   private final boolean ordering;
@@ -92,7 +108,9 @@ final class SequenceGuard {
     for (var topic : request.topicData()) {
       for (var data : topic.partitionData()) {
         var header = topic.name().isEmpty() ? null : readHeader(topic.name(), data);
-        if (header != null && findOriginal(header, table, now).isPresent()) {
+        if (header != null
+            && (findOriginal(header, table, now).isPresent()
+                || table.isOvertaken(header.key, header.epoch, header.last, now))) {
           names.add(topic.name());
         }
       }
@@ -118,7 +136,7 @@ final class SequenceGuard {
     if (request.acks() == 0 || request.transactionalId() != null || !(ordering || deduplicating)) {
       return;
     }
-    var batches = new Batches(new HashMap<>(), new HashMap<>(), new HashMap<>());
+    var batches = new Batches(new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>());
     for (var topic : request.topicData()) {
       boolean verified = topic.name().isEmpty() || mappedNames.getOrDefault(topic.name(), false);
       topic
@@ -136,6 +154,12 @@ final class SequenceGuard {
                 var original = findOriginal(header, table, now);
                 if (verified && original.isPresent()) {
                   batches.retries.put(partition, original.get().offset());
+                } else if (verified
+                    && table.isOvertaken(header.key, header.epoch, header.last, now)) {
+                  batches.rejected.put(partition, UNKNOWN_OUTCOME);
+                } else if (deduplicating
+                    && table.collidesWithMirror(header.key.producerId(), header.epoch)) {
+                  batches.rejected.put(partition, ID_IN_USE);
                 } else if (inOrder
                     || table.isNext(header.key, header.epoch, header.first)
                     || wasDelayed(partition, header.first)) {
@@ -179,6 +203,12 @@ final class SequenceGuard {
           var error = offset < 0 ? Errors.DUPLICATE_SEQUENCE_NUMBER : Errors.NONE;
           addResult(response, partition).setErrorCode(error.code()).setBaseOffset(offset);
         });
+    batches.rejected.forEach(
+        (partition, rejection) ->
+            addResult(response, partition)
+                .setErrorCode(rejection.error.code())
+                .setErrorMessage(rejection.message)
+                .setBaseOffset(-1));
     batches.delayed.forEach(
         (partition, sequence) -> {
           if (!wasDelayed(partition, sequence)) {

@@ -92,7 +92,6 @@ class SequenceGuardTest {
   void shouldAnswerRetryOfSourceBatchWithItsOffset(short version) {
     fenceAfter(7, new ProducerTable.Batch(7, 7, 40));
 
-    assertThat(produce(version, 6)).containsExactly(Errors.DUPLICATE_SEQUENCE_NUMBER);
     assertThat(produce(version, 7)).containsExactly(Errors.NONE);
     assertThat(lastOffset).isEqualTo(140);
     assertThat(forwarded).isZero();
@@ -154,6 +153,29 @@ class SequenceGuardTest {
     acks = 0;
 
     assertThat(produce((short) 13, 8)).containsExactly(Errors.NONE);
+  }
+
+  /**
+   * The source has appended batch 7 after rejecting batch 6, or the comparison has skipped batch 6.
+   */
+  @ParameterizedTest
+  @ValueSource(shorts = {12, 13})
+  void shouldNeitherAcknowledgeNorAppendBatchThatMayBeMissing(short version) {
+    fenceAfter(7, new ProducerTable.Batch(7, 7, 40));
+
+    assertThat(produce(version, 6)).containsExactly(Errors.NOT_ENOUGH_REPLICAS);
+    assertThat(produce(version, 6)).containsExactly(Errors.NOT_ENOUGH_REPLICAS);
+    assertThat(forwarded).isZero();
+  }
+
+  @Test
+  void shouldMakeClientWithProducerIdOfMirrorStartNewEpoch() {
+    table = ProducerTable.parse(new ProducerTable(Instant.now(), Map.of(), Map.of(1L, 0)).format());
+
+    assertThat(produce((short) 13, 0)).containsExactly(Errors.UNKNOWN_PRODUCER_ID);
+    assertThat(forwarded).isZero();
+    epoch = 1;
+    assertThat(produce((short) 13, 0)).containsExactly(Errors.NONE);
   }
 
   private void fenceAfter(int lastSequence, ProducerTable.Batch... batches) {
