@@ -14,15 +14,20 @@ import java.util.UUID;
  * ABORTED   unfenced   UNFENCED    the source accepts writes again
  * UNFENCED  started    STARTED
  * COMMITTED finished   FINISHED    the target's topics have their final settings
+ * READY, UNFENCED
+ *           cancelled  CANCELLED   the copies are deleted; the payload is their preparation
+ * CANCELLED prepared   READY
+ * EMPTY     restored   COMMITTED   the log of a claimed attempt was deleted
  * </pre>
  *
- * <p>Any other record has no effect, so the first decision of an attempt wins. Before a commit,
- * text that is not a record makes the log {@code DAMAGED} for good.
+ * <p>Any other record has no effect, so the first decision of an attempt wins. A record that Sluice
+ * did not write is skipped.
  *
  * @param topicId empty if the topic does not exist
- * @param position the number of records about attempts, whether or not they had an effect
+ * @param position the number of records other than {@code prepared}, whether or not they had an
+ *     effect
  * @param preparation the payload of the last {@code prepared} record
- * @param attempt the latest that has started, or empty
+ * @param attempt the ID of the latest attempt that has started, or empty
  */
 public record ControlLog(
     String topicId,
@@ -42,7 +47,7 @@ public record ControlLog(
     UNFENCED,
     COMMITTED,
     FINISHED,
-    DAMAGED
+    CANCELLED
   }
 
   /**
@@ -67,6 +72,11 @@ public record ControlLog(
     return new ControlLog(topicId, 0, State.EMPTY, "", "", "", "");
   }
 
+  /** Returns whether a move has been prepared, and has not been cancelled since. */
+  public boolean isPrepared() {
+    return state != State.EMPTY && state != State.CANCELLED;
+  }
+
   public boolean isCommitted() {
     return state == State.COMMITTED || state == State.FINISHED;
   }
@@ -79,13 +89,13 @@ public record ControlLog(
   /** Returns the state after the next record's value. */
   public ControlLog apply(String text) {
     var parsed = ControlRecord.parse(text);
-    if (parsed.isEmpty() || state == State.DAMAGED) {
-      return isCommitted() ? this : advance(State.DAMAGED);
+    if (parsed.isEmpty()) {
+      return this;
     }
     var record = parsed.get();
     var payload = record.payload();
     if (record.type() == ControlRecord.Type.PREPARED) {
-      var next = state == State.EMPTY ? State.READY : state;
+      var next = isPrepared() ? state : State.READY;
       return new ControlLog(topicId, position, next, payload, attempt, plan, producers);
     }
     if (record.type() == ControlRecord.Type.STARTED
@@ -93,6 +103,19 @@ public record ControlLog(
         && (state == State.READY || state == State.UNFENCED)) {
       return new ControlLog(
           topicId, position + 1, State.STARTED, preparation, record.attempt(), payload, "");
+    }
+    if (record.type() == ControlRecord.Type.CANCELLED
+        && record.position() == position
+        && (state == State.READY || state == State.UNFENCED)
+        && payload.equals(preparation)) {
+      return new ControlLog(topicId, position + 1, State.CANCELLED, "", attempt, plan, producers);
+    }
+    if (record.type() == ControlRecord.Type.RESTORED
+        && state == State.EMPTY
+        && payload.contains("\n")) {
+      var parts = payload.split("\n", 2);
+      return new ControlLog(
+          topicId, position + 1, State.COMMITTED, "", record.attempt(), parts[0], parts[1]);
     }
     if (!record.attempt().equals(attempt)) {
       return advance(state);

@@ -33,7 +33,10 @@ public record ControlRecord(Type type, String attempt, int position, String payl
     ABORTED,
     UNFENCED,
     INCOMING,
-    ARRIVED
+    ARRIVED,
+    DELETING,
+    CANCELLED,
+    RESTORED
   }
 
   /** Creates a record that belongs to no attempt. */
@@ -41,8 +44,13 @@ public record ControlRecord(Type type, String attempt, int position, String payl
     return new ControlRecord(Type.PREPARED, "-", 0, payload);
   }
 
-  /** Returns empty if the text is not a record. */
-  static Optional<ControlRecord> parse(String text) {
+  /** Creates the record that replaces a deleted control log, with the payloads of its commit. */
+  public static ControlRecord restored(String attempt, String plan, String producers) {
+    return new ControlRecord(Type.RESTORED, attempt, 0, plan + "\n" + producers);
+  }
+
+  /** Returns empty if Sluice did not write the text. */
+  public static Optional<ControlRecord> parse(String text) {
     var fields = text.split(" ", 4);
     if (fields.length < 4 || fields[1].isEmpty() || !fields[2].matches("\\d{1,9}")) {
       return Optional.empty();

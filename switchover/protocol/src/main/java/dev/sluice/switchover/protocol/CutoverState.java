@@ -232,7 +232,10 @@ public record CutoverState(
 
   private CutoverState onRead(ControlLog control, FenceLog fence, Instant now) {
     if (fence.isUnfinished() && !fence.attempt().equals(control.attempt())) {
-      return withoutTarget("The control log does not have that attempt.", fence, now);
+      return withoutTarget(
+          "The control log on the target does not have that attempt. Check target.bootstrapServers. If the log was deleted, 'sluice switchover run' restores it from the file *-attempt-ID.txt, which must be next to the command's configuration file.",
+          fence,
+          now);
     }
     if (fence.isUnfinished() || control.isUnfinished()) {
       var known = adopt(control.attempt(), now);
@@ -244,7 +247,7 @@ public record CutoverState(
     if (!control.attempt().isEmpty() || !fence.attempt().isEmpty()) {
       return with(clean.in(Phase.REOPENED)).begin(Step.START_MIRROR, now);
     }
-    // Without an attempt, a record is the lease of a command that deletes a copy.
+    // Without an attempt, the records are those of commands that may still hold a DeletionLease.
     var first = control.position() > 0 ? Step.WAIT : Step.CHECK;
     return with(clean.in(Phase.NOT_STARTED))
         .begin(progress.nextAttempt.isPresent() ? first : Step.DONE, now);

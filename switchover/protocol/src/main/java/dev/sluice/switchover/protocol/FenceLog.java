@@ -33,15 +33,18 @@ import java.util.stream.Stream;
  * CLAIMED    incoming  RETURNING
  * INCOMING, RETURNING
  *            arrived   OPEN        names the committed map and the move
+ * INCOMING   cancelled OPEN        without a map
+ * RETURNING  cancelled CLAIMED     the clients have still left this cluster
  * </pre>
  *
- * <p>Any other record has no effect. Text that is not a record makes it {@code DAMAGED} for good.
+ * <p>Any other record has no effect. A record that Sluice did not write is skipped.
  *
  * @param topicId empty if the topic does not exist
  * @param position the number of records other than {@code prepared}, even those without an effect
  * @param virtualClusters the names under which the tenant has moved, or was prepared to
  * @param map the ID of the map that their clients need here, or empty
- * @param attempt the latest that has changed the state, or empty. While a copy comes in, its move.
+ * @param attempt the ID of the latest attempt that has changed the state, or empty. While topics
+ *     are copied to this cluster, the ID of their move.
  * @param fenced the payload of the record that has begun the last attempt here
  */
 public record FenceLog(
@@ -69,8 +72,7 @@ public record FenceLog(
     CLAIMED,
     REOPENING,
     INCOMING,
-    RETURNING,
-    DAMAGED
+    RETURNING
   }
 
   /** Returns the state of a tenant without records. */
@@ -89,6 +91,13 @@ public record FenceLog(
     return new ControlRecord(ControlRecord.Type.INCOMING, move, position, virtualCluster);
   }
 
+  /**
+   * Creates the record that ends the incoming move. It counts only as the next record of this log.
+   */
+  public ControlRecord cancelled() {
+    return new ControlRecord(ControlRecord.Type.CANCELLED, attempt, position, "");
+  }
+
   /** Creates the record that ends a committed move on its target. */
   public static ControlRecord arrived(String move, String map) {
     return new ControlRecord(ControlRecord.Type.ARRIVED, map, 0, move);
@@ -102,6 +111,11 @@ public record FenceLog(
   /** Returns whether the topics are the copies of a move that has not ended. */
   public boolean isReceiving() {
     return state == State.INCOMING || state == State.RETURNING;
+  }
+
+  /** Returns whether the topics are the copies of the given move, and that move has not ended. */
+  public boolean isReceiving(String move) {
+    return isReceiving() && attempt.equals(move);
   }
 
   /** Returns whether the attempt's fence is gone, and cannot return. */
@@ -123,7 +137,7 @@ public record FenceLog(
             || virtualClusters.contains(virtualCluster);
     if (concerned && isReceiving() && !attempt.equals(move)) {
       return Optional.of(
-          "A switchover is copying these topics to this Kafka cluster, according to topic %s. Use the configuration of the instances that it moves."
+          "A switchover is copying these topics to this Kafka cluster, according to topic %s. Use the configuration of the instances that it moves, or end it with 'sluice switchover cancel'."
               .formatted(TOPIC));
     }
     if (concerned && state == State.OPEN && !map.equals(servedMap)) {
@@ -141,15 +155,19 @@ public record FenceLog(
   /** Returns the state after the value of the tenant's next record. */
   public FenceLog apply(String text) {
     var parsed = ControlRecord.parse(text);
-    if (parsed.isEmpty() || state == State.DAMAGED) {
-      return advance(State.DAMAGED);
+    if (parsed.isEmpty()) {
+      return this;
     }
     var record = parsed.get();
     return switch (record.type()) {
       case PREPARED -> onPrepared(record);
       case INCOMING -> record.position() == position ? onIncoming(record) : advance(state);
+      case CANCELLED ->
+          record.position() == position && isReceiving(record.attempt())
+              ? onCancelled()
+              : advance(state);
       case ARRIVED ->
-          isReceiving() && attempt.equals(record.payload())
+          isReceiving(record.payload())
               ? new FenceLog(
                   topicId, position + 1, State.OPEN, virtualClusters, record.attempt(), "", "")
               : advance(state);
@@ -176,6 +194,12 @@ public record FenceLog(
         ? advance(state)
         : new FenceLog(
             topicId, position + 1, State.INCOMING, Set.of(name), "", record.attempt(), "");
+  }
+
+  private FenceLog onCancelled() {
+    return state == State.RETURNING
+        ? advance(State.CLAIMED)
+        : new FenceLog(topicId, position + 1, State.OPEN, Set.of(), "", "", "");
   }
 
   private Set<String> withName(String name) {

@@ -32,7 +32,7 @@ public record InstanceState(
     NOTHING
   }
 
-  /** Returns the state after the control log was read. It must not be damaged. */
+  /** Returns the state after the control log was read. */
   public InstanceState observe(ControlLog read, Instant now) {
     boolean outdated =
         read.topicId().equals(control.topicId())

@@ -18,7 +18,9 @@ class ControlLogTest {
     "aborted a 0; started a 0, READY",
     "started a 0; aborted a 0; unfenced a 0; started a 0; committed a 0, UNFENCED",
     "prepared - 0; started a 0; committed a 0; finished a 0, FINISHED",
-    "started a 0; commit a 0; committed a 0, DAMAGED",
+    "started a 0; commit a 0; committed a 0, COMMITTED",
+    "started a 0; aborted a 0; unfenced a 0; cancelled - 3, UNFENCED",
+    "restored a 0, READY",
     "started a 0; committed a 0; junk, COMMITTED"
   })
   void shouldLetFirstDecisionWin(String records, ControlLog.State expected) {
@@ -37,7 +39,7 @@ class ControlLogTest {
     "fenced a 0; claimed a 0; aborted a 0; unfenced a 0, OPEN",
     "fenced a 0; claimed a 0; aborted b 0, CLAIMED",
     "reopened a 0; fenced a 0; claimed a 0, OPEN",
-    "fenced a 0; junk; reopened a 0, DAMAGED"
+    "fenced a 0; junk; reopened a 0, REOPENING"
   })
   void shouldLetReopeningCompeteWithClaim(String records, FenceLog.State expected) {
     var log = FenceLog.empty("id").apply(ControlRecord.prepared("orders").format());
@@ -73,6 +75,8 @@ class ControlLogTest {
     "prepared - 0 old; fenced x 0 t; claimed x 0 -; incoming m2 2 orders, billing - -, true",
     "prepared - 0 old; fenced x 0 t; claimed x 0 -; incoming m2 2 orders; arrived b 0 m2, old - -, true",
     "prepared - 0 old; fenced x 0 t; claimed x 0 -; incoming m2 2 orders; arrived b 0 m2, orders b -, false",
+    "incoming m1 0 orders; cancelled m1 1 -, orders - -, false",
+    "incoming m1 0 orders; incoming m1 1 orders; cancelled m1 1 -, orders - -, true",
     "prepared a 0 orders, orders a -, false"
   })
   void shouldRefuseConfigurationWithoutCurrentMap(String records, String config, boolean refused) {
@@ -84,5 +88,28 @@ class ControlLogTest {
 
     assertThat(log.isUnfinished()).isFalse();
     assertThat(log.findMapConflict(parts[0], parts[1], parts[2]).isPresent()).isEqualTo(refused);
+  }
+
+  @Test
+  void shouldSkipRecordThatSluiceDidNotWrite() {
+    var control = ControlLog.empty("id").apply("prepared - 0 ");
+
+    assertThat(control.apply("hello")).isEqualTo(control);
+    assertThat(FenceLog.empty("id").apply("hello")).isEqualTo(FenceLog.empty("id"));
+  }
+
+  @Test
+  void shouldKeepMarkOfLeftClusterWhenReturnIsCancelled() {
+    var left =
+        FenceLog.empty("id")
+            .apply("prepared - 0 orders")
+            .apply("fenced a 0 topics")
+            .apply("claimed a 0 ");
+    var returning = left.apply(left.incoming("orders", "back").format());
+
+    var cancelled = returning.apply(returning.cancelled().format());
+
+    assertThat(cancelled.state()).isEqualTo(FenceLog.State.CLAIMED);
+    assertThat(cancelled.fenced()).isEqualTo("topics");
   }
 }

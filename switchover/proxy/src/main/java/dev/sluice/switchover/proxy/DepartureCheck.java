@@ -41,12 +41,16 @@ final class DepartureCheck {
 
   private static final int MAX_FAILURES = 3;
 
+  private static final String IF_FORGED =
+      "If nobody has run a switchover on this Kafka cluster, delete that topic.";
+
   private final VirtualClusterConfig config;
   private final UpstreamCluster upstream;
   private final SharedReads reads;
   private final ProxyContext proxy;
   private @Nullable Run<Future<LogFollower.Reading<FenceLog>>> last;
   private int failures;
+  private long skippedUntil;
 
   /**
    * The latest read of the fence log for each set of upstream settings. Use on the control thread.
@@ -75,7 +79,10 @@ final class DepartureCheck {
   }
 
   private boolean isDue() {
-    boolean hopeful = failures < MAX_FAILURES || !config.translationId().isEmpty();
+    boolean hopeful =
+        failures < MAX_FAILURES
+            || !config.translationId().isEmpty()
+            || upstream.identity().clientRefusal().isPresent();
     return last == null || last.isOlderThan(hopeful ? INTERVAL : BACKOFF);
   }
 
@@ -114,6 +121,7 @@ final class DepartureCheck {
 
   /** A tenant has also left if a shorter prefix has. */
   private Optional<String> judge(LogFollower.Reading<FenceLog> reading) {
+    skippedUntil = reading.warnOfSkipped(skippedUntil, config.name(), FenceLog.TOPIC);
     var prefix = config.topicPrefix();
     // The source of a switchover is served during an attempt, which the control log explains.
     boolean followsAttempts = SwitchoverConfig.of(config).target().isPresent() && !hasMoved(config);
@@ -148,13 +156,12 @@ final class DepartureCheck {
   private static String describe(FenceLog log) {
     return switch (log.state()) {
       case CLAIMED, RETURNING ->
-          "A switchover has moved these topics to another Kafka cluster, according to topic %s. Use the configuration of the instances that it has moved."
-              .formatted(FenceLog.TOPIC);
-      case DAMAGED ->
-          "Topic %s has a record that cannot be parsed, so a switchover may have moved these topics. Run 'sluice switchover status'."
-              .formatted(FenceLog.TOPIC);
+          "A switchover has moved these topics to another Kafka cluster, according to topic %s. Use the configuration of the instances that it has moved. %s"
+              .formatted(FenceLog.TOPIC, IF_FORGED);
+
       default ->
-          "An unfinished switchover has fenced these topics. Restore the switchover section of the configuration, or run 'sluice switchover abort'.";
+          "An unfinished switchover has fenced these topics, according to topic %s. Restore the switchover section of the configuration, or run 'sluice switchover abort'. %s"
+              .formatted(FenceLog.TOPIC, IF_FORGED);
     };
   }
 }

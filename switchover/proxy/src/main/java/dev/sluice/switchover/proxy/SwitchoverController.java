@@ -83,6 +83,13 @@ public final class SwitchoverController implements UpstreamSelector {
   private static final Duration PAUSED_POLL_INTERVAL = Duration.ofMillis(50);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
+  /**
+   * The configuration of the next generation.
+   *
+   * @param refusal why the logs allow neither Kafka cluster to be served, if they do not
+   */
+  private record Choice(VirtualClusterConfig config, Optional<InitializationException> refusal) {}
+
   private final VirtualCluster cluster;
   private final GenerationManager generations;
   private final SelectorContext context;
@@ -218,8 +225,17 @@ public final class SwitchoverController implements UpstreamSelector {
     return NettyFutures.map(
         choose(requested, dryRun),
         proxy.controlExecutor(),
-        config ->
-            new SwitchoverSelection(config, findPause(config), () -> isObsolete(config), context));
+        choice ->
+            new SwitchoverSelection(
+                choice.config,
+                findPause(choice.config),
+                () ->
+                    isObsolete(choice.config)
+                        ? Optional.of(
+                            new InitializationException(
+                                "switchover_aborted", "The attempt to switch over has ended."))
+                        : choice.refusal,
+                context));
   }
 
   /** A generation that takes the clients from the source to the target needs the pause. */
@@ -236,7 +252,7 @@ public final class SwitchoverController implements UpstreamSelector {
   }
 
   /** Returns the configuration that the next generation gets in place of the requested one. */
-  private Future<VirtualClusterConfig> choose(VirtualClusterConfig config, boolean dryRun) {
+  private Future<Choice> choose(VirtualClusterConfig config, boolean dryRun) {
     var current = monitor;
     var control = proxy.controlExecutor();
     if (SwitchoverConfig.of(config).target().isEmpty() || findMapProblem(config).isPresent()) {
@@ -277,7 +293,7 @@ public final class SwitchoverController implements UpstreamSelector {
   /** Like {@link #select}, for the dry run of a virtual cluster that is not serving. */
   static Future<Selection> predict(VirtualClusterConfig config, SelectorContext context) {
     var proxy = context.proxy();
-    Future<VirtualClusterConfig> chosen;
+    Future<Choice> chosen;
     if (SwitchoverConfig.of(config).target().isEmpty() || findMapProblem(config).isPresent()) {
       chosen = check(withMap(config), context);
     } else {
@@ -291,10 +307,10 @@ public final class SwitchoverController implements UpstreamSelector {
     return NettyFutures.map(
         chosen,
         proxy.controlExecutor(),
-        it -> new SwitchoverSelection(it, Optional.empty(), () -> false, context));
+        it -> new SwitchoverSelection(it.config, Optional.empty(), it::refusal, context));
   }
 
-  private Future<VirtualClusterConfig> chooseAfterPause(SwitchoverMonitor current) {
+  private Future<Choice> chooseAfterPause(SwitchoverMonitor current) {
     if (current.isClosed() || current.serve() != Serve.PAUSE) {
       return chooseFromLogs(current.config(), current, false);
     }
@@ -319,7 +335,7 @@ public final class SwitchoverController implements UpstreamSelector {
                 : reader.readSource());
   }
 
-  private Future<VirtualClusterConfig> chooseFromLogs(
+  private Future<Choice> chooseFromLogs(
       VirtualClusterConfig config, SwitchoverMonitor reader, boolean dryRun) {
     if (!dryRun) {
       rememberCommit(reader);
@@ -335,7 +351,7 @@ public final class SwitchoverController implements UpstreamSelector {
     }
   }
 
-  private static Future<VirtualClusterConfig> chooseFromLogs(
+  private static Future<Choice> chooseFromLogs(
       VirtualClusterConfig config,
       SwitchoverMonitor reader,
       BooleanSupplier mayBeFenced,
@@ -343,20 +359,29 @@ public final class SwitchoverController implements UpstreamSelector {
     return switch (reader.serve()) {
       case SOURCE, PAUSE -> check(onSource(config, mayBeFenced), context);
       case TARGET -> check(onTarget(config, reader.view().move()), context);
-      case NOTHING -> fail("switched_over", reader.refusal().orElse(""), context.proxy());
+      case NOTHING -> {
+        var refusal = new InitializationException("switched_over", reader.refusal().orElse(""));
+        yield NettyFutures.map(
+            check(onSource(config, mayBeFenced), context),
+            context.proxy().controlExecutor(),
+            it -> new Choice(it.config, Optional.of(refusal)));
+      }
     };
   }
 
-  private static Future<VirtualClusterConfig> check(
-      VirtualClusterConfig config, SelectorContext context) {
+  private static Future<Choice> check(VirtualClusterConfig config, SelectorContext context) {
     return findMapProblem(config)
         .or(() -> context.commits().findConflict(config))
         .map(conflict -> fail("switchover_conflict", conflict, context.proxy()))
-        .orElseGet(() -> context.proxy().controlExecutor().newSucceededFuture(config));
+        .orElseGet(
+            () ->
+                context
+                    .proxy()
+                    .controlExecutor()
+                    .newSucceededFuture(new Choice(config, Optional.empty())));
   }
 
-  private static Future<VirtualClusterConfig> fail(
-      String code, String message, ProxyContext proxy) {
+  private static Future<Choice> fail(String code, String message, ProxyContext proxy) {
     return proxy.controlExecutor().newFailedFuture(new InitializationException(code, message));
   }
 
@@ -465,20 +490,24 @@ public final class SwitchoverController implements UpstreamSelector {
     if (monitor != null) {
       var _ = readLogs();
     }
-    // While the source of a switchover is served, the monitor follows its fence log.
-    if (cluster.state() instanceof Serving(int number, _)
-        && (monitor == null || hasMoved(generations.get(number).config()))) {
+    if (cluster.state() instanceof Serving(int number, _)) {
       var generation = generations.get(number);
-      var check = ((SwitchoverSelection) generation.selection()).checkDeparture();
-      check.ifPresent(
-          result ->
-              result.addListener(
-                  _ -> {
-                    if (result.isSuccess()) {
-                      cluster.refuseClients(generation, result.getNow());
-                    }
-                  }));
+      var selection = (SwitchoverSelection) generation.selection();
+      // While the source of a switchover is served, the monitor follows the fence log.
+      if (monitor == null || hasMoved(generation.config()) || selection.departure().isPresent()) {
+        selection.recheck(() -> updateRefusal(generation));
+      }
     }
+  }
+
+  private void updateRefusal(Generation generation) {
+    var current = monitor;
+    var ofLogs =
+        current == null || hasMoved(generation.config())
+            ? Optional.<String>empty()
+            : current.refusal();
+    cluster.refuseClients(
+        generation, ofLogs.or(((SwitchoverSelection) generation.selection())::departure));
   }
 
   /** Takes the next step towards what the logs say. Idempotent. */
@@ -502,7 +531,7 @@ public final class SwitchoverController implements UpstreamSelector {
     }
     var state = cluster.state();
     var source = generations.find(state.generation()).filter(it -> !hasMoved(it.config()));
-    source.ifPresent(it -> cluster.refuseClients(it, current.refusal()));
+    source.ifPresent(this::updateRefusal);
     boolean mustMove = source.isPresent() && (serve == Serve.PAUSE || serve == Serve.TARGET);
     if (cluster.findPause(state).isPresent() && state instanceof Initializing) {
       boolean wanted = isWanted(current, generations.get(state.generation()).config());
@@ -524,7 +553,9 @@ public final class SwitchoverController implements UpstreamSelector {
           proxy
               .controlExecutor()
               .schedule(
-                  (Runnable) this::readLogs,
+                  () -> {
+                    var _ = readLogs();
+                  },
                   PAUSED_POLL_INTERVAL.toMillis(),
                   TimeUnit.MILLISECONDS);
     } else {

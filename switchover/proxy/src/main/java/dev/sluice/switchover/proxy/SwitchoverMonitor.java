@@ -68,6 +68,11 @@ final class SwitchoverMonitor {
   private Future<Boolean> readingSource;
   private boolean closed;
 
+  /** See {@link LogFollower.Reading#warnOfSkipped}. */
+  private volatile long controlSkipped;
+
+  private volatile long fenceSkipped;
+
   /** Creates a monitor that starts with what is known, and has done no I/O yet. */
   SwitchoverMonitor(VirtualClusterConfig config, View known, SelectorContext context) {
     this.config = config;
@@ -108,7 +113,7 @@ final class SwitchoverMonitor {
     return Optional.of(
         findMapConflict()
             .orElse(
-                "A switchover has moved these topics to another Kafka cluster, according to topic %s, but topic %s in switchover.to does not have it. Check switchover.to. If that topic was deleted, 'sluice switchover finish' gets the map from a running instance."
+                "A switchover has moved these topics to another Kafka cluster, according to topic %s, but topic %s in switchover.to does not have it. Check switchover.to. If that topic was deleted, 'sluice switchover run' restores it."
                     .formatted(FenceLog.TOPIC, controlTopic(config))));
   }
 
@@ -142,9 +147,15 @@ final class SwitchoverMonitor {
   /** Like {@link #readTarget}, for the fence log. */
   Future<Boolean> readSource() {
     if (readingSource.isDone() && !closed && !view.isCommitted()) {
-      readingSource = read(() -> fenceLog.read().get(config.topicPrefix()), this::onSource);
+      readingSource = read(() -> readFenceLog(), this::onSource);
     }
     return readingSource;
+  }
+
+  private FenceLog readFenceLog() throws IOException {
+    var reading = fenceLog.read();
+    fenceSkipped = reading.warnOfSkipped(fenceSkipped, config.name(), FenceLog.TOPIC);
+    return reading.get(config.topicPrefix());
   }
 
   private <T> Future<Boolean> read(Callable<T> task, Consumer<Future<T>> onResult) {
@@ -171,10 +182,7 @@ final class SwitchoverMonitor {
     }
     var reading = controlLog.read();
     var log = reading.get("");
-    if (log.state() == ControlLog.State.DAMAGED) {
-      throw new IOException(
-          "topic " + controlTopic(config) + " has a record that cannot be parsed");
-    }
+    controlSkipped = reading.warnOfSkipped(controlSkipped, config.name(), controlTopic(config));
     var move = known.move();
     if ((log.isUnfinished() || log.isCommitted())
         && (move.isEmpty() || !log.attempt().equals(known.state().control().attempt()))) {

@@ -10,14 +10,13 @@ import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import dev.sluice.switchover.protocol.FenceLog;
 import dev.sluice.switchover.proxy.config.SwitchoverConfig;
-import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The Kafka cluster and the map of one generation, and the check that they are still current. */
@@ -27,25 +26,28 @@ final class SwitchoverSelection implements Selection {
 
   private final VirtualClusterConfig config;
   private final Optional<Pause> pause;
-  private final BooleanSupplier obsolete;
+  private final Supplier<Optional<InitializationException>> obstacle;
   private final SelectorContext context;
 
   /** Null until the brokers have been discovered. */
   private @Nullable DepartureCheck departureCheck;
 
+  /** Why the last conclusive check has found that the generation must not serve, if it has. */
+  private volatile Optional<String> departure = Optional.empty();
+
   /**
    * Creates a selection.
    *
-   * @param obsolete tells whether the attempt that the generation is for has ended without a commit
+   * @param obstacle returns why the control log rules out this generation, if it does
    */
   SwitchoverSelection(
       VirtualClusterConfig config,
       Optional<Pause> pause,
-      BooleanSupplier obsolete,
+      Supplier<Optional<InitializationException>> obstacle,
       SelectorContext context) {
     this.config = config;
     this.pause = pause;
-    this.obsolete = obsolete;
+    this.obstacle = obstacle;
     this.context = context;
   }
 
@@ -80,17 +82,33 @@ final class SwitchoverSelection implements Selection {
             ? CompletableFuture.completedFuture(Optional.<InitializationException>empty())
             : findDeparture();
     return found.thenApply(
-        problem ->
-            obsolete.getAsBoolean()
-                ? Optional.of(
-                    new InitializationException(
-                        "switchover_aborted", "The attempt to switch over has ended."))
-                : problem);
+        problem -> {
+          departure = problem.map(InitializationException::message);
+          return obstacle.get().or(() -> problem);
+        });
   }
 
-  /** See {@link DepartureCheck#start}. */
-  Optional<Future<Optional<String>>> checkDeparture() {
-    return departureCheck == null ? Optional.empty() : departureCheck.start();
+  Optional<String> departure() {
+    return departure;
+  }
+
+  /**
+   * Repeats the check if it is due, and calls the listener when {@link #departure} is up to date.
+   */
+  void recheck(Runnable listener) {
+    if (departureCheck != null) {
+      departureCheck
+          .start()
+          .ifPresent(
+              check ->
+                  check.addListener(
+                      _ -> {
+                        if (check.isSuccess()) {
+                          departure = check.getNow();
+                          listener.run();
+                        }
+                      }));
+    }
   }
 
   private boolean servesSameTopics(UpstreamCluster current, UpstreamCluster next) {
@@ -113,7 +131,7 @@ final class SwitchoverSelection implements Selection {
    * With a map it must succeed first, because no fence would stop the clients of an outdated map.
    */
   private CompletableFuture<Optional<InitializationException>> findDeparture() {
-    var check = checkDeparture();
+    var check = Objects.requireNonNull(departureCheck).start();
     if (check.isEmpty()) {
       return CompletableFuture.completedFuture(unverifiedMap("no broker has responded"));
     }

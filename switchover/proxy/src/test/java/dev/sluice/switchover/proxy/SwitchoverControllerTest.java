@@ -475,18 +475,21 @@ class SwitchoverControllerTest {
   }
 
   @Test
-  void shouldStartWithMapOnlyIfItsClusterConfirmsIt() {
+  void shouldServeWithMapOnlyIfItsClusterConfirmsIt() throws Exception {
     target.fenceLog.addAll(List.of("incoming move 0 " + NAME, "arrived later 0 move"));
     try (var proxy = start(withMap(MAP, Optional.empty()))) {
-      assertThat(failure(proxy)).contains("need map later");
+      assertThat(refusal(proxy)).contains("need map later");
     }
     try (var proxy =
         start(ConfigOverrides.withUpstream(plain, List.of(target.endpoint()), Optional.empty()))) {
-      assertThat(failure(proxy)).contains("need map later", "has no map");
+      assertThat(refusal(proxy)).contains("need map later", "has no map");
     }
     target.denyTopics = true;
     try (var proxy = start(withMap("later", Optional.empty()))) {
-      assertThat(failure(proxy)).contains("that the map is current", "not allowed");
+      assertThat(refusal(proxy)).contains("that the map is current", "not allowed");
+      target.denyTopics = false;
+      await().until(() -> proxy.status().discovery().refusal().isEmpty());
+      assertServedBy(target, proxy);
     }
   }
 
@@ -548,12 +551,12 @@ class SwitchoverControllerTest {
   }
 
   @Test
-  void shouldNotStartOnSourceThatWasLeft() {
+  void shouldNotServeSourceThatWasLeftAfterRestart() throws Exception {
     source.fenceLog.addAll(List.of("prepared - 0 orders", "fenced 1 0 ", "claimed 1 0 "));
     target.log.clear();
     for (var rolledBack : List.of(config, plain)) {
       try (var proxy = start(rolledBack)) {
-        assertThat(failure(proxy)).contains("has moved these topics");
+        assertThat(refusal(proxy)).contains("has moved these topics");
       }
     }
   }
@@ -579,11 +582,43 @@ class SwitchoverControllerTest {
   }
 
   @Test
-  void shouldTakeDamagedControlLogForNoDecision() throws Exception {
+  void shouldSkipRecordsThatSluiceDidNotWrite() throws Exception {
+    source.fenceLog.add("hello");
+    try (var proxy = serving(plain)) {
+      assertServedBy(source, proxy);
+    }
     try (var proxy = serving(config)) {
-      target.log.addAll(List.of("junk", "started 1 1 plan", "committed 1 0 "));
+      target.log.addAll(List.of("junk", "started 1 0 plan", "committed 1 0 "));
+      awaitPhase(proxy, InstancePhase.MOVED);
+    }
+  }
 
-      await().until(() -> sync(proxy).error().orElse("").contains("cannot be parsed"));
+  @Test
+  void shouldRecoverWhenForgedFenceLogIsDeleted() throws Exception {
+    source.fenceLog.addAll(List.of("prepared - 0 x", "aborted 1 0 "));
+    try (var proxy = start(plain)) {
+      assertThat(refusal(proxy)).contains("delete that topic");
+      assertThat(
+              reload(proxy, ConfigOverrides.withLimits(plain, new LimitsConfig(1 << 20, 10, 10)))
+                  .outcome())
+          .isEqualTo(Outcome.APPLIED);
+
+      source.fenceLog.clear();
+
+      await().until(() -> proxy.status().discovery().refusal().isEmpty());
+      assertServedBy(source, proxy);
+    }
+  }
+
+  @Test
+  void shouldNotReloadIntoRefusingClients() throws Exception {
+    target.fenceLog.addAll(List.of("incoming move 0 " + NAME, "arrived later 0 move"));
+    try (var proxy = serving(plain)) {
+      var unmapped =
+          ConfigOverrides.withUpstream(plain, List.of(target.endpoint()), Optional.empty());
+
+      assertThat(reload(proxy, ConfigOverrides.withClusterId(unmapped, "new")).outcome())
+          .isEqualTo(Outcome.FAILED);
       assertServedBy(source, proxy);
     }
   }
@@ -910,6 +945,14 @@ class SwitchoverControllerTest {
 
   private static ReloadReport reload(ProxyFixture proxy, VirtualClusterConfig... clusters) {
     return awaitResult(proxy.proxy().reload(List.of(clusters)));
+  }
+
+  private static String refusal(ProxyFixture proxy) throws IOException {
+    proxy.awaitServing(NAME);
+    try (var client = proxy.connect()) {
+      assertThat(client.write(KafkaFrames.heartbeat(1)).awaitData()).isFalse();
+    }
+    return proxy.status().discovery().refusal().orElseThrow();
   }
 
   private static String failure(ProxyFixture proxy) {

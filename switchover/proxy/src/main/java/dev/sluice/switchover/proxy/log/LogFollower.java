@@ -19,6 +19,8 @@ import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.utils.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Follows one of the two logs of a switchover with the discovery credentials. Thread-safe; reads
@@ -27,6 +29,8 @@ import org.apache.kafka.common.utils.Utils;
  * @param <T> the state that the records of one key result in
  */
 public final class LogFollower<T> implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogFollower.class);
 
   /** Anyone who can write to the topic could otherwise fill the memory. */
   private static final int MAX_KEYS = 10_000;
@@ -40,9 +44,34 @@ public final class LogFollower<T> implements AutoCloseable {
   private String topicId = "";
   private long nextOffset;
 
-  /** The result of a read. A topic that does not exist has no records. */
+  /** The offset after the last record that was skipped. */
+  private long skippedUntil;
+
+  /**
+   * The result of a read. A topic that does not exist has no records.
+   *
+   * @param skippedUntil the offset after the last record that Sluice did not write, or 0
+   */
   public record Reading<T>(
-      String clusterId, Set<Integer> brokerIds, Map<String, T> states, T empty) {
+      String clusterId, Set<Integer> brokerIds, Map<String, T> states, T empty, long skippedUntil) {
+
+    /**
+     * Logs a warning if a record has been skipped since an earlier read.
+     *
+     * @param earlier the {@link #skippedUntil} of that read
+     * @return the argument for the next call
+     */
+    public long warnOfSkipped(long earlier, String virtualCluster, String topic) {
+      if (skippedUntil > earlier) {
+        LOG.atWarn()
+            .addKeyValue("virtualCluster", virtualCluster)
+            .log(
+                "Skipping records in topic {} that Sluice did not write, the last one at offset {}. Allow only the principal of 'sluice switchover' to write to that topic.",
+                topic,
+                skippedUntil - 1);
+      }
+      return skippedUntil;
+    }
 
     /** Returns the state of a tenant. The control log has only that of the empty key. */
     public T get(String key) {
@@ -107,6 +136,7 @@ public final class LogFollower<T> implements AutoCloseable {
       topicId = id;
       nextOffset = 0;
       states.clear();
+      skippedUntil = 0;
     }
     if (found != null && !id.isEmpty()) {
       var first = found.partitions().stream().filter(it -> it.partitionIndex() == 0).findAny();
@@ -116,7 +146,8 @@ public final class LogFollower<T> implements AutoCloseable {
         metadata.clusterId(),
         MetadataProbeCodec.brokers(metadata).keySet(),
         Map.copyOf(states),
-        empty.apply(topicId));
+        empty.apply(topicId),
+        skippedUntil);
   }
 
   private void fetch(int leader) throws IOException {
@@ -136,14 +167,19 @@ public final class LogFollower<T> implements AutoCloseable {
             throw lostRecords();
           }
           if (batch.isCompressed()) {
-            throw new IOException("topic " + topic + " has records that no switchover wrote");
+            // Sluice never compresses, and decompressing a stranger's batch could fill the memory.
+            nextOffset = batch.nextOffset();
+            skippedUntil = nextOffset;
+            continue;
           }
           for (var record : batch) {
+            nextOffset++;
             var value = record.hasValue() ? Utils.utf8(record.value()) : "";
-            if (!keyed || record.hasKey()) {
+            if ((keyed && !record.hasKey()) || ControlRecord.parse(value).isEmpty()) {
+              skippedUntil = nextOffset;
+            } else {
               apply(keyed ? Utils.utf8(record.key()) : "", value);
             }
-            nextOffset++;
           }
         }
       }
