@@ -27,7 +27,8 @@ final class ComparisonOptions {
         Optional.ofNullable(since),
         new TopicPatterns(file.acceptGaps()),
         file.stoppedTransactionalIds(),
-        file.aclOnlyUsers());
+        file.aclOnlyUsers(),
+        file.acceptDifferences());
   }
 
   /** Accepts a time, or how long ago it was. */

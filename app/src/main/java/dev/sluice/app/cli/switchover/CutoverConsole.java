@@ -7,11 +7,11 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
+import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.switchover.command.Switchover;
 import dev.sluice.switchover.command.check.Verdict;
 import dev.sluice.switchover.command.cutover.Cutover;
 import dev.sluice.switchover.command.cutover.SwitchoverOperator;
-import dev.sluice.switchover.protocol.CutoverState;
 import dev.sluice.switchover.protocol.CutoverState.Step;
 import java.io.IOException;
 import java.time.Duration;
@@ -45,7 +45,7 @@ final class CutoverConsole implements SwitchoverOperator {
   /**
    * Creates a console.
    *
-   * @param yes whether not to ask, which does not confirm a deletion
+   * @param yes whether not to ask. That does not confirm the deletion of an earlier move's topics.
    */
   CutoverConsole(
       Terminal terminal, SwitchoverSession session, boolean yes, boolean deleteOldTopics) {
@@ -135,12 +135,23 @@ final class CutoverConsole implements SwitchoverOperator {
   }
 
   @Override
+  public boolean confirmCancellation(Set<String> copies) throws IOException {
+    SwitchoverReport.list("copy on the target: ", List.copyOf(copies)).forEach(this::print);
+    return yes || (mayAsk() && ask("Delete the connector and these copies?"));
+  }
+
+  @Override
+  public void inform(String line) {
+    print(LogEscaper.escape(line));
+  }
+
+  @Override
   public void onStep(Step step, String attempt) {
     switch (step) {
       case WAIT, SETTLE ->
           print(
               "Waiting %ds for late requests of an earlier command"
-                  .formatted(CutoverState.QUIET_PERIOD.toSeconds()));
+                  .formatted(Cutover.QUIET_PERIOD.toSeconds()));
       case START -> {
         // Until now, a signal could end the process without leaving anything behind.
         Signals.onTermination(

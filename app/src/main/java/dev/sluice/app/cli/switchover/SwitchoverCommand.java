@@ -33,6 +33,7 @@ public final class SwitchoverCommand implements Runnable {
         .addSubcommand(new SwitchoverFinishCommand(terminal))
         .addSubcommand(new SwitchoverStatusCommand(terminal))
         .addSubcommand(new SwitchoverAbortCommand(terminal))
+        .addSubcommand(new SwitchoverCancelCommand(terminal))
         .addSubcommand(new SwitchoverPrepareCommand(terminal))
         .addSubcommand(new SwitchoverRecopyCommand(terminal));
   }
@@ -41,6 +42,6 @@ public final class SwitchoverCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         commandSpec.commandLine(),
-        "Missing subcommand: plan, run, finish, status, abort, prepare or recopy.");
+        "Missing subcommand: plan, run, finish, status, abort, cancel, prepare or recopy.");
   }
 }

@@ -29,6 +29,7 @@ public record SwitchoverFile(
     Cluster target,
     List<String> excludedTopics,
     List<String> acceptGaps,
+    List<String> acceptDifferences,
     List<String> stoppedTransactionalIds,
     List<String> aclOnlyUsers,
     MirrorControl mirror) {

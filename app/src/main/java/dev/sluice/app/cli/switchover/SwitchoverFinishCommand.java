@@ -7,12 +7,9 @@ import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.proxy.config.ClientPrincipal;
+import dev.sluice.switchover.command.client.MoveFiles;
 import dev.sluice.switchover.command.cutover.MoveCompletion;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -43,10 +40,8 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
     try (var session = options.open(terminal)) {
       var file = session.file();
       var committed = MoveCompletion.verify(session.endpoints());
-      // With its ID, so that it never replaces the map that a configuration still refers to.
-      var name = "%s-map-%s.json".formatted(file.virtualCluster(), committed.clientMap().id());
-      var path = file.node().directory().resolve(name).toAbsolutePath().normalize();
-      write(path, committed.format());
+      var path = session.endpoints().files().mapFile(committed.clientMap().id());
+      MoveFiles.write(path, committed.format() + "\n");
       var logins = toConfig(session.instances().getFirst().status().path("logins"));
       var target =
           new TargetClusterJson(
@@ -68,7 +63,7 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
                       .formatted(
                           target.bootstrapServers(),
                           target.clusterId(),
-                          name,
+                          path.getFileName(),
                           logins.isEmpty() ? "" : ", logins: " + logins),
                   ""));
       terminal.out().flush();
@@ -107,22 +102,6 @@ final class SwitchoverFinishCommand implements Callable<Integer> {
           case ANONYMOUS -> entry.put("anonymous", true);
         }
       }
-    }
-  }
-
-  private static void write(Path path, String content) throws IOException {
-    var temporary = path.resolveSibling(path.getFileName() + ".tmp");
-    try {
-      Files.writeString(
-          temporary,
-          content + "\n",
-          StandardOpenOption.CREATE,
-          StandardOpenOption.TRUNCATE_EXISTING,
-          StandardOpenOption.WRITE,
-          StandardOpenOption.SYNC);
-      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
-    } catch (IOException e) {
-      throw new IOException("Cannot write the map to " + path + ": " + e, e);
     }
   }
 }

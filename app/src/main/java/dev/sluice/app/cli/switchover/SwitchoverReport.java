@@ -99,7 +99,7 @@ final class SwitchoverReport {
         switch (ending.phase()) {
           case NOT_STARTED -> "Virtual cluster " + virtualCluster + " stays on the source.";
           case ABORTED ->
-              "The last attempt is aborted. Virtual cluster %s stays on the source.%s"
+              "The last attempt is aborted. Virtual cluster %s stays on the source.%s The mirror keeps copying until 'sluice switchover run' or 'sluice switchover cancel'."
                   .formatted(virtualCluster, pause);
           case COMMITTED ->
               ending.problem().isEmpty()
@@ -109,7 +109,7 @@ final class SwitchoverReport {
           case REOPENED ->
               "The source accepts writes, but the mirror may be stopped. Once the error is fixed, run 'sluice switchover abort' to start it.";
           case UNKNOWN ->
-              "The source may be fenced, and the mirror stopped. Once the error is fixed, run 'sluice switchover abort'. It does not undo a commit.";
+              "The source may be fenced, and the mirror stopped. Once the error is fixed, run 'sluice switchover run' to complete the move, or 'sluice switchover abort', which does not undo a commit.";
         });
     return lines;
   }

@@ -5,6 +5,7 @@ import dev.sluice.app.console.ProgressLine;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.switchover.command.client.ConnectMirror;
 import dev.sluice.switchover.command.client.MoveEndpoints;
+import dev.sluice.switchover.command.client.MoveFiles;
 import dev.sluice.switchover.command.client.TopicPatterns;
 import java.io.IOException;
 import java.net.URI;
@@ -47,6 +48,7 @@ record SwitchoverSession(
               target,
               List.copyOf(instances),
               mirror,
+              new MoveFiles(file.node().directory(), file.virtualCluster()),
               progress::update),
           progress);
     } catch (IOException e) {

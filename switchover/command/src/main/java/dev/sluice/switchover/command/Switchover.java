@@ -2,6 +2,7 @@ package dev.sluice.switchover.command;
 
 import dev.sluice.switchover.command.check.AccessCheck;
 import dev.sluice.switchover.command.check.ClusterFacts;
+import dev.sluice.switchover.command.check.GroupOffsets;
 import dev.sluice.switchover.command.check.MoveOptions;
 import dev.sluice.switchover.command.check.MoveSnapshot;
 import dev.sluice.switchover.command.check.MoveSnapshotReader;
@@ -17,6 +18,8 @@ import dev.sluice.switchover.command.compare.LogCursor;
 import dev.sluice.switchover.command.compare.LogRange;
 import dev.sluice.switchover.command.copy.CopyTracker;
 import dev.sluice.switchover.command.copy.TargetPreparation;
+import dev.sluice.switchover.command.cutover.Cancellation;
+import dev.sluice.switchover.command.cutover.CommitRestoration;
 import dev.sluice.switchover.command.cutover.Cutover;
 import dev.sluice.switchover.command.cutover.SwitchoverOperator;
 import dev.sluice.switchover.protocol.CopyProgress;
@@ -29,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
@@ -51,6 +55,11 @@ public final class Switchover {
 
   /** A broker or a worker may restart during a copy of several days. */
   private static final Duration MAX_OUTAGE = Duration.ofMinutes(10);
+
+  /** Covers the initial rebalance delay, and the longest reconnect backoff of common clients. */
+  private static final Duration REJOIN_TIMEOUT = Duration.ofSeconds(15);
+
+  private static final Duration REJOIN_POLL_INTERVAL = Duration.ofMillis(250);
 
   private static final int MAX_PREPARATIONS = 10;
   private static final int MAX_ATTEMPTS = 3;
@@ -122,9 +131,23 @@ public final class Switchover {
     return cutover().run(false);
   }
 
+  /** Ends a move that is not committed, and deletes its connector and its copies. */
+  public Cancellation.Outcome cancel() throws IOException, InterruptedException {
+    return new Cancellation(endpoints, scope, operator).run();
+  }
+
   /** Moves the clients. */
   public Cutover.Ending run() throws InterruptedException {
     var ending = cutover().run(false);
+    if (ending.phase() == Phase.UNKNOWN) {
+      try {
+        if (CommitRestoration.run(endpoints, scope, operator)) {
+          ending = cutover().run(false);
+        }
+      } catch (IOException e) {
+        operator.inform(String.valueOf(e.getMessage()));
+      }
+    }
     if (ending.phase() == Phase.COMMITTED || ending.phase() == Phase.UNKNOWN) {
       return ending;
     }
@@ -136,12 +159,41 @@ public final class Switchover {
       } catch (IOException e) {
         return refused(ending, String.valueOf(e.getMessage()), List.of());
       }
-      ending = cutover().run(true);
+      var cutover = cutover();
+      ending = cutover.run(true);
+      if (ending.phase() == Phase.COMMITTED && ending.problem().isEmpty()) {
+        awaitGroups(cutover.runningGroups());
+      }
       boolean clean = ending.phase() == Phase.NOT_STARTED || ending.phase() == Phase.ABORTED;
       if (!clean || attempt == MAX_ATTEMPTS || operator.isInterrupted() || !hasChanged()) {
         return ending;
       }
     }
+  }
+
+  /** Waits briefly for the groups to rejoin on the target, and warns about each that does not. */
+  private void awaitGroups(List<String> groups) throws InterruptedException {
+    var missing = new TreeSet<>(groups);
+    long start = System.nanoTime();
+    try {
+      while (!missing.isEmpty()
+          && System.nanoTime() - start < REJOIN_TIMEOUT.toNanos()
+          && !operator.isInterrupted()) {
+        endpoints
+            .progress()
+            .accept(
+                "Waiting for these groups to rejoin on the target: " + String.join(", ", missing));
+        Thread.sleep(REJOIN_POLL_INTERVAL);
+        GroupOffsets.listStable(endpoints.target()).forEach(missing::remove);
+      }
+    } catch (IOException e) {
+      operator.inform(String.valueOf(e.getMessage()));
+    }
+    missing.forEach(
+        group ->
+            operator.inform(
+                "warning: Group %s had members on the source, but has not become stable on the target. Look at the logs of its consumers."
+                    .formatted(group)));
   }
 
   private void warnOfRefusals(MoveSnapshot snapshot) throws IOException, InterruptedException {

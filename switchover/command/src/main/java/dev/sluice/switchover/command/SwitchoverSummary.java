@@ -1,5 +1,6 @@
 package dev.sluice.switchover.command;
 
+import dev.sluice.switchover.command.client.ConnectMirror;
 import dev.sluice.switchover.command.client.ControlTopic;
 import dev.sluice.switchover.command.client.MoveEndpoints;
 import dev.sluice.switchover.command.client.MoveScope;
@@ -13,9 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a switchover in Kafka.
  *
- * @param phase {@code not_prepared}, {@code not_started}, {@code undecided}, {@code aborting},
- *     {@code aborted}, {@code finishing} (committed, but the copies still delete nothing), {@code
- *     committed}, {@code finished} (the configuration has the map) or {@code unknown}
+ * @param phase {@code not_prepared}, {@code copying}, {@code cancelled}, {@code undecided}, {@code
+ *     aborting}, {@code aborted}, {@code finishing} (committed, but the copies still delete
+ *     nothing), {@code committed}, {@code finished} (the configuration has the map) or {@code
+ *     unknown}
  * @param attempt the latest one, if any
  * @param fencedTopics absent if the source cannot be read
  * @param mirrorLag an estimate of the records that the target lacks; absent after the move
@@ -41,13 +43,13 @@ public record SwitchoverSummary(
     var phase =
         switch (log.state()) {
           case EMPTY -> "not_prepared";
-          case READY -> "not_started";
+          case READY -> "copying";
           case STARTED -> "undecided";
           case ABORTED -> "aborting";
           case UNFENCED -> "aborted";
           case COMMITTED -> "finishing";
           case FINISHED -> "committed";
-          case DAMAGED -> "unknown";
+          case CANCELLED -> "cancelled";
         };
     var attempt = log.attempt().isEmpty() ? null : log.attempt();
     try {
@@ -63,7 +65,7 @@ public record SwitchoverSummary(
             "The source has an attempt that the control log does not have.");
       }
       Long lag = null;
-      if (!log.isCommitted() && log.state() != ControlLog.State.EMPTY) {
+      if (!log.isCommitted() && log.isPrepared()) {
         var copies = endpoints.target().topology();
         var partitions =
             source.partitions().stream().filter(it -> copies.partition(it).isPresent()).toList();
@@ -77,9 +79,28 @@ public record SwitchoverSummary(
                     .mapToLong(LogComparison.Lag::behind)
                     .sum();
       }
-      return new SwitchoverSummary(phase, attempt, fenced, lag, null);
+      return new SwitchoverSummary(
+          phase,
+          attempt,
+          fenced,
+          lag,
+          log.state() == ControlLog.State.READY ? findMirrorProblem(endpoints) : null);
     } catch (IOException e) {
       return new SwitchoverSummary(phase, attempt, null, null, e.getMessage());
+    }
+  }
+
+  private static @Nullable String findMirrorProblem(MoveEndpoints endpoints)
+      throws InterruptedException {
+    try {
+      var status = endpoints.mirror().status();
+      return status.filter(ConnectMirror.Status::running).isPresent()
+          ? null
+          : status
+              .flatMap(ConnectMirror.Status::failure)
+              .orElse("The mirror is not running. 'sluice switchover prepare' starts it.");
+    } catch (IOException e) {
+      return e.getMessage();
     }
   }
 }

@@ -135,6 +135,8 @@ final class SwitchoverDemo {
         source: %s
         target: %s
         mirror: { connectUrl: "%s" }
+        # The demo's target has only one broker.
+        acceptDifferences: [ replication.factor, default.replication.factor, offsets.topic.replication.factor, transaction.state.log.replication.factor ]
         """
             .formatted(managementUrl, upstream(from), upstream(to), clusters.mirror().url()));
     var file = switchoverFile.toString();

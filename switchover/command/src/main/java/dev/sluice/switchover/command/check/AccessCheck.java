@@ -1,12 +1,10 @@
 package dev.sluice.switchover.command.check;
 
 import dev.sluice.switchover.command.client.MoveEndpoints;
-import dev.sluice.switchover.command.client.MoveScope;
 import dev.sluice.switchover.command.client.ProxyInstance;
 import dev.sluice.switchover.protocol.LoginReport;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,9 +19,13 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Decides whether the clients can log in and work on the target, and says what is not verified. */
+/**
+ * Decides whether the clients get on the target what they have on the source: their logins, their
+ * access and the settings that they can notice. Says what is not verified.
+ */
 public final class AccessCheck {
   private final MoveSnapshot snapshot;
+  private final List<String> accepted;
   private final Set<String> refusals = new LinkedHashSet<>();
   private final Set<String> warnings = new LinkedHashSet<>();
   private final Set<String> logins = new LinkedHashSet<>();
@@ -37,12 +39,12 @@ public final class AccessCheck {
             .map(ProxyInstance.Description::name)
             .toList();
     if (mapping.isEmpty()) {
-      return new AccessCheck(snapshot, Map.of());
+      return new AccessCheck(snapshot, Map.of(), options.acceptedDifferences());
     }
     var request =
         toRequest(
             snapshot,
-            ClusterFacts.deniesByDefault(endpoints.source(), snapshot.source().topology()),
+            snapshot.source().clusterSettings().deniesByDefault(),
             options.aclOnlyUsers());
     var reports = new ConcurrentSkipListMap<String, LoginReport>();
     endpoints.onInstances(
@@ -53,7 +55,7 @@ public final class AccessCheck {
               }
               return true;
             });
-    return new AccessCheck(snapshot, reports);
+    return new AccessCheck(snapshot, reports, options.acceptedDifferences());
   }
 
   static LoginReport.Request toRequest(
@@ -106,9 +108,11 @@ public final class AccessCheck {
    * Decides without I/O.
    *
    * @param reports by instance
+   * @param accepted the names of the differences that only cause a warning
    */
-  AccessCheck(MoveSnapshot snapshot, Map<String, LoginReport> reports) {
+  AccessCheck(MoveSnapshot snapshot, Map<String, LoginReport> reports, List<String> accepted) {
     this.snapshot = snapshot;
+    this.accepted = accepted;
     if (snapshot.instances().stream().anyMatch(ProxyInstance.Description::mapsLogins)) {
       checkMapped(reports);
     } else {
@@ -134,6 +138,7 @@ public final class AccessCheck {
 
   private void checkMapped(Map<String, LoginReport> reports) {
     var unchanged = new TreeSet<String>();
+    var renamed = new TreeSet<String>();
     for (var instance : snapshot.instances()) {
       var report = reports.get(instance.name());
       if (report == null || (report.logins().isEmpty() && report.refusals().isEmpty())) {
@@ -148,15 +153,17 @@ public final class AccessCheck {
             "%s has %d of the %d permissions that its clients need."
                 .formatted(login.name(), login.granted(), login.needed()));
       }
-      report.logins().stream()
-          .filter(LoginReport.Login::samePrincipal)
-          .forEach(it -> unchanged.add(it.name()));
+      report.logins().forEach(it -> (it.samePrincipal() ? unchanged : renamed).add(it.name()));
     }
-    if (!unchanged.isEmpty()) {
-      compareAcls(unchanged, acl -> isFor(acl, unchanged));
-    }
+    // The instances have probed the renamed logins, whose ACLs the source cannot have.
+    compareAcls(
+        unchanged,
+        acl -> !unchanged.isEmpty() && AclComparison.isFor(acl, unchanged),
+        acl -> !renamed.contains(acl.entry().principal().replaceFirst("^User:", "")));
+    renamed.addAll(unchanged);
+    compareSettings(renamed);
     warnings.add(
-        "Not verified on the target: quotas, and a renamed login's access to the cluster itself, to groups' settings, and to topics, groups and transactional IDs that do not exist yet.");
+        "Not verified on the target: whether a renamed login may do more than its clients may on the source, and its access to the cluster itself, to groups' settings, and to topics, groups and transactional IDs that do not exist yet.");
   }
 
   private void checkPassedThrough() {
@@ -177,12 +184,16 @@ public final class AccessCheck {
         }
       }
     }
-    compareAcls(users, _ -> true);
-    warnings.add(
-        "Not verified on the target: passwords, users other than the connected SCRAM users (such as those of PLAIN and OAuth), and quotas.");
+    compareAcls(users, _ -> true, _ -> true);
+    compareSettings(users);
+    if (!users.isEmpty() || !snapshot.source().clusterSettings().allowsEverything()) {
+      warnings.add(
+          "Not verified on the target: super.users, passwords, and users other than the connected SCRAM users, such as those of PLAIN and OAuth.");
+    }
   }
 
-  private void compareAcls(Set<String> users, Predicate<AclBinding> selected) {
+  private void compareAcls(
+      Set<String> users, Predicate<AclBinding> mayLose, Predicate<AclBinding> mayGain) {
     var source = snapshot.source().acls();
     var target = snapshot.target().acls();
     if (source.isEmpty() || target.isEmpty()) {
@@ -191,42 +202,22 @@ public final class AccessCheck {
               .formatted(source.isEmpty() ? "source" : "target"));
       return;
     }
-    source.get().stream()
-        .filter(
-            acl ->
-                selected.test(acl)
-                    && applies(acl, snapshot.scope(), users)
-                    && !target.get().contains(acl))
-        .sorted(Comparator.comparing(AclBinding::toString))
-        .forEach(
-            acl ->
-                refusals.add(
-                    "The target lacks the ACL %s %s for %s from host %s on %s %s %s. Create it there."
-                        .formatted(
-                            acl.entry().permissionType(),
-                            acl.entry().operation(),
-                            acl.entry().principal(),
-                            acl.entry().host(),
-                            acl.pattern().patternType(),
-                            acl.pattern().resourceType(),
-                            acl.pattern().name())));
+    new AclComparison(snapshot, users)
+        .compare(source.get(), target.get(), mayLose, mayGain)
+        .forEach(this::add);
   }
 
-  /** The ACLs of the cluster itself are also those of its brokers and operators. */
-  private static boolean applies(AclBinding acl, MoveScope scope, Set<String> users) {
-    var name = acl.pattern().name();
-    return switch (acl.pattern().resourceType()) {
-      case TOPIC, GROUP, TRANSACTIONAL_ID ->
-          scope.covers(name)
-              || (acl.pattern().patternType() == PatternType.PREFIXED
-                  ? scope.prefix().startsWith(name)
-                  : name.equals("*"));
-      default -> isFor(acl, users);
-    };
+  private void compareSettings(Set<String> users) {
+    var comparison = new SettingsComparison(snapshot, users);
+    comparison.differences().forEach(this::add);
+    warnings.addAll(comparison.warnings());
   }
 
-  private static boolean isFor(AclBinding acl, Set<String> users) {
-    return users.contains(acl.entry().principal().replaceFirst("^User:", ""))
-        || acl.entry().principal().equals("User:*");
+  private void add(Difference difference) {
+    if (accepted.contains(difference.name())) {
+      warnings.add(difference.asWarning());
+    } else {
+      refusals.add(difference.asRefusal());
+    }
   }
 }

@@ -41,10 +41,12 @@ import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
  * What was read from the source or the target about the topics and groups that move.
  *
  * @param unavailable the partitions that are offline, under-replicated or being reassigned
- * @param logs those of the other partitions, and so is {@code producers}
+ * @param logs the log ranges of the available partitions
+ * @param producers the producers that the available partitions remember
  * @param acls absent if the cluster withholds them, as are {@code scramUsers}
  * @param scramUsers each user's mechanisms
- * @param producerIds the next ID of each broker
+ * @param producerIds the next producer ID of each live broker
+ * @param sizes see {@link #readSizes}
  */
 public record ClusterFacts(
     Topology topology,
@@ -56,10 +58,17 @@ public record ClusterFacts(
     Optional<Set<AclBinding>> acls,
     Optional<Map<String, Set<ScramMechanism>>> scramUsers,
     List<NodeApiVersions> apiVersions,
-    LongSummaryStatistics producerIds) {
+    LongSummaryStatistics producerIds,
+    Optional<Map<TopicPartition, Long>> sizes,
+    ClusterSettings clusterSettings) {
 
-  /** Reads the facts about the topics of a topology. */
-  static ClusterFacts read(KafkaCluster cluster, Topology topology, String prefix)
+  /**
+   * Reads the facts about the topics of a topology.
+   *
+   * @param groups the IDs of the groups whose settings to read
+   */
+  static ClusterFacts read(
+      KafkaCluster cluster, Topology topology, String prefix, List<String> groups)
       throws IOException, InterruptedException {
     var partitions = topology.partitions();
     var reassigning =
@@ -89,7 +98,9 @@ public record ClusterFacts(
         cluster.callIfOffered("read the ACLs", ClusterFacts::readAcls),
         cluster.callIfOffered("read the SCRAM users", ClusterFacts::readScramUsers),
         cluster.apiVersions(),
-        cluster.takeProducerIds(1));
+        cluster.takeProducerIds(1),
+        readSizes(cluster, topology),
+        ClusterSettings.read(cluster, topology.brokers(), groups));
   }
 
   private static boolean requireDescribe(Admin admin)
@@ -157,32 +168,6 @@ public record ClusterFacts(
         .filter(topics -> !topics.isEmpty());
   }
 
-  /**
-   * Returns whether a resource without ACLs is known to be closed. A broker hides the values of its
-   * authorizer's settings, but lists those that are set. Seeing {@code super.users} proves that.
-   */
-  static boolean deniesByDefault(KafkaCluster cluster, Topology topology)
-      throws InterruptedException {
-    var brokers =
-        topology.brokers().stream()
-            .map(it -> new ConfigResource(ConfigResource.Type.BROKER, it.idString()))
-            .toList();
-    try {
-      var configs =
-          cluster.call(
-              "read the brokers' settings",
-              "DescribeConfigs on Cluster",
-              admin -> admin.describeConfigs(brokers).all().get().values());
-      return configs.stream()
-          .allMatch(
-              it ->
-                  it.get("super.users") != null
-                      && it.get("allow.everyone.if.no.acl.found") == null);
-    } catch (IOException _) {
-      return false;
-    }
-  }
-
   /** Describes the transactional IDs with the prefix. */
   static Map<String, TransactionDescription> readTransactions(KafkaCluster cluster, String prefix)
       throws IOException, InterruptedException {
@@ -232,7 +217,20 @@ public record ClusterFacts(
         acls,
         scramUsers,
         apiVersions,
-        producerIds);
+        producerIds,
+        sizes,
+        clusterSettings);
+  }
+
+  /**
+   * Also considers the producers that the partitions remember, because a broker that is down may
+   * have handed out higher IDs than the live brokers.
+   */
+  public long highestProducerId() {
+    return producers.values().stream()
+        .flatMap(List::stream)
+        .mapToLong(ProducerState::producerId)
+        .reduce(producerIds.getMax(), Math::max);
   }
 
   public TopicSettings settingsOf(String topic) {

@@ -1,5 +1,6 @@
 package dev.sluice.switchover.command.check;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 
@@ -7,17 +8,20 @@ import dev.sluice.switchover.command.client.KafkaCluster;
 import dev.sluice.switchover.command.client.Tasks;
 import dev.sluice.switchover.command.compare.KafkaLogReader;
 import dev.sluice.switchover.command.compare.LogComparison;
+import dev.sluice.switchover.command.compare.LogComparison.Bounds;
 import dev.sluice.switchover.command.compare.LogComparison.PartitionOffset;
 import dev.sluice.switchover.command.compare.LogRange;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
@@ -127,6 +131,32 @@ public final class GroupOffsets {
     return completed;
   }
 
+  /** Returns the IDs of the groups with the prefix that use the consumer protocol (KIP-848). */
+  static List<String> listConsumerProtocol(KafkaCluster cluster, String prefix)
+      throws IOException, InterruptedException {
+    return list(
+        cluster,
+        it -> it.groupId().startsWith(prefix) && it.type().equals(Optional.of(GroupType.CONSUMER)));
+  }
+
+  /** Returns the IDs of the groups that have members and have completed their rebalance. */
+  public static List<String> listStable(KafkaCluster cluster)
+      throws IOException, InterruptedException {
+    return list(cluster, it -> it.groupState().equals(Optional.of(GroupState.STABLE)));
+  }
+
+  private static List<String> list(KafkaCluster cluster, Predicate<GroupListing> selected)
+      throws IOException, InterruptedException {
+    return cluster.call(
+        "list the groups",
+        "Describe on the groups",
+        admin ->
+            admin.listGroups().all().get().stream()
+                .filter(selected)
+                .map(GroupListing::groupId)
+                .toList());
+  }
+
   private static boolean isActive(GroupListing group) {
     return group
         .groupState()
@@ -175,9 +205,63 @@ public final class GroupOffsets {
     return translated;
   }
 
-  /** Makes the target's offsets equal to the source's, and reads back those that it has changed. */
+  /**
+   * Decides where a group resumes whose offset is before the first record that the source still
+   * has.
+   *
+   * <ul>
+   *   <li>A running consumer may have read beyond its commit, and a reset would make it skip
+   *       records. It resumes at the first record.
+   *   <li>Any other consumer would have been reset by the source, and so gets no offset.
+   * </ul>
+   *
+   * @param translated see {@link #translate}
+   * @param copy the group on the target, where the operator may have set an offset
+   */
+  static Map<TopicPartition, OffsetAndMetadata> resumeWithinLog(
+      Group original,
+      Map<TopicPartition, OffsetAndMetadata> translated,
+      Optional<Group> copy,
+      Map<TopicPartition, Bounds> bounds) {
+    var existing = copy.map(Group::offsets).orElse(Map.of());
+    var offsets = new HashMap<>(translated);
+    for (var partition : original.assigned()) {
+      var offset = offsets.getOrDefault(partition, existing.get(partition));
+      if (offset != null) {
+        offsets.put(
+            partition,
+            new OffsetAndMetadata(
+                Math.max(
+                    offset.offset(),
+                    bounds.containsKey(partition) ? bounds.get(partition).first() : 0),
+                offset.metadata()));
+      }
+    }
+    original
+        .offsets()
+        .forEach(
+            (partition, commit) -> {
+              if (bounds.containsKey(partition)
+                  && commit.offset() < bounds.get(partition).source().start()
+                  && !original.assigned().contains(partition)
+                  && !existing.containsKey(partition)) {
+                offsets.remove(partition);
+              }
+            });
+    return offsets;
+  }
+
+  /**
+   * Makes the target's offsets equal to the source's, and reads back those that it has changed.
+   *
+   * @param bounds where the logs start. The target must not be trimmed beyond that.
+   */
   public static void copy(
-      KafkaCluster source, KafkaCluster target, String prefix, LogComparison logs)
+      KafkaCluster source,
+      KafkaCluster target,
+      String prefix,
+      LogComparison logs,
+      Map<TopicPartition, Bounds> bounds)
       throws IOException, InterruptedException {
     var topics = logs.cursors().keySet().stream().map(TopicPartition::topic).collect(toSet());
     var groups = Tasks.both(() -> read(source, prefix, topics), () -> read(target, prefix, topics));
@@ -191,7 +275,23 @@ public final class GroupOffsets {
     Refusals.requireNone(Refusals.ofGroups(originals, groups.getLast()));
 
     var changes = translate(originals, logs);
-    groups.getLast().forEach((name, group) -> changes.remove(name, group.offsets()));
+    changes.replaceAll(
+        (name, offsets) ->
+            resumeWithinLog(
+                requireNonNull(originals.get(name)),
+                offsets,
+                Optional.ofNullable(groups.getLast().get(name)),
+                bounds));
+    groups
+        .getLast()
+        .forEach(
+            (name, group) ->
+                changes.computeIfPresent(
+                    name,
+                    (_, offsets) ->
+                        group.offsets().entrySet().containsAll(offsets.entrySet())
+                            ? null
+                            : offsets));
     changes.values().removeIf(Map::isEmpty);
     var stored =
         target.call(

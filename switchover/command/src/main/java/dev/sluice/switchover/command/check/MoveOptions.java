@@ -10,7 +10,8 @@ import java.util.Optional;
  *
  * @param since earlier records are only counted, unless a group has yet to read them
  * @param acceptedGaps the topics whose records may get other offsets before a gap
- * @param stoppedTransactionalIds prefixes
+ * @param stoppedTransactionalIds the prefixes of the transactional IDs whose producers are stopped
+ * @param acceptedDifferences the names of the {@link Difference}s that do not prevent the move
  * @param aclOnlyUsers the users and token subjects whom the source allows no more than their ACLs
  *     do
  */
@@ -18,4 +19,5 @@ public record MoveOptions(
     Optional<Instant> since,
     TopicPatterns acceptedGaps,
     List<String> stoppedTransactionalIds,
-    List<String> aclOnlyUsers) {}
+    List<String> aclOnlyUsers,
+    List<String> acceptedDifferences) {}

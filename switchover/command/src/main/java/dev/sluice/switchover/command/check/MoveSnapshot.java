@@ -16,13 +16,16 @@ import org.apache.kafka.common.TopicPartition;
 /**
  * Everything that decides whether the copy may be made, and whether the clients may move.
  *
- * @param source about the topics that move
- * @param target about their copies
+ * @param source the facts about the topics that move
+ * @param target the facts about the copies of those topics
+ * @param targetBrokers how many brokers the target has, including those that are down, but at most
+ *     the source's highest replication factor
  * @param hiddenTopics the source's topics that would move, but that the principal cannot see;
  *     absent if the source has no way to list them
- * @param changedLeftovers those that accept writes again, or have grown
- * @param transactions those of the source, by transactional ID
- * @param openOnTarget those of these IDs that have an open transaction on the target
+ * @param changedLeftovers the leftovers of an earlier move that accept writes again, or have grown
+ * @param transactions the source's transactions, by transactional ID
+ * @param openOnTarget the transactional IDs of the source that have an open transaction on the
+ *     target
  * @param targetLogs the target's fence log, by prefix
  * @param mirror absent if the connector does not exist
  * @param obstacles what the command has tried and cannot do, such as to reach an instance
@@ -33,6 +36,7 @@ public record MoveSnapshot(
     TopicInventory topics,
     ClusterFacts source,
     ClusterFacts target,
+    int targetBrokers,
     Optional<Set<String>> hiddenTopics,
     Set<String> changedLeftovers,
     Map<String, TransactionDescription> transactions,
@@ -43,7 +47,7 @@ public record MoveSnapshot(
     List<String> obstacles) {
 
   /** The producers that may start on the source before the target must be prepared again. */
-  public static final long PRODUCER_ID_MARGIN = 10 * Refusals.PRODUCER_ID_BLOCK;
+  public static final long PRODUCER_ID_MARGIN = 10_000;
 
   public MoveScope scope() {
     return topics.scope();
@@ -80,14 +84,13 @@ public record MoveSnapshot(
 
   /** Returns whether the source's producers are getting close to the IDs of the target. */
   public boolean lacksProducerIds() {
-    return target.producerIds().getMin() < source.producerIds().getMax() + PRODUCER_ID_MARGIN / 2;
+    return target.producerIds().getMin() < source.highestProducerId() + PRODUCER_ID_MARGIN / 2;
   }
 
   /** Returns the first thing that {@link TargetPreparation} has yet to do, if any. */
   public Optional<String> findUnprepared() {
     if (sourceLog.state() == FenceLog.State.EMPTY
-        || !targetLog().isReceiving()
-        || !targetLog().attempt().equals(scope().controlTopic())) {
+        || !targetLog().isReceiving(scope().controlTopic())) {
       return Optional.of("The clusters are not prepared.");
     }
     if (!topics.leftovers().isEmpty() || !topics.staleCopies().isEmpty()) {

@@ -92,12 +92,13 @@ public final class MoveSnapshotReader {
             TopicInventory.findLeftovers(
                 targetLog, previousMap().map(CommittedMap::clientMap), topologies.getLast()));
     var moving = topics.moving();
+    var groups = GroupOffsets.listConsumerProtocol(endpoints.source(), prefix);
     var facts =
         Tasks.both(
-            () -> ClusterFacts.read(endpoints.source(), moving, prefix),
-            () -> ClusterFacts.read(endpoints.target(), topics.copies(), prefix));
+            () -> ClusterFacts.read(endpoints.source(), moving, prefix, groups),
+            () -> ClusterFacts.read(endpoints.target(), topics.copies(), prefix, groups));
 
-    var sizes = ClusterFacts.readSizes(endpoints.source(), moving);
+    var sizes = facts.getFirst().sizes();
     var stored =
         sizes.isPresent()
             ? Optional.of(
@@ -146,6 +147,10 @@ public final class MoveSnapshotReader {
             topics,
             facts.getFirst().withEmptyPartitionsCommitted(),
             facts.getLast(),
+            endpoints
+                .target()
+                .countBrokers(
+                    moving.topics().keySet().stream().mapToInt(moving::replicasOf).max().orElse(0)),
             stored.isPresent() ? Optional.of(hidden) : Optional.empty(),
             changed,
             transactions,

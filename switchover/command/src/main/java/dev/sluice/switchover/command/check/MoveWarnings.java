@@ -1,5 +1,6 @@
 package dev.sluice.switchover.command.check;
 
+import dev.sluice.switchover.command.client.TopicSettings;
 import dev.sluice.switchover.command.compare.LogCursor;
 import dev.sluice.switchover.protocol.ControlRecord;
 import java.util.ArrayList;
@@ -21,12 +22,17 @@ import org.apache.kafka.common.resource.ResourceType;
 /** Finds what the operator should know about a move, although it does not prevent it. No I/O. */
 final class MoveWarnings {
 
+  /** Starts the names of the topics that the guide gives to the mirror's worker. */
+  private static final String WORKER_TOPIC_PREFIX = "__mirror_";
+
   private MoveWarnings() {}
 
   /** Returns the warnings, with those about applications first. */
-  static List<String> of(MoveSnapshot snapshot, Map<TopicPartition, LogCursor> logs) {
+  static List<String> of(
+      MoveSnapshot snapshot, Map<TopicPartition, LogCursor> logs, MoveOptions options) {
     var warnings = new ArrayList<String>();
     addGroups(snapshot, warnings);
+    addTransactions(snapshot, options, warnings);
     addTopics(snapshot, warnings);
     var shifts = new TreeMap<String, Long>();
     logs.forEach(
@@ -35,11 +41,21 @@ final class MoveWarnings {
             shifts.merge(partition.topic(), log.shift(), Math::max);
           }
         });
+    logs.values().stream()
+        .filter(LogCursor::lacksTimestamps)
+        .map(log -> log.partition().topic())
+        .distinct()
+        .forEach(
+            topic ->
+                warnings.add(
+                    "Topic %s has records without a timestamp, which get the time of their copy."
+                        .formatted(topic)));
     shifts.forEach(
         (topic, shift) ->
             warnings.add(
                 "Topic %s has gaps. A consumer that does not resume from its group's commit goes back by up to %d records in a partition."
                     .formatted(topic, shift)));
+    addRecordChanges(snapshot, warnings);
     addSettings(snapshot, warnings);
     addWriters(snapshot, warnings);
     return warnings;
@@ -88,7 +104,8 @@ final class MoveWarnings {
       if (topic.startsWith(scope.prefix())
           && !scope.moves(topic)
           && !Topic.isInternal(topic)
-          && !topic.startsWith(ControlRecord.TOPIC_PREFIX)) {
+          && !topic.startsWith(ControlRecord.TOPIC_PREFIX)
+          && !topic.startsWith(WORKER_TOPIC_PREFIX)) {
         warnings.add(
             "Topic %s stays on the source, because %s. After the move, its clients %s."
                 .formatted(
@@ -103,6 +120,64 @@ final class MoveWarnings {
     for (var topic : extra) {
       warnings.add(
           "Topic %s exists only on the target, where clients can read it.".formatted(topic));
+    }
+  }
+
+  private static void addTransactions(
+      MoveSnapshot snapshot, MoveOptions options, List<String> warnings) {
+    var ids = new TreeMap<>(snapshot.transactions());
+    ids.entrySet()
+        .removeIf(
+            id ->
+                !Refusals.hasNoRecords(id.getValue(), snapshot)
+                    || options.stoppedTransactionalIds().stream()
+                        .anyMatch(id.getKey()::startsWith));
+    if (!ids.isEmpty()) {
+      warnings.add(
+          "These transactional IDs have not written to a topic that moves lately: %s. If the producer of one is still running, it fails after the move and must be restarted."
+              .formatted(String.join(", ", ids.keySet())));
+    }
+  }
+
+  /** Lists the ways in which a copy differs from its original. */
+  private static void addRecordChanges(MoveSnapshot snapshot, List<String> warnings) {
+    var compacted = new ArrayList<String>();
+    var stamped = new ArrayList<String>();
+    snapshot
+        .source()
+        .settings()
+        .forEach(
+            (topic, settings) -> {
+              if (settings.isCompacted()) {
+                compacted.add(topic);
+              }
+              if (settings
+                  .get(TopicSettings.TIMESTAMP_TYPE)
+                  .equals(TopicSettings.LOG_APPEND_TIME)) {
+                stamped.add(topic);
+              }
+              RetentionLimits.findRaised(snapshot, topic)
+                  .ifPresent(
+                      limit ->
+                          warnings.add(
+                              "Topic %s gets retention.bytes=%d instead of %d, because %s. You can lower it again once the groups have read the copied records, or new records have replaced them."
+                                  .formatted(
+                                      topic,
+                                      limit,
+                                      settings.retentionBytes().orElseThrow(),
+                                      limit < 0
+                                          ? "the target does not report the size of its copy"
+                                          : "its copy is larger than the original")));
+            });
+    if (!compacted.isEmpty()) {
+      warnings.add(
+          "Until the target has compacted these topics, consumers can read values there that the source has compacted away: %s."
+              .formatted(String.join(", ", compacted)));
+    }
+    if (!stamped.isEmpty()) {
+      warnings.add(
+          "The copied records of these topics keep their timestamps, but consumers see the type CreateTime instead of LogAppendTime: %s."
+              .formatted(String.join(", ", stamped)));
     }
   }
 

@@ -111,7 +111,7 @@ public final class Preflight {
     refusals.addAll(access.refusals());
     refusals.addAll(ofLogs);
     var warnings = new ArrayList<>(access.warnings());
-    warnings.addAll(MoveWarnings.of(after, logs.cursors()));
+    warnings.addAll(MoveWarnings.of(after, logs.cursors(), options));
     var source = after.source().topology();
     boolean replaced = forgetReplaced(after);
     int uncompared =
@@ -120,7 +120,7 @@ public final class Preflight {
     if (unprepared.isEmpty() && (replaced || (refusals.isEmpty() && uncompared > 0))) {
       unprepared = Optional.of("The topics have changed during the comparison.");
     }
-    var sizes = ClusterFacts.readSizes(endpoints.source(), source);
+    var sizes = after.source().sizes();
     var summary =
         new Verdict.Summary(
             source.clusterId(),
@@ -272,7 +272,10 @@ public final class Preflight {
                       topic.sourceId().toString(),
                       settings.override(TopicSettings.MAX_BYTES).orElse(""),
                       0));
-              overrides.put(name, settings.afterMove(snapshot.ownSettingsOf(name).orElseThrow()));
+              var raised = RetentionLimits.findRaised(snapshot, name);
+              var needed =
+                  raised.isPresent() ? settings.withRetentionBytes(raised.getAsLong()) : settings;
+              overrides.put(name, needed.afterMove(snapshot.ownSettingsOf(name).orElseThrow()));
             });
     var map =
         reader

@@ -31,13 +31,13 @@ public record Preparation(String sourceClusterId, Map<String, Copy> copies) {
 
   /** Returns the latest one, which may have no copies, and fails if it is for another source. */
   public static Preparation of(ControlLog log, String sourceClusterId) throws IOException {
-    if (log.state() == ControlLog.State.EMPTY) {
+    if (!log.isPrepared()) {
       return new Preparation(sourceClusterId, Map.of());
     }
     var found = RecordJson.parse(log.preparation(), Preparation.class);
     if (!found.sourceClusterId.equals(sourceClusterId)) {
       throw new IOException(
-          "The target was prepared for the topics of Kafka cluster %s, but the source is %s. Correct source.bootstrapServers or target.bootstrapServers."
+          "The target was prepared for the topics of Kafka cluster %s, but the source is %s. Correct source.bootstrapServers or target.bootstrapServers, or end that move with its 'sluice switchover cancel'."
               .formatted(found.sourceClusterId, sourceClusterId));
     }
     return found;

@@ -1,6 +1,5 @@
 package dev.sluice.switchover.command.check;
 
-
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.switchover.command.check.GroupOffsets.Group;
@@ -27,6 +26,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.NodeApiVersions;
+import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
@@ -39,9 +39,6 @@ import org.slf4j.helpers.MessageFormatter;
  * Decides why a switchover must not start. Each refusal names its object and the remedy. No I/O.
  */
 public final class Refusals {
-
-  /** The source's brokers can still hand out the rest of their blocks. */
-  static final long PRODUCER_ID_BLOCK = 1_000;
 
   /** MirrorMaker renames these, or skips them as internal. */
   private static final Pattern UNCOPYABLE =
@@ -112,6 +109,15 @@ public final class Refusals {
 
   static boolean hasEnded(TransactionState state) {
     return ENDED.contains(state);
+  }
+
+  /** Returns whether a transactional ID has been used, but no topic that moves remembers it. */
+  static boolean hasNoRecords(TransactionDescription transaction, MoveSnapshot snapshot) {
+    return hasEnded(transaction.state())
+        && transaction.state() != TransactionState.EMPTY
+        && snapshot.source().producers().values().stream()
+            .flatMap(List::stream)
+            .noneMatch(it -> it.producerId() == transaction.producerId());
   }
 
   /** Fails with the first refusal. */
@@ -211,7 +217,7 @@ public final class Refusals {
                           || !(log.isUnfinished() || log.state() == FenceLog.State.RETURNING);
               refuseIf(
                   !usable,
-                  "The target's topics with the prefix '{}' belong to another switchover, of virtual cluster {}, according to its topic {}. Check target.bootstrapServers.",
+                  "The target's topics with the prefix '{}' belong to another switchover, of virtual cluster {}, according to its topic {}. Check target.bootstrapServers, or end that move with its 'sluice switchover cancel'.",
                   other,
                   String.join(" or ", log.virtualClusters()),
                   FenceLog.TOPIC);
@@ -235,7 +241,7 @@ public final class Refusals {
       case EMPTY, CLAIMED -> true;
       case OPEN -> log.map().isEmpty();
       case INCOMING, RETURNING -> log.virtualClusters().contains(virtualCluster);
-      case FENCED, REOPENING, DAMAGED -> false;
+      case FENCED, REOPENING -> false;
     };
   }
 
@@ -299,6 +305,16 @@ public final class Refusals {
           partition,
           onSource ? "source" : "target");
     }
+    for (var topic : target.topology().topics().keySet()) {
+      int replicas = Math.min(source.topology().replicasOf(topic), snapshot.targetBrokers());
+      refuseIf(
+          target.topology().replicasOf(topic) < replicas,
+          "Topic {} has a replication factor of {} on the target, and needs {}. Add replicas with kafka-reassign-partitions.sh, or use 'sluice switchover recopy {}'.",
+          topic,
+          target.topology().replicasOf(topic),
+          replicas,
+          topic);
+    }
   }
 
   private void checkProducers(MoveSnapshot snapshot, MoveOptions options) {
@@ -310,7 +326,8 @@ public final class Refusals {
                   "Transactional ID {} has an open transaction. Let its application complete it, and then stop that.",
                   id);
               refuseIf(
-                  options.stoppedTransactionalIds().stream().noneMatch(id::startsWith),
+                  options.stoppedTransactionalIds().stream().noneMatch(id::startsWith)
+                      && !hasNoRecords(transaction, snapshot),
                   "Transactional ID {} would fail after the move if its producer is running. Stop it for the move, and add the ID or a prefix of it to stoppedTransactionalIds.",
                   id);
               refuseIf(
@@ -320,18 +337,6 @@ public final class Refusals {
             });
     int entries = snapshot.source().producers().values().stream().mapToInt(List::size).sum();
     found.addAll(ofProducerCount(entries));
-    long used = snapshot.source().producerIds().getMax();
-
-    snapshot
-        .target()
-        .producers()
-        .forEach(
-            (partition, producers) ->
-                refuseIf(
-                    producers.stream()
-                        .anyMatch(producer -> producer.producerId() <= used + PRODUCER_ID_BLOCK),
-                    "Topic {} was written to on the target with a producer ID that a client may have too, which loses records. Stop any producer there other than the mirror. Then wait for the target's producer.id.expiration.ms, or use 'sluice switchover recopy'.",
-                    partition.topic()));
   }
 
   public static List<String> ofProducerCount(int entries) {
@@ -402,7 +407,7 @@ public final class Refusals {
               name,
               group.type());
           var copy = target.get(name);
-          // An offset on the target is from when the partition was empty, or from the operator.
+          // An offset on the target was set by the operator, or while the partition was empty.
           group.assigned().stream()
               .filter(
                   it ->

@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaException;
@@ -29,6 +28,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
@@ -65,7 +65,7 @@ public final class ControlTopic<T> {
   private final Optional<String> key;
   private final Function<String, T> empty;
   private final BiFunction<T, String, T> fold;
-  private final Predicate<T> damaged;
+
   private final String remedy;
   private final Map<String, T> states = new HashMap<>();
   private String topicId = "";
@@ -78,14 +78,13 @@ public final class ControlTopic<T> {
       Optional<String> key,
       Function<String, T> empty,
       BiFunction<T, String, T> fold,
-      Predicate<T> damaged,
       String remedy) {
     this.cluster = cluster;
     this.partition = new TopicPartition(topic, 0);
     this.key = key;
     this.empty = empty;
     this.fold = fold;
-    this.damaged = damaged;
+
     this.remedy = remedy;
   }
 
@@ -96,7 +95,6 @@ public final class ControlTopic<T> {
         Optional.empty(),
         ControlLog::empty,
         ControlLog::apply,
-        log -> log.state() == ControlLog.State.DAMAGED,
         "Only if 'sluice switchover abort' says that the source accepts writes, delete that topic.");
   }
 
@@ -107,7 +105,6 @@ public final class ControlTopic<T> {
         Optional.of(prefix),
         FenceLog::empty,
         FenceLog::apply,
-        log -> log.state() == FenceLog.State.DAMAGED,
         "While both clusters are available, delete that topic, and run 'sluice switchover abort'.");
   }
 
@@ -134,14 +131,10 @@ public final class ControlTopic<T> {
 
   private T state() throws IOException {
     var state = states.getOrDefault(key.orElse(""), empty.apply(topicId));
-    if (truncated || damaged.test(state)) {
+    if (truncated) {
       throw new IOException(
-          "Topic %s on the %s has %s. %s"
-              .formatted(
-                  partition.topic(),
-                  cluster.role(),
-                  truncated ? "lost records" : "a record that cannot be parsed",
-                  remedy));
+          "Topic %s on the %s has lost records. %s"
+              .formatted(partition.topic(), cluster.role(), remedy));
     }
     LOG.debug("Read {}", state);
     return state;
@@ -228,12 +221,12 @@ public final class ControlTopic<T> {
       }
       Errors.forCode(data.errorCode()).maybeThrow();
       long before = nextOffset;
-      for (var record : FetchResponse.recordsOrFail(data).records()) {
-        truncated |= record.offset() != nextOffset++;
-        if (key.isEmpty() || record.hasKey()) {
-          var tenant = key.isEmpty() ? "" : Utils.utf8(record.key());
-          var value = record.hasValue() ? Utils.utf8(record.value()) : "";
-          states.put(tenant, fold.apply(states.getOrDefault(tenant, empty.apply(topicId)), value));
+      for (var batch : FetchResponse.recordsOrFail(data).batches()) {
+        truncated |= batch.baseOffset() != nextOffset;
+        nextOffset = batch.nextOffset();
+        // The instances skip compressed batches, and all readers must reach the same state.
+        if (!batch.isCompressed()) {
+          batch.forEach(this::apply);
         }
       }
       if (nextOffset >= Math.max(minEnd, data.highWatermark())) {
@@ -242,6 +235,14 @@ public final class ControlTopic<T> {
       truncated |= nextOffset == before && nextOffset < data.highWatermark();
     }
     return true;
+  }
+
+  private void apply(Record record) {
+    var value = record.hasValue() ? Utils.utf8(record.value()) : "";
+    if ((key.isEmpty() || record.hasKey()) && ControlRecord.parse(value).isPresent()) {
+      var tenant = key.isEmpty() ? "" : Utils.utf8(record.key());
+      states.put(tenant, fold.apply(states.getOrDefault(tenant, empty.apply(topicId)), value));
+    }
   }
 
   /** Creates the topic, or corrects the settings of one that a broker has created, and reads it. */

@@ -3,6 +3,7 @@ package dev.sluice.switchover.command.client;
 import static java.util.stream.Collectors.toMap;
 
 import dev.sluice.switchover.command.client.BrokerConnections.Call;
+import dev.sluice.switchover.protocol.ControlRecord;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,7 +32,9 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.DeleteTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.common.KafkaException;
@@ -43,6 +46,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TimeoutException;
@@ -502,6 +506,29 @@ public final class KafkaCluster implements AutoCloseable {
             }
           }
           return refresh();
+        });
+  }
+
+  /**
+   * Returns how many brokers are registered, including those that are down, but at most the limit.
+   * Metadata lists only the live ones, so this asks whether a topic could have more replicas.
+   */
+  public int countBrokers(int limit) throws IOException, InterruptedException {
+    return call(
+        "count the brokers",
+        "Create on the topics with the prefix " + ControlRecord.TOPIC_PREFIX,
+        _ -> {
+          int count = Math.min(limit, refresh().brokers().size());
+          while (count < limit) {
+            var probe = new NewTopic(ControlRecord.TOPIC_PREFIX + "probe", 1, (short) (count + 1));
+            var result =
+                admin.createTopics(List.of(probe), new CreateTopicsOptions().validateOnly(true));
+            if (!succeeds(result.all(), InvalidReplicationFactorException.class)) {
+              break;
+            }
+            count++;
+          }
+          return count;
         });
   }
 

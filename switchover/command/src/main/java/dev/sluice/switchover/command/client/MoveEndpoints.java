@@ -9,7 +9,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * What a switchover acts on.
+ * The Kafka clusters, the proxy instances, the mirror and the files that the commands of one
+ * virtual cluster work with.
  *
  * @param excluded the topics that stay on the source
  * @param progress receives the current activity, often and on any thread
@@ -21,6 +22,7 @@ public record MoveEndpoints(
     KafkaCluster target,
     List<ProxyInstance> instances,
     ConnectMirror mirror,
+    MoveFiles files,
     Consumer<String> progress) {
 
   /** The instances' {@code targetCluster} is already the target, with its map. */
@@ -109,5 +111,21 @@ public record MoveEndpoints(
     return log.virtualClusters().contains(virtualCluster)
         ? log
         : topic.append(FenceLog.prepared(virtualCluster, map));
+  }
+
+  /**
+   * Says in the target's fence log that the topics there are this move's copies.
+   *
+   * @param known that log as it was checked. The record has no effect if the log has changed since.
+   */
+  public void announceMove(MoveScope scope, FenceLog known)
+      throws IOException, InterruptedException {
+    var topic = ControlTopic.fenceLog(target, scope.prefix());
+    var _ = known.isReceiving() ? topic.read() : topic.create();
+    if (!topic
+        .append(known.incoming(virtualCluster, scope.controlTopic()))
+        .isReceiving(scope.controlTopic())) {
+      throw new IOException("Another command has changed the target's fence log. Try again.");
+    }
   }
 }

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -31,6 +32,7 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
    */
   public static final List<String> FENCES = List.of("1", "0");
 
+  private static final String RETENTION_BYTES = TopicConfig.RETENTION_BYTES_CONFIG;
   private static final String CLEANUP = TopicConfig.CLEANUP_POLICY_CONFIG;
 
   private static final String UNCLEAN = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
@@ -144,6 +146,23 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
           .ifPresent(value -> overrides.put(key, value));
     }
     return overrides;
+  }
+
+  /** Returns the limit for the size of each partition, or empty if retention ignores the size. */
+  public OptionalLong retentionBytes() {
+    long limit = strength(RETENTION_BYTES);
+    return get(RETENTION_BYTES).isEmpty()
+            || limit == Long.MAX_VALUE
+            || !policies().contains(TopicConfig.CLEANUP_POLICY_DELETE)
+        ? OptionalLong.empty()
+        : OptionalLong.of(limit);
+  }
+
+  /** Returns these settings with another {@code retention.bytes}, where -1 is no limit. */
+  public TopicSettings withRetentionBytes(long limit) {
+    var changed = new TreeMap<>(values);
+    changed.put(RETENTION_BYTES, Long.toString(limit));
+    return new TopicSettings(changed, overridden);
   }
 
   /** Returns the changes that prepare this topic's copy for the mirror. */

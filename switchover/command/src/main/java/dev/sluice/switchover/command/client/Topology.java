@@ -87,6 +87,13 @@ public record Topology(String clusterId, List<Node> brokers, SortedMap<String, T
         .toList();
   }
 
+  /**
+   * Returns the replication factor of a topic's first partition, or 0 if there is no such topic.
+   */
+  public int replicasOf(String topic) {
+    return partition(new TopicPartition(topic, 0)).map(Partition::replicas).orElse(0);
+  }
+
   public int maxLeaderEpoch() {
     return topics.values().stream()
         .flatMap(topic -> topic.partitions().stream())

@@ -87,12 +87,13 @@ public final class LogCursor {
 
   private Offsets goal;
 
-  /** That of the last equal records. */
+  /** The source's offset minus the target's offset of the last pair of equal records. */
   private long matchDelta;
 
   private long matched;
   private long firstTimestamp;
   private boolean aligned;
+  private boolean lacksTimestamps;
   private boolean skipped;
   private boolean overrun;
   private boolean behind;
@@ -187,6 +188,7 @@ public final class LogCursor {
       firstTimestamp = original.timestamp();
       addCheckpoint(new Offsets(original.offset(), targetOffset));
     }
+    lacksTimestamps |= original.timestamp() == RecordBatch.NO_TIMESTAMP;
     aligned |= original.timestamp() != firstTimestamp;
     if (!staleKeys.isEmpty() && original.hasKey()) {
       staleKeys.remove(hash(original.key()));
@@ -354,6 +356,11 @@ public final class LogCursor {
   /** Returns whether the logs have agreed on more than a run of identical records. */
   boolean isAligned() {
     return aligned;
+  }
+
+  /** Returns whether a compared record of the source has no timestamp. */
+  public boolean lacksTimestamps() {
+    return lacksTimestamps;
   }
 
   /** Returns whether records before a gap will get other offsets. */

@@ -15,6 +15,7 @@ import dev.sluice.switchover.command.client.Topology;
 import dev.sluice.switchover.protocol.ControlLog;
 import dev.sluice.switchover.protocol.ControlRecord;
 import dev.sluice.switchover.protocol.CutoverState;
+import dev.sluice.switchover.protocol.DeletionLease;
 import dev.sluice.switchover.protocol.FenceLog;
 import dev.sluice.switchover.protocol.map.RecordJson;
 import java.io.IOException;
@@ -50,9 +51,6 @@ public final class TargetPreparation {
 
   /** A controller limits the metadata records of one request. */
   private static final int TOPICS_PER_REQUEST = 10;
-
-  /** The attempt of a record that only advances the control log. */
-  private static final String DELETION = "deletion";
 
   private final MoveEndpoints endpoints;
   private final MoveSnapshot snapshot;
@@ -101,7 +99,7 @@ public final class TargetPreparation {
 
     var missing = new TreeMap<>(snapshot.source().settings());
     missing.keySet().removeAll(kept.topics().keySet());
-    create(missing, source, kept.brokers().size());
+    create(missing, source);
     addPartitions(kept);
     recordAndConfigure(missing.keySet());
 
@@ -124,18 +122,12 @@ public final class TargetPreparation {
     if (!snapshot.sourceLog().virtualClusters().contains(endpoints.virtualCluster())) {
       var _ = endpoints.prepareFenceLog(sourceLog, scope.previousMap());
     }
-    if (controlLog.read().state() == ControlLog.State.EMPTY) {
+    if (!controlLog.read().isPrepared()) {
       var _ = controlLog.create();
       record(snapshot.topics().preparation());
     }
-    var known = snapshot.targetLog();
-    if (!known.isReceiving() || !known.attempt().equals(scope.controlTopic())) {
-      var targetLog = ControlTopic.fenceLog(endpoints.target(), scope.prefix());
-      var _ = targetLog.create();
-      var log = targetLog.append(known.incoming(endpoints.virtualCluster(), scope.controlTopic()));
-      if (!log.isReceiving() || !log.attempt().equals(scope.controlTopic())) {
-        throw new IOException("Another command has changed the target's fence log. Try again.");
-      }
+    if (!snapshot.targetLog().isReceiving(scope.controlTopic())) {
+      endpoints.announceMove(scope, snapshot.targetLog());
     }
   }
 
@@ -143,10 +135,7 @@ public final class TargetPreparation {
     var _ = controlLog.append(ControlRecord.prepared(RecordJson.format(preparation)));
   }
 
-  /**
-   * A commit would turn a copy into the only one. So, like a change of the fence, its deletion
-   * needs a lease: a record that stops an attempt from starting for a while.
-   */
+  /** The leftovers of an earlier move are not copies, and so need no {@link DeletionLease}. */
   private void deleteTopics(Set<String> again) throws IOException, InterruptedException {
     endpoints
         .target()
@@ -160,9 +149,8 @@ public final class TargetPreparation {
         .forEach((name, topic) -> copies.put(name, topic.id()));
     if (!copies.isEmpty()) {
       var deadline = Instant.now().plus(CutoverState.LEASE);
-      var control =
-          controlLog.append(new ControlRecord(ControlRecord.Type.ABORTED, DELETION, 0, ""));
-      Refusals.requireNone(Refusals.ofControlLogs(control, sourceLog.read()));
+      var control = controlLog.append(DeletionLease.RECORD);
+      Refusals.requireNone(DeletionLease.findObstacle(control, sourceLog.read()).stream().toList());
       endpoints.target().deleteTopics(copies, deadline);
     }
   }
@@ -219,9 +207,10 @@ public final class TargetPreparation {
   }
 
   /**
-   * A copy has as many replicas as the source's topic or the target's default, whichever is more.
+   * A copy has as many replicas as the source's topic or the target's default, whichever is more,
+   * but no more than the target has brokers.
    */
-  private void create(SortedMap<String, TopicSettings> missing, Topology source, int brokers)
+  private void create(SortedMap<String, TopicSettings> missing, Topology source)
       throws IOException, InterruptedException {
     if (missing.isEmpty()) {
       return;
@@ -242,8 +231,11 @@ public final class TargetPreparation {
                           .replicationFactor(probe.name());
                   return KafkaCluster.succeeds(replicas, InvalidReplicationFactorException.class)
                       ? replicas.get()
-                      : brokers;
+                      : Short.MAX_VALUE;
                 });
+    // Kafka assigns replicas to a broker that is down. The move then waits for that broker.
+    int brokers =
+        endpoints.target().countBrokers(Math.max(defaultReplicas, snapshot.targetBrokers()));
     var topics = new ArrayList<NewTopic>();
     missing.forEach(
         (name, settings) -> {
@@ -269,7 +261,7 @@ public final class TargetPreparation {
   }
 
   private void useUpProducerIds() throws IOException, InterruptedException {
-    long goal = snapshot.source().producerIds().getMax() + MoveSnapshot.PRODUCER_ID_MARGIN;
+    long goal = snapshot.source().highestProducerId() + MoveSnapshot.PRODUCER_ID_MARGIN;
     long reached = snapshot.target().producerIds().getMin();
     while (reached < goal) {
       endpoints

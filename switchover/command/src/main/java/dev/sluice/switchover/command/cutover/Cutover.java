@@ -12,6 +12,7 @@ import dev.sluice.switchover.command.check.Preparation;
 import dev.sluice.switchover.command.check.Refusals;
 import dev.sluice.switchover.command.client.ControlTopic;
 import dev.sluice.switchover.command.client.MoveEndpoints;
+import dev.sluice.switchover.command.client.MoveFiles;
 import dev.sluice.switchover.command.client.MoveScope;
 import dev.sluice.switchover.command.client.ProxyInstance.SwitchoverStatus;
 import dev.sluice.switchover.command.client.Tasks;
@@ -58,6 +59,14 @@ public final class Cutover {
   private static final Logger LOG = LoggerFactory.getLogger(Cutover.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
 
+  /** Only tests shorten this. Their requests are not late, and so need less time to arrive. */
+  public static final Duration QUIET_PERIOD =
+      Duration.ofMillis(
+          Long.getLong("sluice.test.quietPeriodMs", CutoverState.QUIET_PERIOD.toMillis()));
+
+  /** After this time, the operator is told what a step is waiting for. */
+  private static final Duration SLOW_STEP = Duration.ofSeconds(2);
+
   private final MoveEndpoints endpoints;
   private final MoveScope scope;
   private final MoveOptions options;
@@ -75,7 +84,7 @@ public final class Cutover {
 
   private FenceLog fence = FenceLog.empty("");
 
-  /** Of this command's own attempt. */
+  /** What this command's own attempt has started with, or empty before that attempt. */
   private Optional<Checked> checked = Optional.empty();
 
   private ProducerTable producers = ProducerTable.EMPTY;
@@ -85,7 +94,8 @@ public final class Cutover {
   /**
    * What an attempt starts with.
    *
-   * @param measured between the source and the target. The plan has the map for clients.
+   * @param measured the map from the source to the target. The plan has the map for clients, which
+   *     also includes earlier moves.
    * @param inherited the producers of the previous move
    */
   private record Checked(
@@ -201,10 +211,11 @@ public final class Cutover {
 
   private Result attempt(CutoverState state) throws InterruptedException {
     if (state.step() == Step.WAIT || state.step() == Step.SETTLE) {
-      Thread.sleep(Duration.between(state.since(), state.deadline()));
+      Thread.sleep(QUIET_PERIOD);
       return new Result.Succeeded();
     }
     waitingFor = "";
+    var reporter = Thread.ofVirtual().start(() -> reportIfSlow(state.step()));
     try {
       return Tasks.within(timeLeft(state), () -> execute(state))
           .orElseGet(() -> new Result.Failed(describeTimeout(state)));
@@ -214,6 +225,21 @@ public final class Cutover {
       // The attempt must be cleaned up all the same.
       LOG.error("Unexpected error in step {}", state.step(), e);
       return new Result.Failed("Unexpected error: " + e + ".");
+    } finally {
+      reporter.interrupt();
+    }
+  }
+
+  private void reportIfSlow(Step step) {
+    try {
+      Thread.sleep(SLOW_STEP);
+      // The check has its own progress line.
+      if (step != Step.CHECK) {
+        operator.inform(
+            "Waiting for " + (waitingFor.isEmpty() ? "the clusters to respond" : waitingFor));
+      }
+    } catch (InterruptedException _) {
+      // The step has ended.
     }
   }
 
@@ -238,6 +264,8 @@ public final class Cutover {
             ControlRecord.Type.FENCED, state, RecordJson.format(plan().fenced().endingAt(ends)));
       }
       case CLAIM -> {
+        var commit = ControlRecord.restored(attempt, plan().format(), producers.format());
+        MoveFiles.write(endpoints.files().attemptFile(attempt), commit.format());
         return onSource(ControlRecord.Type.CLAIMED, state, "");
       }
       case COMMIT -> {
@@ -338,6 +366,11 @@ public final class Cutover {
       result = requireReady();
     }
     var snapshot = result.ready().orElseThrow();
+    endpoints.files().requireWritable();
+    // 'sluice switchover cancel' ends a move with a record in the target's fence log, which counts
+    // only
+    // at the position that it has read. Advancing the log makes a delayed one harmless.
+    endpoints.announceMove(scope, snapshot.targetLog());
     var logs = preflight.logs();
     var inherited =
         reader
@@ -346,7 +379,7 @@ public final class Cutover {
             .orElse(ProducerTable.EMPTY);
     // The first commit on a cluster creates its offsets topic, which is too slow for the pause.
     endpoints.progress().accept("Copying the groups' offsets");
-    GroupOffsets.copy(endpoints.source(), endpoints.target(), scope.prefix(), logs);
+    copyOffsets(logs.readBounds());
     fenceProducers(snapshot.transactions().keySet());
     trim(logs.readBounds());
     endpoints.onInstances(instance -> instance::sync);
@@ -355,6 +388,21 @@ public final class Cutover {
     var measured = preflight.measure(snapshot, logs.readBounds());
     checked =
         Optional.of(new Checked(snapshot, measured, preflight.plan(snapshot, measured), inherited));
+  }
+
+  private void copyOffsets(Map<TopicPartition, Bounds> bounds)
+      throws IOException, InterruptedException {
+    GroupOffsets.copy(
+        endpoints.source(), endpoints.target(), scope.prefix(), preflight.logs(), bounds);
+  }
+
+  /** Returns the groups that had members with partitions when this command's attempt began. */
+  public List<String> runningGroups() {
+    return checked.stream()
+        .flatMap(it -> it.snapshot().source().groups().entrySet().stream())
+        .filter(group -> !group.getValue().assigned().isEmpty())
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   private Preflight.Result requireReady() throws IOException, InterruptedException {
@@ -459,8 +507,7 @@ public final class Cutover {
           waitingFor = "the groups' offsets to be copied";
         },
         () -> {
-          GroupOffsets.copy(
-              endpoints.source(), endpoints.target(), scope.prefix(), preflight.logs());
+          copyOffsets(preflight.logs().readBounds());
           recordTiming("copy_offsets", started);
         });
   }
@@ -481,8 +528,7 @@ public final class Cutover {
 
   /**
    * Behind the fence, observes what a commit needs: the map is for these topics, both logs start
-   * and end with the same compared records, and no group has committed since its offsets were
-   * copied.
+   * and end with the same compared records, and the target has the groups' latest offsets.
    */
   private void verify(String attempt) throws IOException, InterruptedException {
     var map = checked.orElseThrow().measured();
@@ -501,7 +547,7 @@ public final class Cutover {
             throw new IOException(
                 "A log with gaps has changed on the source during the pause. Try again.");
           }
-          trim(bounds);
+          Tasks.together(() -> trim(bounds), () -> copyOffsets(bounds));
         },
         () -> producers = readProducers(logs.cursors()),
         () ->
@@ -519,7 +565,15 @@ public final class Cutover {
   private ProducerTable readProducers(Map<TopicPartition, LogCursor> cursors)
       throws IOException, InterruptedException {
     var entries = new HashMap<ProducerTable.Key, ProducerTable.Entry>();
-    for (var partition : endpoints.source().producers(cursors.keySet()).entrySet()) {
+    var states =
+        Tasks.both(
+            () -> endpoints.source().producers(cursors.keySet()),
+            () -> endpoints.target().producers(cursors.keySet()));
+    var mirrorEpochs = new HashMap<Long, Integer>();
+    states.getLast().values().stream()
+        .flatMap(List::stream)
+        .forEach(it -> mirrorEpochs.merge(it.producerId(), it.producerEpoch(), Math::max));
+    for (var partition : states.getFirst().entrySet()) {
       var cursor = Objects.requireNonNull(cursors.get(partition.getKey()));
       for (var producer : partition.getValue()) {
         if (producer.currentTransactionStartOffset().isPresent()) {
@@ -542,7 +596,7 @@ public final class Cutover {
     var measured = checked.orElseThrow().measured().topics();
     var previous = reader.previousMap().map(map -> map.clientMap().map());
     var table =
-        new ProducerTable(Instant.now(), entries)
+        new ProducerTable(Instant.now(), entries, mirrorEpochs)
             .inherit(
                 checked.orElseThrow().inherited(),
                 key -> {

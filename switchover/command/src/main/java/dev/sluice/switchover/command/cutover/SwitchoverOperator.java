@@ -25,6 +25,16 @@ public interface SwitchoverOperator {
    */
   boolean confirmMove(Verdict verdict) throws IOException;
 
+  /**
+   * Asks whether the move may be cancelled.
+   *
+   * @param copies the topics that would be deleted on the target
+   */
+  boolean confirmCancellation(Set<String> copies) throws IOException;
+
+  /** Shows a line at once. Called on any thread. */
+  void inform(String line);
+
   /** Announces a step. */
   void onStep(CutoverState.Step step, String attempt);
 

@@ -55,6 +55,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
@@ -62,6 +63,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class RefusalsTest {
@@ -85,6 +87,11 @@ class RefusalsTest {
     NodeApiVersions versions = NodeApiVersions.create();
     LogRange log = new LogRange(0, 4);
     boolean listsAccess = true;
+    final Map<String, String> broker =
+        new HashMap<>(Map.of("authorizer.class.name", "Standard", "super.users", ""));
+    final Map<ClientQuotaEntity, Map<String, Double>> quotas = new HashMap<>();
+    final Map<String, Map<String, String>> groupSettings = new HashMap<>();
+    Optional<Long> size = Optional.of(100L);
 
     Side(String id, long producerId) {
       this.id = id;
@@ -98,6 +105,14 @@ class RefusalsTest {
 
     void changeTopic(int partitions, int epoch) {
       topics.computeIfPresent(TOPIC, (_, old) -> topic(old.id(), partitions, epoch));
+    }
+
+    void setReplicas(int count) {
+      topics.computeIfPresent(
+          TOPIC,
+          (_, old) ->
+              new Topology.Topic(
+                  old.id(), List.of(new Topology.Partition(Optional.of(BROKER), 6, count, count))));
     }
 
     Topology topology() {
@@ -117,7 +132,12 @@ class RefusalsTest {
           listsAccess ? Optional.of(acls) : Optional.empty(),
           listsAccess ? Optional.of(users) : Optional.empty(),
           List.of(versions),
-          producerIds);
+          producerIds,
+          size.map(bytes -> Map.of(PARTITION, bytes)),
+          new ClusterSettings(
+              Optional.of(List.of(broker)).filter(_ -> listsAccess),
+              Optional.of(quotas).filter(_ -> listsAccess),
+              Optional.of(groupSettings)));
     }
   }
 
@@ -154,6 +174,8 @@ class RefusalsTest {
   private String servedCluster = "source";
 
   private boolean allowGaps;
+  private int targetBrokers = 1;
+  private final List<String> acceptedNames = new ArrayList<>();
   private boolean listsLogDirs = true;
 
   private boolean mapsLogins;
@@ -230,7 +252,7 @@ class RefusalsTest {
             "has tried no logins",
             test -> test.report(new LoginReport(List.of(), List.of(), List.of()))),
         new Case(
-            "READ for User:alice",
+            "User:alice loses access",
             test -> {
               test.mapAliceTo("alice");
               test.source.acls.add(acl(ResourceType.GROUP, "g", "alice"));
@@ -247,8 +269,55 @@ class RefusalsTest {
             test -> test.addTopic("dr.checkpoints.internal")),
         new Case("ID payments would fail", test -> test.transaction(TransactionState.EMPTY)),
         new Case(
-            "a producer ID that a client may have too",
-            test -> test.target.producers.add(producer(12))),
+            "User:eve gains access, because only the target has the ACL ALLOW READ",
+            test -> test.target.acls.add(acl(ResourceType.TOPIC, TOPIC, "eve"))),
+        new Case(
+            "User:eve gains access",
+            test -> {
+              test.mapAliceTo("key");
+              test.target.acls.add(acl(ResourceType.TOPIC, "*", "eve"));
+            }),
+        new Case(
+            "User:eve gains access, because only the source has the ACL DENY",
+            test -> test.source.acls.add(denial("eve"))),
+        new Case(
+            "--remove --deny-principal 'User:alice' --deny-host '*' --operation Read --topic 'ord' --resource-pattern-type prefixed",
+            test -> test.target.acls.add(denial("alice"))),
+        new Case(
+            "target may have allow.everyone.if.no.acl.found=true",
+            test -> test.target.broker.put("allow.everyone.if.no.acl.found", "")),
+        new Case("add 'allow.everyone.if.no.acl.found'", test -> test.source.listsAccess = false),
+        new Case(
+            "Only the source has an authorizer",
+            test -> test.target.broker.put("authorizer.class.name", "")),
+        new Case(
+            "INVALID_SESSION_TIMEOUT",
+            test -> test.setBrokers("group.max.session.timeout.ms", "1800000", "30000")),
+        new Case(
+            "add 'group.min.session.timeout.ms'",
+            test -> test.setBrokers("group.min.session.timeout.ms", "6000", "60000")),
+        new Case(
+            "log.retention.ms=3600000, and the source log.retention.ms=-1",
+            test -> test.setBrokers("log.retention.hours", "-1", "1")),
+        new Case(
+            "--entity-type users --entity-name 'alice' --delete-config producer_byte_rate",
+            test ->
+                test.target.quotas.put(
+                    new ClientQuotaEntity(Map.of("user", "alice")),
+                    Map.of("producer_byte_rate", 1e6))),
+        new Case(
+            "add 'group:g'",
+            test ->
+                test.source.groupSettings.put("g", Map.of("consumer.session.timeout.ms", "60000"))),
+        new Case("add 'replication.factor'", test -> test.source.setReplicas(3)),
+        new Case(
+            "replication factor of 2 on the target, and needs 3",
+            test -> {
+              test.source.setReplicas(3);
+              test.target.setReplicas(2);
+              test.targetBrokers = 3;
+              test.acceptedNames.add("replication.factor");
+            }),
         new Case(
             "remember 50,001 producers",
             test ->
@@ -287,10 +356,10 @@ class RefusalsTest {
             "User alice is connected",
             test -> test.source.users.put("alice", Set.of(ScramMechanism.SCRAM_SHA_512))),
         new Case(
-            "ALLOW READ for User:bob from host * on LITERAL TOPIC orders",
+            "User:bob loses access, because only the source has the ACL ALLOW READ from host * on LITERAL TOPIC orders",
             test -> test.source.acls.add(acl(ResourceType.TOPIC, TOPIC, "bob"))),
         new Case(
-            "User:alice from host * on LITERAL CLUSTER",
+            "--add --allow-principal 'User:alice' --allow-host '*' --operation Read --cluster",
             test -> test.source.acls.add(acl(ResourceType.CLUSTER, "kafka-cluster", "alice"))),
         new Case(
             "Client app has used version 99 of Fetch, which the map",
@@ -344,7 +413,39 @@ class RefusalsTest {
   static Stream<Case> accepted() {
     return Stream.of(
         new Case("nothing changed", _ -> {}),
-        new Case("the mirror's producer", test -> test.target.producers.add(producer(15_000))),
+        new Case(
+            "a mirror whose producer ID the source has handed out too",
+            test -> test.target.producers.add(producer(12))),
+        new Case(
+            "transactional ID whose topics are gone",
+            test -> test.transaction(TransactionState.COMPLETE_COMMIT)),
+        new Case(
+            "accepted difference",
+            test -> {
+              test.target.acls.add(acl(ResourceType.TOPIC, TOPIC, "mirror"));
+              test.acceptedNames.add("acls:User:mirror");
+            }),
+        new Case(
+            "ACL that a wider one implies",
+            test -> {
+              test.source.acls.addAll(
+                  List.of(
+                      acl(ResourceType.TOPIC, "*", "bob"), acl(ResourceType.TOPIC, TOPIC, "bob")));
+              test.target.acls.add(acl(ResourceType.TOPIC, "*", "bob"));
+            }),
+        new Case(
+            "ACL for a topic that only the target has",
+            test -> test.target.acls.add(acl(ResourceType.TOPIC, "own", "eve"))),
+        new Case(
+            "more generous broker",
+            test -> test.setBrokers("group.max.session.timeout.ms", "30000", "1800000")),
+        new Case(
+            "assignors by another name",
+            test ->
+                test.setBrokers(
+                    "group.consumer.assignors",
+                    "org.apache.kafka.coordinator.group.assignor.UniformAssignor",
+                    "uniform,range")),
         new Case(
             "stopped transactional producer",
             test -> {
@@ -489,7 +590,7 @@ class RefusalsTest {
 
   @Test
   void shouldWarnOfWhatMoveWillChange() {
-    assertThat(MoveWarnings.of(snapshot(), logs)).isEmpty();
+    assertThat(warnings()).isEmpty();
     target.topics.put("own", topic(Uuid.randomUuid(), 1, 0));
     addTopic("heartbeats");
     excluded.add("heartbeats");
@@ -505,7 +606,7 @@ class RefusalsTest {
             everything,
             new AccessControlEntry("User:*", "*", AclOperation.ALL, AclPermissionType.ALLOW)));
 
-    assertThat(MoveWarnings.of(snapshot(), logs))
+    assertThat(warnings())
         .satisfiesExactly(
             warning -> assertThat(warning).contains("Streams application counter"),
             warning -> assertThat(warning).contains("as after a crash: mailer. If"),
@@ -514,6 +615,58 @@ class RefusalsTest {
             warning -> assertThat(warning).contains("Topic own exists only on the target"),
             warning -> assertThat(warning).contains("retention.ms=1 on the source"),
             warning -> assertThat(warning).contains("User:* may write to topic"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "600, 500,",
+    "3000, 4500, 6000",
+    "600, 15000, 19000",
+    "9000, 9000, 9000",
+    "600, , -1"
+  })
+  void shouldRaiseSizeLimitOfCopyThatIsLarger(
+      long original, @Nullable Long copy, @Nullable Long expected) {
+    source.settings.put("retention.bytes", "4000");
+    source.size = Optional.of(original);
+    target.size = Optional.ofNullable(copy);
+
+    assertThat(RetentionLimits.findRaised(snapshot(), TOPIC))
+        .isEqualTo(expected == null ? OptionalLong.empty() : OptionalLong.of(expected));
+    assertThat(warnings())
+        .hasSize(expected == null ? 0 : 1)
+        .allMatch(it -> it.contains("retention.bytes=" + expected + " instead of 4000"));
+  }
+
+  @Test
+  void shouldWarnOfHowCopiedRecordsDiffer() {
+    source.settings.putAll(
+        Map.of("cleanup.policy", "compact", "message.timestamp.type", "LogAppendTime"));
+    addTopic("__mirror_offsets");
+
+    assertThat(warnings())
+        .satisfiesExactly(
+            it -> assertThat(it).contains("compacted away: orders"),
+            it -> assertThat(it).contains("instead of LogAppendTime: orders"));
+  }
+
+  @Test
+  void shouldResumeOnlyRunningGroupAtFirstRecordIfItsOffsetIsDeleted() {
+    var bounds =
+        Map.of(
+            PARTITION, new LogComparison.Bounds(new LogRange(110, 120), new LogRange(0, 20), 10));
+    var deleted = Map.of(PARTITION, new OffsetAndMetadata(5, "note"));
+    var first = Map.of(PARTITION, new OffsetAndMetadata(10, "note"));
+    var neverCommitted = new Group(GroupType.CLASSIC, true, Set.of(PARTITION), Map.of());
+
+    assertThat(GroupOffsets.resumeWithinLog(group(true, 105), deleted, Optional.empty(), bounds))
+        .isEqualTo(first);
+    assertThat(
+            GroupOffsets.resumeWithinLog(
+                neverCommitted, Map.of(), Optional.of(group(false, 0)), bounds))
+        .isEqualTo(first);
+    assertThat(GroupOffsets.resumeWithinLog(group(false, 105), deleted, Optional.empty(), bounds))
+        .isEmpty();
   }
 
   @Test
@@ -536,6 +689,14 @@ class RefusalsTest {
   }
 
   @Test
+  void shouldReadPreparationAsItWasWritten() {
+    var preparation = new Preparation("source", copies);
+
+    assertThat(RecordJson.parse(RecordJson.format(preparation), Preparation.class))
+        .isEqualTo(preparation);
+  }
+
+  @Test
   void shouldShowMirrorFailureWithoutConfiguration() {
     var trace =
         "org.apache.kafka.connect.errors.ConnectException: Unrecoverable\n\tat a\nCaused by: ";
@@ -552,7 +713,7 @@ class RefusalsTest {
   @Test
   void shouldSayWhatIsNotVerified() {
     target.listsAccess = false;
-    assertThat(String.join("\n", new AccessCheck(snapshot(), reports).warnings()))
+    assertThat(String.join("\n", new AccessCheck(snapshot(), reports, acceptedNames).warnings()))
         .contains("ACLs, which the target does not list", "passwords", "PLAIN and OAuth", "quotas");
   }
 
@@ -588,13 +749,31 @@ class RefusalsTest {
     var gaps = new TopicPatterns(allowGaps ? List.of("ord*") : List.of("other"));
     return Stream.of(
             Refusals.ofCopy(snapshot),
-            Refusals.ofMove(
-                snapshot, new MoveOptions(Optional.empty(), gaps, stoppedIds, List.of())),
-            new AccessCheck(snapshot, reports).refusals(),
+            Refusals.ofMove(snapshot, options(gaps)),
+            new AccessCheck(snapshot, reports, acceptedNames).refusals(),
             Refusals.ofLogs(logs, gaps),
             Refusals.ofTopology(snapshot.source().topology(), snapshot.target().topology(), map))
         .flatMap(List::stream)
         .toList();
+  }
+
+  private MoveOptions options(TopicPatterns gaps) {
+    return new MoveOptions(Optional.empty(), gaps, stoppedIds, List.of(), acceptedNames);
+  }
+
+  private List<String> warnings() {
+    return MoveWarnings.of(snapshot(), logs, options(new TopicPatterns(List.of())));
+  }
+
+  private void setBrokers(String key, String onSource, String onTarget) {
+    source.broker.put(key, onSource);
+    target.broker.put(key, onTarget);
+  }
+
+  private static AclBinding denial(String user) {
+    return new AclBinding(
+        new ResourcePattern(ResourceType.TOPIC, "ord", PatternType.PREFIXED),
+        new AccessControlEntry("User:" + user, "*", AclOperation.READ, AclPermissionType.DENY));
   }
 
   private MoveSnapshot snapshot() {
@@ -620,6 +799,7 @@ class RefusalsTest {
         topics,
         source.facts(topics.moving()).withEmptyPartitionsCommitted(),
         target.facts(topics.copies()),
+        targetBrokers,
         listsLogDirs ? Optional.of(hidden) : Optional.empty(),
         unfenced,
         transactions,

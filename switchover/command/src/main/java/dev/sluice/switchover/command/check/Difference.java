@@ -1,0 +1,20 @@
+package dev.sluice.switchover.command.check;
+
+/**
+ * Something that clients would find different on the target. The operator must remove it, or accept
+ * it by its name. What would lose records is not a difference, but always a refusal.
+ *
+ * @param name the entry of {@code acceptDifferences} that accepts it
+ * @param effect sentences that say what differs, and what that means for clients
+ * @param remedy how to remove it, as a sentence without its period
+ */
+record Difference(String name, String effect, String remedy) {
+
+  String asRefusal() {
+    return "%s %s, or add '%s' to acceptDifferences.".formatted(effect, remedy, name);
+  }
+
+  String asWarning() {
+    return "Accepted: " + effect;
+  }
+}
