@@ -8,8 +8,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.switchover.SwitchoverInstances.Layout;
 import dev.sluice.integration.switchover.SwitchoverScenario.Scope;
+import dev.sluice.localcluster.mirror.ClusterAging;
+import dev.sluice.protocol.Endpoint;
+import dev.sluice.switchover.protocol.FenceLog;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,9 +36,15 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
@@ -353,10 +364,18 @@ class SwitchoverEvidenceIT {
               .contains("has moved these topics");
           softly.assertAll();
 
-          for (var command : List.of("abort", "run")) {
-            var exit = scenario.sluice(command);
-            assertThat(exit.status()).as(exit.output()).isEqualTo(1);
-            assertThat(exit.output()).contains("may have been committed");
+          var abort = scenario.sluice("abort");
+          assertThat(abort.status()).as(abort.output()).isEqualTo(1);
+          assertThat(abort.output())
+              .contains("may have been committed", "'sluice switchover run' restores it");
+          assertThat(scenario.sluice("cancel", "--yes").status()).isEqualTo(1);
+
+          scenario.move();
+          scenario.finish();
+          try (var consumer =
+              new JavaClients(instances.bootstrapServers()).consumer("reader", Map.of())) {
+            consumer.assign(List.of(first(TOPIC)));
+            assertThat(JavaClients.consume(consumer, 10)).hasSize(10);
           }
         });
   }
@@ -556,6 +575,209 @@ class SwitchoverEvidenceIT {
 
           assertThat(prepare.refusals()).singleElement().asString().contains("nowhere else");
           assertThat(SwitchoverLab.topics(lab.sourceAdmin())).contains(topic);
+        });
+  }
+
+  @Test
+  void shouldKeepRecordsOfCopyThatOutgrowsSizeLimit() throws Exception {
+    withTopic(
+        Map.of("retention.bytes", "1000000", "segment.bytes", "1048576"),
+        (scenario, topic) -> {
+          // Gzip's window is too small to find the repetition that zstd finds.
+          var document = new byte[40_000];
+          new Random(1).nextBytes(document);
+          var config =
+              new JavaClients(lab.source().bootstrapServers())
+                  .config(
+                      Map.of(
+                          "compression.type", "zstd", "batch.size", 900_000, "linger.ms", 60_000));
+          try (var producer =
+              new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+            for (int i = 0; i < 200; i++) {
+              var _ = producer.send(new ProducerRecord<>(topic, document));
+            }
+          }
+          mirror(scenario, topic, 200);
+
+          scenario.move();
+
+          var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+          var limit =
+              getResult(lab.targetAdmin().describeConfigs(List.of(resource)).all())
+                  .values()
+                  .iterator()
+                  .next()
+                  .get("retention.bytes");
+          assertThat(Long.parseLong(limit.value())).isGreaterThan(200L * document.length);
+        });
+  }
+
+  @Test
+  void shouldNotLetRunningGroupSkipRecordsIfItsOffsetIsDeleted() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          write(topic, 0, 20, Duration.ZERO, 10);
+          var clients = new JavaClients(scenario.instances().bootstrapServers());
+          try (var live = clients.consumer("live", Map.of("enable.auto.commit", false))) {
+            live.subscribe(List.of(TOPIC));
+            assertThat(JavaClients.consume(live, 20)).hasSize(20);
+            mirror(scenario, topic, 20);
+            getResult(
+                lab.sourceAdmin()
+                    .deleteRecords(Map.of(first(topic), RecordsToDelete.beforeOffset(10)))
+                    .all());
+            var group = scenario.prefix() + "live";
+            getResult(
+                lab.targetAdmin()
+                    .alterConsumerGroupOffsets(
+                        group, Map.of(first(topic), new OffsetAndMetadata(0)))
+                    .all());
+
+            var run = scenario.sluice("run");
+
+            assertThat(run.status()).as(run.output()).isZero();
+            assertThat(
+                    getResult(
+                        lab.targetAdmin()
+                            .listConsumerGroupOffsets(group)
+                            .partitionsToOffsetAndMetadata()))
+                .containsEntry(first(topic), new OffsetAndMetadata(10));
+            assertThat(run.output())
+                .as("its consumer does not poll")
+                .contains(group + " had members on the source");
+          }
+        });
+  }
+
+  @Test
+  void shouldNotAcknowledgeBatchThatSourceHasRejected() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          long id = ClusterAging.takeProducerIds(lab.source(), 0).getFirst();
+          var leader =
+              getResult(lab.sourceAdmin().describeTopics(List.of(topic)).allTopicNames())
+                  .values()
+                  .iterator()
+                  .next()
+                  .partitions()
+                  .getFirst()
+                  .leader();
+          var source = new Endpoint(leader.host(), leader.port());
+          // A broker accepts any sequence number from a producer that it does not know, unless the
+          // log is empty.
+          write(topic, 0, 1, Duration.ZERO, 10);
+          assertThat(produce(source, topic, id, 1)).isEqualTo(Errors.NONE);
+          assertThat(produce(source, topic, id, 0)).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+          mirror(scenario, topic, 2);
+
+          scenario.move();
+
+          var proxy = scenario.instances().bootstrap();
+          assertThat(produce(proxy, TOPIC, id, 0)).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+          assertThat(produce(proxy, TOPIC, id, 1)).isEqualTo(Errors.NONE);
+          awaitCopy(topic, 2);
+        });
+  }
+
+  @Test
+  void shouldMoveAfterSourceHasHandedOutProducerIdOfMirror() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          write(topic, 0, 1, Duration.ZERO, 10);
+          mirror(scenario, topic, 1);
+          long id =
+              getResult(
+                      lab.targetAdmin()
+                          .describeProducers(List.of(first(topic)))
+                          .partitionResult(first(topic)))
+                  .activeProducers()
+                  .getFirst()
+                  .producerId();
+          var _ = ClusterAging.takeProducerIds(lab.source(), id + 1);
+
+          scenario.move();
+
+          var proxy = scenario.instances().bootstrap();
+          assertThat(produce(proxy, TOPIC, id, 0))
+              .as("the target would drop it as a retry")
+              .isEqualTo(Errors.UNKNOWN_PRODUCER_ID);
+        });
+  }
+
+  private static Errors produce(Endpoint server, String topic, long producerId, int sequence)
+      throws IOException {
+    var records =
+        MemoryRecords.withIdempotentRecords(
+            Compression.NONE,
+            producerId,
+            (short) 0,
+            sequence,
+            new SimpleRecord(System.currentTimeMillis(), new byte[1]));
+    var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
+    request
+        .topicData()
+        .add(
+            new ProduceRequestData.TopicProduceData()
+                .setName(topic)
+                .setPartitionData(
+                    List.of(new ProduceRequestData.PartitionProduceData().setRecords(records))));
+    try (var client = new RawKafkaClient(server)) {
+      var response = (ProduceResponseData) client.sendAndReceive(request, (short) 9);
+      return Errors.forCode(
+          response.responses().iterator().next().partitionResponses().getFirst().errorCode());
+    }
+  }
+
+  @Test
+  void shouldCancelMoveAndStartAnother() throws Exception {
+    withTopic(
+        Map.of(),
+        (scenario, topic) -> {
+          write(topic, 0, 10, Duration.ZERO);
+          mirror(scenario, topic, 10);
+          assertThat(scenario.sluiceJson("status").phase()).isEqualTo("copying");
+          assertThat(scenario.sluice("cancel").output()).contains("confirm with --yes");
+
+          for (int i = 0; i < 2; i++) {
+            var cancel = scenario.sluice("cancel", "--yes");
+            assertThat(cancel.status()).as(cancel.output()).isZero();
+          }
+
+          assertThat(SwitchoverLab.topics(lab.targetAdmin())).isEmpty();
+          assertThat(lab.mirror().request("GET", "/connectors", ""))
+              .doesNotContain(scenario.connector());
+          try (var namesake = scenario.startUnlistedInstance()) {
+            namesake.stop(0);
+            namesake.configure(lab.target(), "");
+            assertThat(namesake.tryStart()).doesNotContain("A switchover is copying");
+          }
+          scenario.move();
+          assertThat(scenario.sluice("cancel", "--yes").output()).contains("has already moved");
+          awaitCopy(topic, 10);
+        });
+  }
+
+  @Test
+  void shouldServeDespiteStrangersRecordInFenceLog() throws Exception {
+    SwitchoverScenario.run(
+        lab,
+        Scope.WHOLE_CLUSTER,
+        Layout.ONE,
+        scenario -> {
+          var instances = scenario.instances();
+          var clients = new JavaClients(instances.bootstrapServers());
+          clients.createTopic(FenceLog.TOPIC, 1, 2);
+          for (var codec : List.of("none", "gzip")) {
+            try (var producer = clients.producer(Map.of("compression.type", codec))) {
+              producer.send(new ProducerRecord<>(FenceLog.TOPIC, "", "hello")).get();
+            }
+            instances.stop(0);
+            assertThat(instances.tryStart()).contains("that Sluice did not write");
+            assertThat(instances.isServing(0)).isTrue();
+          }
         });
   }
 

@@ -11,6 +11,7 @@ import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -89,6 +90,10 @@ final class SwitchoverInstances implements AutoCloseable {
 
   String bootstrapServers() {
     return CLIENT_HOST + ":" + port;
+  }
+
+  Endpoint bootstrap() {
+    return new Endpoint(CLIENT_HOST, port);
   }
 
   List<String> managementUrls() {
@@ -184,7 +189,11 @@ final class SwitchoverInstances implements AutoCloseable {
 
   private static boolean isReady(ManagementClient client) throws InterruptedException {
     try {
-      return client.get("/api/v1/virtual-clusters/orders").path("state").asText().equals("serving");
+      return client
+          .get("/api/v1/virtual-clusters/orders")
+          .at("/reason/code")
+          .asText()
+          .equals("serving");
     } catch (CommandFailedException _) {
       return false;
     }
@@ -218,7 +227,10 @@ final class SwitchoverInstances implements AutoCloseable {
     }
   }
 
-  /** Starts the first instance, and returns its output once it has exited or serves. */
+  /**
+   * Starts the first instance, and returns its output once it has exited, refuses its clients or
+   * serves.
+   */
   String tryStart() throws Exception {
     saveLogAndClose(0);
     var process = SluiceProcess.start("proxy", "-c", configFile(0).toString());
@@ -226,7 +238,11 @@ final class SwitchoverInstances implements AutoCloseable {
     try (var client = client(0)) {
       await()
           .atMost(JavaClients.TIMEOUT)
-          .until(() -> process.exitsWithin(Duration.ZERO) || isReady(client));
+          .until(
+              () ->
+                  process.exitsWithin(Duration.ZERO)
+                      || process.output().contains("Refusing all clients")
+                      || isReady(client));
     }
     return process.output();
   }

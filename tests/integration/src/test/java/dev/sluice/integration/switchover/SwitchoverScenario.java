@@ -90,6 +90,15 @@ final class SwitchoverScenario {
   /** The ID of the map that the source is served with. */
   private String previousMap = "";
 
+  /** What differs between labs with different numbers of brokers. */
+  private final List<String> accepted =
+      new ArrayList<>(
+          List.of(
+              "replication.factor",
+              "default.replication.factor",
+              "offsets.topic.replication.factor",
+              "transaction.state.log.replication.factor"));
+
   private final String name;
   private final String prefix;
   private final Path dir;
@@ -207,6 +216,12 @@ final class SwitchoverScenario {
     configure(connectYaml(), instances.managementUrls(), String.join("\n", lines));
   }
 
+  /** Writes the command's file with more accepted differences. */
+  void accept(String... names) throws IOException {
+    accepted.addAll(List.of(names));
+    configure();
+  }
+
   String connectYaml() {
     return "{ connectUrl: '%s', connector: '%s' }".formatted(lab.mirror().url(), connector());
   }
@@ -221,6 +236,7 @@ final class SwitchoverScenario {
         source: %s
         target: %s
         mirror: %s
+        acceptDifferences: [ %s ]
         %s
         """
             .formatted(
@@ -228,6 +244,7 @@ final class SwitchoverScenario {
                 lab.commandYaml(lab.source()),
                 lab.commandYaml(lab.target()),
                 mirror,
+                String.join(", ", accepted),
                 line));
   }
 
@@ -448,7 +465,8 @@ final class SwitchoverScenario {
   }
 
   /**
-   * Starts an instance with each earlier configuration, and checks it unless it refuses to start.
+   * Starts an instance with each earlier configuration, and checks it unless it refuses its
+   * clients.
    */
   void tryEarlierConfigurations(ServingCheck check) throws Exception {
     var earlier = instances.history().subList(0, instances.history().size() - 1);
@@ -538,7 +556,12 @@ final class SwitchoverScenario {
             List.of("switchover", command, "-c", dir.resolve("switchover.yaml").toString()));
     arguments.addAll(List.of(options));
     log("$ sluice " + String.join(" ", arguments));
-    return SluiceProcess.start(environment, arguments.toArray(String[]::new));
+    var variables = new HashMap<>(environment);
+    // The lease and a second, because nothing delays a request here.
+    variables.putIfAbsent(
+        "JAVA_OPTS",
+        System.getenv().getOrDefault("JAVA_OPTS", "") + " -Dsluice.test.quietPeriodMs=6000");
+    return SluiceProcess.start(variables, arguments.toArray(String[]::new));
   }
 
   Exit awaitExit(SluiceProcess command) throws Exception {

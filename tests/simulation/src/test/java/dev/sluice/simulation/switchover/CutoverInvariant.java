@@ -14,6 +14,9 @@ enum CutoverInvariant {
   /** After a commit, the target has each acknowledged record once, unless the source deleted it. */
   EXACTLY_ONCE,
 
+  /** After a commit, {@code cancel} neither deletes the copy nor releases the target. */
+  CANCELS_ONLY_UNCOMMITTED_MOVE,
+
   /** At the commit, the target has no record that the source had deleted before the pause. */
   NO_DELETED_RECORD,
 
@@ -28,7 +31,10 @@ enum CutoverInvariant {
   NO_LATE_FENCE,
   /** A command reports a commit only if a control log has had it. */
   TRUE_REPORT,
-  /** Without faults, {@code run} moves every instance, and {@code abort} restores everything. */
+  /**
+   * Without faults, {@code run} moves every instance, {@code abort} restores everything, and {@code
+   * cancel} ends any move that is not committed.
+   */
   FINISHES;
 
   void require(boolean condition, Supplier<String> details) {

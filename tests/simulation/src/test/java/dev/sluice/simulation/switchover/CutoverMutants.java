@@ -1,6 +1,7 @@
 package dev.sluice.simulation.switchover;
 
 import dev.sluice.simulation.Mutant;
+import dev.sluice.switchover.protocol.CancelState;
 import dev.sluice.switchover.protocol.ControlLog;
 import dev.sluice.switchover.protocol.CutoverState;
 import dev.sluice.switchover.protocol.CutoverState.Result;
@@ -104,6 +105,50 @@ final class CutoverMutants {
                   : next;
             }),
         new Mutant<CutoverUnderTest>(
+            "deletes the copy after a suspension",
+            CutoverInvariant.CANCELS_ONLY_UNCOMMITTED_MOVE,
+            new Real() {
+              @Override
+              public CancelState next(
+                  CancelState state, CancelState.Result result, String move, Instant now) {
+                var next = state.next(result, move, now);
+                return next.step() == CancelState.Step.DELETE_COPIES
+                    ? new CancelState(
+                        next.step(),
+                        now,
+                        now.plus(CutoverState.LEASE),
+                        next.control(),
+                        next.target(),
+                        next.problem())
+                    : next;
+              }
+            }),
+        new Mutant<CutoverUnderTest>(
+            "deletes the copy without checking the lease",
+            CutoverInvariant.CANCELS_ONLY_UNCOMMITTED_MOVE,
+            new Real() {
+              @Override
+              public CancelState next(
+                  CancelState state, CancelState.Result result, String move, Instant now) {
+                var open = FenceLog.empty("").apply(FenceLog.prepared("", "").format());
+                return state.next(
+                    result instanceof CancelState.Result.Leased
+                        ? new CancelState.Result.Leased(state.control(), open)
+                        : result,
+                    move,
+                    now);
+              }
+            }),
+        new Mutant<CutoverUnderTest>(
+            "does not invalidate a late release of the target",
+            CutoverInvariant.CANCELS_ONLY_UNCOMMITTED_MOVE,
+            new Real() {
+              @Override
+              public boolean announcesAttempt() {
+                return false;
+              }
+            }),
+        new Mutant<CutoverUnderTest>(
             "expects the fence only during the pause",
             CutoverInvariant.NO_FATAL_ERROR,
             new Real() {
@@ -136,6 +181,11 @@ final class CutoverMutants {
             new Real() {
               @Override
               public boolean isRetry(ProducerTable table, SimLog.Batch batch, Instant now) {
+                return false;
+              }
+
+              @Override
+              public boolean isOvertaken(ProducerTable table, SimLog.Batch batch, Instant now) {
                 return false;
               }
             }),

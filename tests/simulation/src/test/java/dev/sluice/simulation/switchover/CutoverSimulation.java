@@ -8,6 +8,7 @@ import dev.sluice.switchover.protocol.ControlLog;
 import dev.sluice.switchover.protocol.CutoverState;
 import dev.sluice.switchover.protocol.CutoverState.Phase;
 import dev.sluice.switchover.protocol.CutoverState.Step;
+import dev.sluice.switchover.protocol.DeletionLease;
 import dev.sluice.switchover.protocol.FenceLog;
 import dev.sluice.switchover.protocol.InstanceState.Serve;
 import java.time.Duration;
@@ -20,9 +21,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * A seeded simulation of a switchover. Commands overlap, are suspended, killed and run again while
- * requests are late or lost, the mirror crashes, the source deletes records, and the two logs'
- * topics are damaged. Then the faults end, and one more command must finish.
+ * A seeded simulation of a switchover. The commands {@code run}, {@code abort} and {@code cancel}
+ * overlap, are suspended, killed and run again while requests are late or lost, the mirror crashes,
+ * the source deletes records, and the two logs' topics are damaged. Then the faults end, and one
+ * more command must finish.
  *
  * <p>Idempotent producers write through the listed instances, and another writes to the source
  * whatever the logs say.
@@ -46,9 +48,15 @@ final class CutoverSimulation implements Simulation {
   private final List<SimInstance> instances;
   private final List<SimProducer> producers;
   private final List<SimCommand> commands = new ArrayList<>();
+  private final List<SimCancel> cancellations = new ArrayList<>();
+
+  /** The records of batches that get retriable errors until their producer gives up. */
+  private final Set<Integer> expired = new HashSet<>();
+
   private final List<Integer> acknowledged = new ArrayList<>();
   private final boolean directProducer;
   private final boolean carelessOperator;
+  private final boolean cancelling;
 
   private SimClusters clusters;
 
@@ -66,6 +74,7 @@ final class CutoverSimulation implements Simulation {
     this.moves = random.oneIn(5) ? 3 : 1;
     this.directProducer = random.oneIn(3);
     this.carelessOperator = moves == 1 && random.oneIn(3);
+    this.cancelling = random.oneIn(3);
     this.clusters = new SimClusters(time, random, this::lag, this::pollSoon);
     this.instances = List.of(new SimInstance(this), new SimInstance(this));
     this.producers =
@@ -97,7 +106,16 @@ final class CutoverSimulation implements Simulation {
     }
     for (int i = random.between(1, 6); i > 0; i--) {
       start = start.plus(random.durationMs(0, random.oneOf(List.of(1_500, 8_000, 60_000))));
-      time.scheduleAt(start, () -> startCommand(!random.oneIn(4)));
+      time.scheduleAt(
+          start,
+          () -> {
+            prepareIfCancelled();
+            startCommand(!random.oneIn(4));
+          });
+      if (cancelling && random.oneIn(2)) {
+        time.scheduleAt(
+            start.minus(random.durationMs(0, 1_000)).plusMillis(1_000), this::startCancel);
+      }
     }
     time.runUntil(start.plusSeconds(60));
     calmness = 0;
@@ -106,6 +124,7 @@ final class CutoverSimulation implements Simulation {
     }
     time.runUntil(time.now().plus(Duration.ofMinutes(4)));
     commands.forEach(SimCommand::kill);
+    cancellations.forEach(SimCancel::kill);
     time.runUntil(time.now().plusSeconds(20));
     committedUnderFaults = clusters.isCommitted();
 
@@ -115,10 +134,55 @@ final class CutoverSimulation implements Simulation {
     if (damaged) {
       followRemedies();
     }
+    if (cancelling && !damaged && random.oneIn(2)) {
+      requireCancellation();
+    }
     finish();
     if (clusters.isCommitted()) {
       requireEachRecordOnce();
     }
+  }
+
+  /** Does what {@code run} does first, which it refuses while an attempt is unfinished. */
+  private void prepareIfCancelled() {
+    var control = clusters.controlLog.latest();
+    boolean open =
+        control.state() != ControlLog.State.EMPTY
+            && DeletionLease.findObstacle(control, clusters.fenceLog.latest()).isEmpty()
+            && clusters.fencedBrokers() == 0;
+    if (cancelling
+        && clusters.targetUp
+        && open
+        && !(control.isPrepared() && clusters.hasCopy() && clusters.isMirrorRunning())) {
+      clusters.prepare();
+    }
+  }
+
+  private SimCancel startCancel() {
+    var cancel = new SimCancel(this);
+    cancellations.add(cancel);
+    cancel.beginStep();
+    return cancel;
+  }
+
+  /** Without faults, {@code abort} and {@code cancel} end any move that is not committed. */
+  private void requireCancellation() {
+    var _ = runToEnd(false);
+    var cancel = startCancel();
+    var limit = time.now().plus(Duration.ofMinutes(10));
+    while (cancel.isRunning()) {
+      CutoverInvariant.FINISHES.require(time.runNext(limit), () -> "cancel does not end");
+    }
+    CutoverInvariant.FINISHES.require(
+        clusters.isCommitted()
+            ? cancel.problem().isPresent()
+            : (cancel.problem().isEmpty()
+                && !clusters.controlLog.latest().isPrepared()
+                && !clusters.targetFenceLog.latest().isReceiving()
+                && clusters.target.records().isEmpty()
+                && !clusters.isMirrorRunning()),
+        () -> cancel.problem().toString());
+    requireEarlierConfigurationsRefused();
   }
 
   private void abortWithoutTarget() {
@@ -133,22 +197,19 @@ final class CutoverSimulation implements Simulation {
         () -> abort.progress().toString());
   }
 
-  /** Does what the messages advise for a damaged log, which must be safe. */
+  /** Does what the messages advise for a deleted log, which must be safe. */
   private void followRemedies() {
-    if (clusters.fenceLog.latest().state() == FenceLog.State.DAMAGED) {
-      clusters.fenceLog.delete();
-    }
     var phase = runToEnd(false).progress().phase();
-    if (phase == Phase.REOPENED
-        && clusters.controlLog.latest().state() == ControlLog.State.DAMAGED) {
-      clusters.controlLog.delete();
-    }
     if (phase != Phase.UNKNOWN && phase != Phase.COMMITTED) {
       clusters.prepare();
     }
   }
 
   private void finish() {
+    if (cancelling) {
+      var _ = runToEnd(false);
+      prepareIfCancelled();
+    }
     if (!clusters.isCommitted() && !clusters.isCopied()) {
       clusters.copyAgain();
     }
@@ -175,7 +236,7 @@ final class CutoverSimulation implements Simulation {
                     .contains(last.phase())
                 && instances.stream()
                     .allMatch(it -> it.serve() == (moved ? Serve.TARGET : Serve.SOURCE))
-                && (!lastMove || acknowledged.size() == records)
+                && (!lastMove || acknowledged.size() + expired.size() == records)
                 && (!moved
                     || !logic.refuses(
                         clusters.targetFenceLog.latest(), SimClusters.mapAfter(clusters.move + 1)))
@@ -297,13 +358,13 @@ final class CutoverSimulation implements Simulation {
   }
 
   private void damage(SimTopic<?> topic) {
-    damaged = true;
     int kind = random.between(0, 2);
     log(() -> "damage " + kind + " to " + topic.latest());
     if (kind == 0) {
       topic.append("junk");
       return;
     }
+    damaged = true;
     topic.delete();
     if (kind == 1) {
       topic.create();
@@ -320,7 +381,11 @@ final class CutoverSimulation implements Simulation {
   }
 
   void onAcknowledged(List<Integer> batch) {
-    acknowledged.addAll(batch);
+    batch.stream().filter(record -> !expired.contains(record)).forEach(acknowledged::add);
+  }
+
+  void onExpired(List<Integer> batch) {
+    expired.addAll(batch);
   }
 
   boolean hasSeveralMoves() {

@@ -1,5 +1,6 @@
 package dev.sluice.simulation.switchover;
 
+import dev.sluice.switchover.protocol.CancelState;
 import dev.sluice.switchover.protocol.CutoverState;
 import dev.sluice.switchover.protocol.CutoverState.Result;
 import dev.sluice.switchover.protocol.FenceLog;
@@ -15,6 +16,15 @@ interface CutoverUnderTest {
 
   CutoverState next(CutoverState state, Result result, boolean interrupted, Instant now);
 
+  default CancelState next(CancelState state, CancelState.Result result, String move, Instant now) {
+    return state.next(result, move, now);
+  }
+
+  /** Returns whether an attempt advances the target's fence log before it starts. */
+  default boolean announcesAttempt() {
+    return true;
+  }
+
   default boolean mayBeFenced(InstanceState state, Instant now) {
     return state.mayBeFenced(now);
   }
@@ -23,6 +33,10 @@ interface CutoverUnderTest {
     return table
         .findOriginal(batch.key(), batch.epoch(), batch.first(), batch.last(), now)
         .isPresent();
+  }
+
+  default boolean isOvertaken(ProducerTable table, SimLog.Batch batch, Instant now) {
+    return table.isOvertaken(batch.key(), batch.epoch(), batch.last(), now);
   }
 
   default ProducerTable inherit(ProducerTable own, ProducerTable previous) {

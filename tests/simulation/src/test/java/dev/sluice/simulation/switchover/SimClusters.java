@@ -49,6 +49,8 @@ final class SimClusters {
 
   private final int[] applied = new int[BROKERS];
   private boolean committed;
+  private boolean copyExists = true;
+  private int copyCount;
   private boolean mirrorRunning = true;
   private int mirrorPosition;
   private int mirrorStoredPosition;
@@ -98,11 +100,43 @@ final class SimClusters {
   }
 
   void prepare() {
+    if (!copyExists) {
+      copyAgain();
+    }
+    setMirrorRunning(true);
     controlLog.create();
-    controlLog.append(ControlRecord.prepared("").format());
+    controlLog.append(ControlRecord.prepared("copy" + copyCount).format());
     prepareFenceLog();
     targetFenceLog.create();
+    if (!targetFenceLog.latest().isReceiving(moveId())) {
+      announce();
+    }
+  }
+
+  void announce() {
     targetFenceLog.append(targetFenceLog.latest().incoming(VIRTUAL_CLUSTER, moveId()).format());
+  }
+
+  /** Returns whether nothing is missing that {@link #prepare} creates, except perhaps a log. */
+  boolean hasCopy() {
+    return copyExists && targetFenceLog.latest().isReceiving(moveId());
+  }
+
+  void deleteCopy(SimLog copy) {
+    if (copy.equals(target)) {
+      CutoverInvariant.CANCELS_ONLY_UNCOMMITTED_MOVE.require(
+          !committed, () -> "deleted " + copy.records());
+      target = new SimLog();
+      copyExists = false;
+    }
+  }
+
+  void releaseTarget(ControlRecord cancelled) {
+    var before = targetFenceLog.latest().state();
+    targetFenceLog.append(cancelled.format());
+    CutoverInvariant.CANCELS_ONLY_UNCOMMITTED_MOVE.require(
+        !committed || targetFenceLog.latest().state() == before,
+        () -> "released " + targetFenceLog.latest());
   }
 
   /**
@@ -114,6 +148,8 @@ final class SimClusters {
     controlLog.append(record.format());
     if (controlLog.latest().isCommitted() && !committed) {
       committed = true;
+      CutoverInvariant.CANCELS_ONLY_UNCOMMITTED_MOVE.require(
+          hasCopy(), () -> "committed without a copy");
       requireOneWritableCluster();
       CutoverInvariant.NO_DELETED_RECORD.require(
           Collections.disjoint(
@@ -171,7 +207,7 @@ final class SimClusters {
     time.schedule(
         lag.get(),
         () -> {
-          if (mirrorRunning) {
+          if (mirrorRunning && copyExists) {
             mirrorPosition = Math.max(mirrorPosition, source.start());
             for (; mirrorPosition < source.end(); mirrorPosition++) {
               target.append(source.get(mirrorPosition));
@@ -199,6 +235,8 @@ final class SimClusters {
 
   /** Does what a refusal advises. */
   void copyAgain() {
+    copyExists = true;
+    copyCount++;
     target = new SimLog();
     mirrorPosition = 0;
     mirrorStoredPosition = 0;
@@ -211,7 +249,8 @@ final class SimClusters {
   boolean isCopied() {
     var copies = target.records();
     var originals = source.records();
-    return copies.size() >= originals.size()
+    return copyExists
+        && copies.size() >= originals.size()
         && copies.subList(copies.size() - originals.size(), copies.size()).equals(originals);
   }
 

@@ -1,7 +1,6 @@
 package dev.sluice.simulation.switchover;
 
 import dev.sluice.simulation.VirtualTime;
-import dev.sluice.switchover.protocol.ControlLog;
 import dev.sluice.switchover.protocol.ControlRecord;
 import dev.sluice.switchover.protocol.CutoverState;
 import dev.sluice.switchover.protocol.CutoverState.Phase;
@@ -118,7 +117,13 @@ final class SimCommand {
           respond(token, read());
         }
       }
-      case CHECK -> respond(token, succeededIf(clusters.isMirrorRunning() && isPrepared()));
+      case CHECK -> {
+        boolean ready = clusters.isMirrorRunning() && isPrepared();
+        if (ready && simulation.logic().announcesAttempt()) {
+          clusters.announce();
+        }
+        respond(token, succeededIf(ready));
+      }
       case START -> onTarget(token, ControlRecord.Type.STARTED, begun);
       case PAUSE -> await(token, () -> simulation.syncInstances(Serve.PAUSE, attempt.id()));
       case CATCH_UP ->
@@ -165,7 +170,8 @@ final class SimCommand {
   }
 
   private boolean isPrepared() {
-    return clusters.controlLog.latest().state() != ControlLog.State.EMPTY
+    return clusters.controlLog.latest().isPrepared()
+        && clusters.hasCopy()
         && clusters.fenceLog.latest().state() == FenceLog.State.OPEN
         && clusters.fencedBrokers() == 0;
   }
@@ -195,7 +201,7 @@ final class SimCommand {
   private Result read() {
     var control =
         simulation.fault(20) ? clusters.controlLog.outdated() : clusters.controlLog.latest();
-    boolean readable = clusters.targetUp && control.state() != ControlLog.State.DAMAGED;
+    boolean readable = clusters.targetUp;
     controlTopicId = readable ? control.topicId() : controlTopicId;
     if (readable && control.isCommitted()) {
       return new Result.OnTarget(control);
@@ -206,8 +212,7 @@ final class SimCommand {
     }
     var fence = clusters.fenceLog.latest();
     fenceTopicId = fence.topicId();
-    if (fence.state() == FenceLog.State.DAMAGED
-        || (!unfinished && !fence.isUnfinished() && clusters.fencedBrokers() > 0)) {
+    if (!unfinished && !fence.isUnfinished() && clusters.fencedBrokers() > 0) {
       return new Result.Failed("unexplained");
     }
     return readable
@@ -225,8 +230,7 @@ final class SimCommand {
         new ControlRecord(type, begun.attempt().id(), begun.progress().controlPosition(), payload);
     appendAndRepeat(() -> clusters.appendOnTarget(record, deletedBeforePause));
     var log = clusters.controlLog.latest();
-    boolean intact =
-        isSame(log.topicId(), controlTopicId) && log.state() != ControlLog.State.DAMAGED;
+    boolean intact = isSame(log.topicId(), controlTopicId);
     respond(token, intact ? new Result.OnTarget(log) : new Result.Failed("damaged"));
   }
 
@@ -237,7 +241,7 @@ final class SimCommand {
       appendAndRepeat(() -> clusters.fenceLog.append(record.format()));
     }
     var log = clusters.fenceLog.latest();
-    boolean intact = isSame(log.topicId(), fenceTopicId) && log.state() != FenceLog.State.DAMAGED;
+    boolean intact = isSame(log.topicId(), fenceTopicId);
     respond(token, intact ? new Result.OnSource(log) : new Result.Failed("damaged"));
   }
 

@@ -1,6 +1,5 @@
 package dev.sluice.simulation.switchover;
 
-import dev.sluice.switchover.protocol.ControlLog;
 import dev.sluice.switchover.protocol.InstanceState;
 import dev.sluice.switchover.protocol.InstanceState.Serve;
 import dev.sluice.switchover.protocol.map.ProducerTable;
@@ -44,7 +43,7 @@ final class SimInstance {
         started && simulation.fault(20)
             ? clusters.controlLog.outdated()
             : clusters.controlLog.latest();
-    if (clusters.targetUp && control.state() != ControlLog.State.DAMAGED) {
+    if (clusters.targetUp) {
       if (!started) {
         blind =
             control.attempt().isEmpty()
@@ -94,10 +93,16 @@ final class SimInstance {
   }
 
   private void append(SimLog log, ProducerTable table, SimLog.Batch batch) {
-    if (!simulation.logic().isRetry(table, batch, simulation.time().now())) {
-      requireInOrder(log.append(batch), batch);
-      table.onAppended(batch.key(), batch.epoch(), batch.last());
+    var now = simulation.time().now();
+    if (simulation.logic().isRetry(table, batch, now)) {
+      return;
     }
+    if (simulation.logic().isOvertaken(table, batch, now)) {
+      simulation.onExpired(batch.records());
+      return;
+    }
+    requireInOrder(log.append(batch), batch);
+    table.onAppended(batch.key(), batch.epoch(), batch.last());
   }
 
   private static void requireInOrder(boolean appended, SimLog.Batch batch) {
