@@ -62,7 +62,7 @@ nav:
           - Restart, drain and stop: proxy/drain.md
           - Upgrade: proxy/upgrade.md
           - Move to another cluster: proxy/switchover.md
-          - Move an untidy cluster: proxy/switchover-obstacles.md
+          - Remove the obstacles to a move: proxy/switchover-obstacles.md
           - Monitor: proxy/monitoring.md
           - Troubleshoot: proxy/troubleshooting.md
       - Filters:
@@ -112,6 +112,7 @@ nav:
       - Architecture: design/architecture.md
       - Closing connections: design/closing-connections.md
       - Roller: design/roller.md
+      - Switchover: design/switchover.md
       - Security: design/security.md
       - Performance: design/performance.md
       - Testing: design/testing.md
