@@ -140,7 +140,7 @@ class SwitchoverCommandIT {
             "Group t.live has no committed offset",
             "ID t.payer would fail",
             "User alice",
-            "ACL ALLOW READ for User:alice",
+            "User:alice loses access",
             "t.stamped2 is hidden",
             "Topic t.payments has gaps");
 
@@ -347,6 +347,7 @@ class SwitchoverCommandIT {
         source: { bootstrapServers: "%2$s", propertiesFile: operator.properties }
         target: { bootstrapServers: "%3$s", propertiesFile: operator.properties }
         mirror: { connectUrl: "%1$s", connector: mirror }
+        acceptDifferences: [ "acls:User:operator", allow.everyone.if.no.acl.found ]
         """
             .formatted(
                 peers.url(), source.bootstrapServers("CLIENT"), target.bootstrapServers("CLIENT")));

@@ -149,14 +149,17 @@ final class AclComparison {
                 pattern.patternType(),
                 pattern.resourceType(),
                 pattern.name()),
-        "On the target, run `kafka-acls.sh %1$s --%2$s-principal '%3$s' --%2$s-host '%4$s' --operation %5$s %6$s`"
+        "%7$s the target, run `kafka-acls.sh %1$s --%2$s-principal '%3$s' --%2$s-host '%4$s' --operation %5$s %6$s`"
             .formatted(
                 onTarget ? "--remove" : "--add",
                 toOption(entry.permissionType()),
                 entry.principal(),
                 entry.host(),
                 SecurityUtils.operationName(entry.operation()),
-                resource));
+                resource,
+                onTarget && allows(acl)
+                    ? "Unless this command or the mirror needs that ACL on"
+                    : "On"));
   }
 
   private static String toOption(Enum<?> value) {
