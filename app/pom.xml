@@ -352,6 +352,7 @@
                 <configuration>
                   <!-- Only tests use these directly, but the test scope would remove them from the distribution. -->
                   <ignoredNonTestScopedDependencies>
+                    <ignoredNonTestScopedDependency>dev.sluice:filters</ignoredNonTestScopedDependency>
                     <ignoredNonTestScopedDependency>io.netty:netty-transport-native-unix-common</ignoredNonTestScopedDependency>
                     <ignoredNonTestScopedDependency>org.apache.kafka:kafka-clients</ignoredNonTestScopedDependency>
                   </ignoredNonTestScopedDependencies>

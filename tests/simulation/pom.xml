@@ -34,7 +34,7 @@
       <artifactId>planner</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- For ProducerTable, which needs nothing else. -->
+    <!-- For the state machines and ProducerTable, which need no Kafka class. -->
     <dependency>
       <groupId>dev.sluice</groupId>
       <artifactId>switchover-protocol</artifactId>

@@ -34,14 +34,6 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filters</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
       <artifactId>switchover-protocol</artifactId>
     </dependency>
     <dependency>

@@ -46,9 +46,9 @@ class RepositoryLayoutTest {
 
   @Test
   void shouldSimulateOnlyPureModules() throws Exception {
-    // Of the filters it can use only what needs no Kafka class, because its POM bans those.
+    // Of the switchover it can use only what needs no Kafka class, because its POM bans those.
     assertThat(select("tests/simulation", DEPENDENCIES))
-        .containsOnly("lifecycle", "planner", "filters");
+        .containsOnly("lifecycle", "planner", "switchover-protocol");
   }
 
   @Test
