@@ -48,7 +48,7 @@ final class SwitchoverCancelCommand implements Callable<Integer> {
                           topic ->
                               "Topic "
                                   + topic
-                                  + " existed on the target before the move, so it stays, with the copied records. Delete it there if nothing else uses it.")
+                                  + " stays on the target, because it existed before the move, its settings have changed, or the source no longer has the original. Delete it there if nothing needs its records.")
                       .toList()));
       lines.add(
           "Deleted %s on the target. Virtual cluster %s stays on the source, and has no move in progress. You can remove switchover from its configuration, and reload."

@@ -22,6 +22,7 @@ import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.connection.quiesce.Successor;
 import dev.sluice.proxy.drain.CloseOperation;
@@ -642,12 +643,7 @@ public final class VirtualCluster {
     boolean news = reason.isPresent() && identity.clientRefusal().isEmpty();
     identity.setClientRefusal(reason);
     if (news) {
-      logRefusal(reason.get());
-      var _ =
-          CloseOperation.start(
-              generation.connections().stream().toList(),
-              config().drain(),
-              proxy.controlExecutor());
+      onRefusing(generation, reason.get());
     }
   }
 
@@ -738,15 +734,26 @@ public final class VirtualCluster {
   private void admit(Generation generation) {
     generations.enforceTrust(generation);
     generations.admit(generation);
-    generation.upstream().identity().clientRefusal().ifPresent(this::logRefusal);
+    generation
+        .upstream()
+        .identity()
+        .clientRefusal()
+        .ifPresent(reason -> onRefusing(generation, reason));
     certificateMetrics.update(generation.tlsContexts().certificateExpiries());
     healthMonitor.start(generation.upstream());
   }
 
-  private void logRefusal(String reason) {
+  private void onRefusing(Generation generation, String reason) {
     LOG.atError()
         .addKeyValue("virtualCluster", config().name())
         .log("Refusing all clients. {}", reason);
+    // A connection of an earlier generation would join this one with its broker already verified.
+    var connections =
+        generations.connectionsUpTo(generation.connections().context().generation()).stream()
+            .flatMap(ConnectionRegistry::stream)
+            .distinct()
+            .toList();
+    var _ = CloseOperation.start(connections, config().drain(), proxy.controlExecutor());
   }
 
   private void switchGeneration(LifecycleAction.SwitchGeneration action) {

@@ -618,21 +618,28 @@ public final class SwitchoverController implements UpstreamSelector {
             .map(it -> hasMoved(it.config()) ? Serve.TARGET : Serve.SOURCE)
             .orElse(Serve.NOTHING);
     var phase = phase(current, state, serving);
+    var refusal =
+        current
+            .refusal()
+            .or(
+                () ->
+                    generations
+                        .find(state.generation())
+                        .flatMap(it -> it.upstream().identity().clientRefusal()));
     boolean held = phase == InstancePhase.PAUSING || phase == InstancePhase.PAUSED;
     var view = current.view();
     var attempt = view.state().control().attempt();
     return Optional.of(
         new SwitchoverProgress(
             phase,
-            current.serve() == Serve.NOTHING ? Serve.NOTHING : serving,
+            refusal.isPresent() ? Serve.NOTHING : serving,
             view.targetClusterId(),
             attempt.isEmpty() ? Optional.empty() : Optional.of(attempt),
             // Read after the phase, because a connection is counted before it is removed.
             held ? (int) (metrics.unansweredProduceCount() - unansweredBeforePause) : 0,
             metrics.apiUsage().entries(),
             current.config().upstreams().anyMatch(it -> !it.logins().isEmpty()),
-            current
-                .refusal()
+            refusal
                 .or(current::targetError)
                 .or(current::sourceError)
                 .or(() -> findUnexposed(current))

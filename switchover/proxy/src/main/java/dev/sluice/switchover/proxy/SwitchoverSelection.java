@@ -80,7 +80,10 @@ final class SwitchoverSelection implements Selection {
     var found =
         serving.filter(current -> servesSameTopics(current, upstream)).isPresent()
             ? CompletableFuture.completedFuture(Optional.<InitializationException>empty())
-            : findDeparture();
+            : findDeparture(
+                serving
+                    .filter(current -> current.clusterId().equals(upstream.clusterId()))
+                    .flatMap(current -> current.identity().clientRefusal()));
     return found.thenApply(
         problem -> {
           departure = problem.map(InitializationException::message);
@@ -129,25 +132,31 @@ final class SwitchoverSelection implements Selection {
   /**
    * Without a map, a check that fails or takes too long is repeated while the generation serves.
    * With a map it must succeed first, because no fence would stop the clients of an outdated map.
+   *
+   * @param refusal why the serving generation refuses its clients, which only a successful check
+   *     can end
    */
-  private CompletableFuture<Optional<InitializationException>> findDeparture() {
+  private CompletableFuture<Optional<InitializationException>> findDeparture(
+      Optional<String> refusal) {
     var check = Objects.requireNonNull(departureCheck).start();
     if (check.isEmpty()) {
-      return CompletableFuture.completedFuture(unverifiedMap("no broker has responded"));
+      return CompletableFuture.completedFuture(unverified("no broker has responded", refusal));
     }
     return NettyFutures.toStage(check.get())
         .thenApply(
             found -> found.map(reason -> new InitializationException("switched_over", reason)))
-        .exceptionally(e -> unverifiedMap(Objects.requireNonNullElse(e.getCause(), e).getMessage()))
+        .exceptionally(
+            e -> unverified(Objects.requireNonNullElse(e.getCause(), e).getMessage(), refusal))
         .completeOnTimeout(
-            unverifiedMap("the read has timed out"),
+            unverified("the read has timed out", refusal),
             CHECK_TIMEOUT.toMillis(),
             TimeUnit.MILLISECONDS);
   }
 
-  private Optional<InitializationException> unverifiedMap(@Nullable String reason) {
+  private Optional<InitializationException> unverified(
+      @Nullable String reason, Optional<String> refusal) {
     if (config.translationId().isEmpty()) {
-      return Optional.empty();
+      return refusal.map(known -> new InitializationException("switched_over", known));
     }
     return Optional.of(
         new InitializationException(

@@ -598,10 +598,16 @@ class SwitchoverControllerTest {
     source.fenceLog.addAll(List.of("prepared - 0 x", "aborted 1 0 "));
     try (var proxy = start(plain)) {
       assertThat(refusal(proxy)).contains("delete that topic");
+      source.denyTopics = true;
       assertThat(
               reload(proxy, ConfigOverrides.withLimits(plain, new LimitsConfig(1 << 20, 10, 10)))
                   .outcome())
           .isEqualTo(Outcome.APPLIED);
+
+      assertThat(refusal(proxy))
+          .as("after a reload that could not read the log")
+          .contains("delete that topic");
+      source.denyTopics = false;
 
       source.fenceLog.clear();
 

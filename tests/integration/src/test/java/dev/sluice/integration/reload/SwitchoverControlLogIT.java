@@ -26,6 +26,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -103,7 +105,9 @@ class SwitchoverControlLogIT {
         append(log, "started b 3 " + plan);
         instance.awaitPhase("paused");
         var beforeCommit = sendInBackground(producer);
-        append(log, "committed b 0 " + ProducerTable.EMPTY.format());
+        // As if the mirror had the producer's ID, so that the producer must start a new epoch.
+        var producers = new ProducerTable(Instant.now(), Map.of(), Map.of(producerId(source), 0));
+        append(log, "committed b 0 " + producers.format());
         assertThat(beforeCommit.get(JavaClients.TIMEOUT.toSeconds(), TimeUnit.SECONDS).offset())
             .isZero();
         assertThat(instance.awaitPhase("moved").get("serving").asText()).isEqualTo("target");
@@ -117,6 +121,17 @@ class SwitchoverControlLogIT {
           JavaClients.produce(onOldPort, TOPIC, 1);
         }
       }
+    }
+  }
+
+  private static long producerId(LocalCluster kafka) throws Exception {
+    try (var admin = new JavaClients(kafka.bootstrapServers()).admin()) {
+      var partition = new TopicPartition(TOPIC, 0);
+      return JavaClients.getResult(
+              admin.describeProducers(List.of(partition)).partitionResult(partition))
+          .activeProducers()
+          .getFirst()
+          .producerId();
     }
   }
 

@@ -736,8 +736,11 @@ class SwitchoverEvidenceIT {
     withTopic(
         Map.of(),
         (scenario, topic) -> {
+          var lost = scenario.prefix() + "lost";
+          new JavaClients(lab.source().bootstrapServers()).createTopic(lost, 1, 2);
           write(topic, 0, 10, Duration.ZERO);
           mirror(scenario, topic, 10);
+          getResult(lab.sourceAdmin().deleteTopics(List.of(lost)).all());
           assertThat(scenario.sluiceJson("status").phase()).isEqualTo("copying");
           assertThat(scenario.sluice("cancel").output()).contains("confirm with --yes");
 
@@ -746,7 +749,10 @@ class SwitchoverEvidenceIT {
             assertThat(cancel.status()).as(cancel.output()).isZero();
           }
 
-          assertThat(SwitchoverLab.topics(lab.targetAdmin())).isEmpty();
+          assertThat(SwitchoverLab.topics(lab.targetAdmin()))
+              .as("the copy without an original")
+              .containsOnly(lost);
+          getResult(lab.targetAdmin().deleteTopics(List.of(lost)).all());
           assertThat(lab.mirror().request("GET", "/connectors", ""))
               .doesNotContain(scenario.connector());
           try (var namesake = scenario.startUnlistedInstance()) {

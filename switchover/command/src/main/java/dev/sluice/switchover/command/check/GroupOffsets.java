@@ -14,6 +14,7 @@ import dev.sluice.switchover.command.compare.LogRange;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -225,7 +226,12 @@ public final class GroupOffsets {
       Map<TopicPartition, Bounds> bounds) {
     var existing = copy.map(Group::offsets).orElse(Map.of());
     var offsets = new HashMap<>(translated);
-    for (var partition : original.assigned()) {
+    // A classic group shows no assignments while it rebalances.
+    var inUse = new HashSet<>(original.assigned());
+    if (original.active()) {
+      inUse.addAll(translated.keySet());
+    }
+    for (var partition : inUse) {
       var offset = offsets.getOrDefault(partition, existing.get(partition));
       if (offset != null) {
         offsets.put(
@@ -243,7 +249,7 @@ public final class GroupOffsets {
             (partition, commit) -> {
               if (bounds.containsKey(partition)
                   && commit.offset() < bounds.get(partition).source().start()
-                  && !original.assigned().contains(partition)
+                  && !inUse.contains(partition)
                   && !existing.containsKey(partition)) {
                 offsets.remove(partition);
               }

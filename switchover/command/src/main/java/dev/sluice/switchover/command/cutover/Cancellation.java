@@ -23,7 +23,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
@@ -47,14 +49,17 @@ public final class Cancellation {
   /** The copies that existed before the move, with the settings that they had then. */
   private final SortedMap<String, TopicSettings> adopted = new TreeMap<>();
 
+  /** The copies that are not deleted, including the adopted ones. */
+  private final SortedSet<String> kept = new TreeSet<>();
+
   private String mirrorId = "";
 
   /**
    * What the command has done.
    *
    * @param deletedTopics the copies that it has deleted
-   * @param keptTopics the copies that existed before the move, and that still have the mirrored
-   *     records
+   * @param keptTopics the copies that existed before the move, or that may have the only records of
+   *     their topic
    */
   public record Outcome(List<String> deletedTopics, List<String> keptTopics) {}
 
@@ -86,7 +91,7 @@ public final class Cancellation {
       LOG.debug("{} has ended with {}; next is {}", current.step(), result, state.step());
     }
     Refusals.requireNone(state.problem().stream().toList());
-    return new Outcome(List.copyOf(created.keySet()), List.copyOf(adopted.keySet()));
+    return new Outcome(List.copyOf(created.keySet()), List.copyOf(kept));
   }
 
   private Result execute(CancelState state) throws IOException, InterruptedException {
@@ -115,19 +120,25 @@ public final class Cancellation {
     var source = endpoints.source().topology();
     var target = endpoints.target().topology();
     mirrorId = scope.mirrorId(source.clusterId(), target.clusterId());
-    Preparation.of(control, source.clusterId())
-        .copies()
-        .forEach(
-            (name, copy) -> {
-              if (!target.has(name, copy.targetId())) {
-                return;
-              }
-              if (copy.created()) {
-                created.put(name, target.idOf(name));
-              } else {
-                adopted.put(name, copy.ownSettings());
-              }
-            });
+    var copies = new TreeMap<>(Preparation.of(control, source.clusterId()).copies());
+    copies.entrySet().removeIf(copy -> !target.has(copy.getKey(), copy.getValue().targetId()));
+    var settings = endpoints.target().settings(copies.keySet());
+    copies.forEach(
+        (name, copy) -> {
+          // The source may have lost the original, or a tenant's move may have put the copy to use.
+          boolean redundant =
+              source.has(name, copy.sourceId())
+                  && settings.containsKey(name)
+                  && settings.get(name).isCopying();
+          if (redundant && copy.created()) {
+            created.put(name, target.idOf(name));
+          } else {
+            kept.add(name);
+          }
+          if (redundant && !copy.created()) {
+            adopted.put(name, copy.ownSettings());
+          }
+        });
     var fence = sourceLog.read();
     if (!fence.isUnfinished()) {
       Refusals.requireNone(

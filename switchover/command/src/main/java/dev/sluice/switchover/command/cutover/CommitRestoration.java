@@ -3,7 +3,6 @@ package dev.sluice.switchover.command.cutover;
 import dev.sluice.switchover.command.client.ControlTopic;
 import dev.sluice.switchover.command.client.MoveEndpoints;
 import dev.sluice.switchover.command.client.MoveScope;
-import dev.sluice.switchover.command.client.TopicSettings;
 import dev.sluice.switchover.protocol.ControlLog;
 import dev.sluice.switchover.protocol.ControlRecord;
 import dev.sluice.switchover.protocol.FenceLog;
@@ -44,23 +43,28 @@ public final class CommitRestoration {
     if (!restored.isCommitted()) {
       throw new IOException(file + " is not the file that the attempt wrote.");
     }
-    var clientMap = SwitchoverPlan.parse(restored.plan()).clientMap();
+    var plan = SwitchoverPlan.parse(restored.plan());
+    var clientMap = plan.clientMap();
     var map = clientMap.map();
     if (!clientMap.previousId().equals(scope.previousMap())) {
       return false;
     }
-    var source =
-        endpoints.source().topology(map.sourceClusterId()).only(map.topics().keySet()::contains);
-    if (!endpoints.source().settings(source.topics().keySet()).values().stream()
-        .allMatch(TopicSettings::isFenced)) {
-      throw new IOException(
-          "Cannot restore the control log, because the fence has been removed from a topic of the source. That topic may have records that the target lacks.");
-    }
+    var source = endpoints.source().topology(map.sourceClusterId()).only(scope::moves);
+    var settings = endpoints.source().settings(source.topics().keySet());
     var target = endpoints.target().topology(map.targetClusterId());
-    if (map.topics().entrySet().stream()
-        .noneMatch(it -> target.has(it.getKey(), it.getValue().targetId().toString()))) {
-      throw new IOException(
-          "Cannot restore the control log, because the target no longer has the copies.");
+    for (var topic : settings.entrySet()) {
+      var name = topic.getKey();
+      var fenced = plan.fenced().topics().get(name);
+      var mapped = map.topics().get(name);
+      if (fenced == null
+          || mapped == null
+          || !source.has(name, fenced.id())
+          || !topic.getValue().isFenced()
+          || !target.has(name, mapped.targetId().toString())) {
+        throw new IOException(
+            "Cannot restore the control log: topic %s is not fenced on the source, or its copy has been deleted, so the target may lack its records. If the clients do not need them, add it to excludedTopics."
+                .formatted(name));
+      }
     }
     operator.inform("Restoring the deleted control log from " + file);
     var _ = controlLog.create();

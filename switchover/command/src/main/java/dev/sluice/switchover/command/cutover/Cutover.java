@@ -478,7 +478,9 @@ public final class Cutover {
                 String reason;
                 try {
                   var status = instance.sync();
-                  if (status.hasMoved() && attempt.equals(status.attempt())) {
+                  if (status.hasMoved()
+                      && attempt.equals(status.attempt())
+                      && status.error() == null) {
                     return status;
                   }
                   reason = Objects.requireNonNullElse(status.error(), "it is " + status.phase());

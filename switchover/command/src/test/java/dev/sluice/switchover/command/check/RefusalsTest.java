@@ -661,6 +661,9 @@ class RefusalsTest {
 
     assertThat(GroupOffsets.resumeWithinLog(group(true, 105), deleted, Optional.empty(), bounds))
         .isEqualTo(first);
+    var rebalancing = new Group(GroupType.CLASSIC, true, Set.of(), group(true, 105).offsets());
+    assertThat(GroupOffsets.resumeWithinLog(rebalancing, deleted, Optional.empty(), bounds))
+        .isEqualTo(first);
     assertThat(
             GroupOffsets.resumeWithinLog(
                 neverCommitted, Map.of(), Optional.of(group(false, 0)), bounds))

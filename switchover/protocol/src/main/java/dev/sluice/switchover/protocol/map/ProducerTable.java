@@ -172,7 +172,7 @@ public final class ProducerTable {
    * could duplicate it.
    */
   public boolean isOvertaken(Key key, int epoch, int last, Instant now) {
-    var entry = findEntry(key, epoch, INEXACT_EXPIRY, now);
+    var entry = findEntry(key, epoch, EXPIRY, now);
     return entry != null && isBefore(last, entry.lastSequence());
   }
 

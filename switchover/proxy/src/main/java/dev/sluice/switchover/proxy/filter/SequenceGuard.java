@@ -208,6 +208,8 @@ final class SequenceGuard {
             addResult(response, partition)
                 .setErrorCode(rejection.error.code())
                 .setErrorMessage(rejection.message)
+                // Without a log start offset, the Java producer retries in the same epoch.
+                .setLogStartOffset(0)
                 .setBaseOffset(-1));
     batches.delayed.forEach(
         (partition, sequence) -> {

@@ -9,6 +9,7 @@ import dev.sluice.filter.RequestHeader;
 import dev.sluice.switchover.protocol.map.ProducerTable;
 import dev.sluice.switchover.protocol.map.SwitchoverMap;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -164,18 +165,20 @@ class SequenceGuardTest {
     fenceAfter(7, new ProducerTable.Batch(7, 7, 40));
 
     assertThat(produce(version, 6)).containsExactly(Errors.NOT_ENOUGH_REPLICAS);
+    nanos.set(Duration.ofHours(1).toNanos());
     assertThat(produce(version, 6)).containsExactly(Errors.NOT_ENOUGH_REPLICAS);
     assertThat(forwarded).isZero();
   }
 
-  @Test
-  void shouldMakeClientWithProducerIdOfMirrorStartNewEpoch() {
+  @ParameterizedTest
+  @ValueSource(shorts = {12, 13})
+  void shouldMakeClientWithProducerIdOfMirrorStartNewEpoch(short version) {
     table = ProducerTable.parse(new ProducerTable(Instant.now(), Map.of(), Map.of(1L, 0)).format());
 
-    assertThat(produce((short) 13, 0)).containsExactly(Errors.UNKNOWN_PRODUCER_ID);
+    assertThat(produce(version, 0)).containsExactly(Errors.UNKNOWN_PRODUCER_ID);
     assertThat(forwarded).isZero();
     epoch = 1;
-    assertThat(produce((short) 13, 0)).containsExactly(Errors.NONE);
+    assertThat(produce(version, 0)).containsExactly(Errors.NONE);
   }
 
   private void fenceAfter(int lastSequence, ProducerTable.Batch... batches) {
