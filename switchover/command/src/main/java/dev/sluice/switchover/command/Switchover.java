@@ -39,13 +39,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The commands of a move. Use an instance once. Every {@code IOException} has a message for the
- * operator.
+ * Implements the commands of a move. Use each object for one command only. Every {@code
+ * IOException} has a message for the operator.
  *
  * <p>{@link #run} first ends any earlier attempt. It then prepares the target, waits for the mirror
- * and compares the logs, and repeats that while topics change or the mirror is still catching up.
- * All of this can be interrupted, because the mirror keeps running. Only then does a {@link
- * Cutover} pause the clients.
+ * and compares the logs, and repeats these steps while topics change or the mirror is still
+ * catching up. The steps can be interrupted, because the mirror keeps running. Only after them does
+ * a {@link Cutover} pause the clients.
  */
 public final class Switchover {
 
@@ -53,7 +53,10 @@ public final class Switchover {
   private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
   private static final Duration PREPARE_INTERVAL = Duration.ofMinutes(1);
 
-  /** A broker or a worker may restart during a copy of several days. */
+  /**
+   * How long errors are retried during the copy, which can take days and must survive the restart
+   * of a broker or a Connect worker.
+   */
   private static final Duration MAX_OUTAGE = Duration.ofMinutes(10);
 
   /** Covers the initial rebalance delay, and the longest reconnect backoff of common clients. */
@@ -92,14 +95,14 @@ public final class Switchover {
     this.preflight = new Preflight(endpoints, reader, options);
   }
 
-  /** Finds out which move this is. */
+  /** Identifies the move by asking the proxy instances, or the source if no instance responds. */
   public static Switchover open(
       MoveEndpoints endpoints, MoveOptions options, SwitchoverOperator operator)
       throws IOException, InterruptedException {
     return new Switchover(endpoints, endpoints.recallScope(), options, operator);
   }
 
-  /** Lists every obstacle, and changes nothing. What cannot be observed is a refusal too. */
+  /** Lists every obstacle, and changes nothing. A failure to read the state is also a refusal. */
   public static Verdict plan(MoveEndpoints endpoints, MoveOptions options)
       throws InterruptedException {
     try {
@@ -112,10 +115,10 @@ public final class Switchover {
   }
 
   /**
-   * Prepares the target and starts the mirror, unless that has been done.
+   * Prepares the target and starts the mirror. Does nothing that is already done.
    *
    * @param again the topics whose copies to delete and make again
-   * @return the refusals, which are none if the mirror is running
+   * @return the refusals that prevent the copy, or an empty list if the mirror is running
    */
   public List<String> prepare(Set<String> again) throws IOException, InterruptedException {
     try {
@@ -248,7 +251,10 @@ public final class Switchover {
     }
   }
 
-  /** Returns whether no copy is damaged, and one that is behind has grown beyond an earlier end. */
+  /**
+   * Returns whether no copy is damaged, and at least one lagging copy has been compared beyond its
+   * {@code earlier} log end offset.
+   */
   private boolean isCatchingUp(Map<TopicPartition, LogRange> earlier) {
     var incomplete =
         preflight.logs().cursors().values().stream()
@@ -262,7 +268,7 @@ public final class Switchover {
                         > earlier.getOrDefault(log.partition(), new LogRange(0, 0)).end());
   }
 
-  /** Returns the snapshot before any change. */
+  /** Prepares the target if necessary, and returns the snapshot from before the preparation. */
   private MoveSnapshot prepareTarget(Set<String> again)
       throws IOException, InterruptedException, RefusedException {
     var snapshot = reader.read();
@@ -272,10 +278,10 @@ public final class Switchover {
       if (!operator.confirmDeletion(leftovers)) {
         throw new RefusedException(
             List.of(
-                "The target still has %d fenced topics that these clients have left in an earlier move, such as %s. They must be deleted and copied again. Confirm that with --delete-old-topics."
+                "The target still has %d fenced topics that these clients have left in an earlier move, such as %s. They must be deleted before the current topics can be copied. Confirm the deletion with --delete-old-topics."
                     .formatted(leftovers.size(), leftovers.iterator().next())));
       }
-      // The answer can take any time.
+      // The operator may have taken long to answer, so the snapshot may be outdated.
       snapshot = reader.read();
       requireCopyable(snapshot, again);
     }
@@ -332,7 +338,7 @@ public final class Switchover {
         throw new IOException("The command was interrupted.");
       }
       if (!tracker.hasEnded()) {
-        // A large cluster takes long to sample.
+        // Sleep longer after a slow sample, to limit the load on a large cluster.
         Thread.sleep(
             SAMPLE_INTERVAL.plusNanos(
                 Math.min(System.nanoTime() - now, PREPARE_INTERVAL.toNanos())));
@@ -340,7 +346,10 @@ public final class Switchover {
     }
   }
 
-  /** An obstacle may be gone by the end of the copy, such as an instance that is restarting. */
+  /**
+   * Prepares the target again, but only warns of refusals. An obstacle such as a restarting
+   * instance may be gone by the end of the copy.
+   */
   private Optional<MoveSnapshot> prepareDuringCopy() throws IOException, InterruptedException {
     try {
       return Optional.of(prepareTarget(Set.of()));

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * The state of a switchover in Kafka.
  *
  * @param phase {@code not_prepared}, {@code copying}, {@code cancelled}, {@code undecided}, {@code
- *     aborting}, {@code aborted}, {@code finishing} (committed, but the copies still delete
- *     nothing), {@code committed}, {@code finished} (the configuration has the map) or {@code
- *     unknown}
- * @param attempt the latest one, if any
- * @param fencedTopics absent if the source cannot be read
+ *     aborting}, {@code aborted}, {@code finishing} (committed, but the copies still have unlimited
+ *     retention), {@code committed}, {@code finished} (the proxy's configuration has the map) or
+ *     {@code unknown}
+ * @param attempt the ID of the latest attempt, if any
+ * @param fencedTopics the number of fenced topics on the source; absent if it was not read
  * @param mirrorLag an estimate of the records that the target lacks; absent after the move
- * @param error why something is absent or unknown
+ * @param error why a value is absent, the phase is unknown, or the mirror is not running
  */
 public record SwitchoverSummary(
     String phase,

@@ -9,8 +9,9 @@ import java.util.Optional;
  * Step}, and any failure ends the command, which can then be repeated. Immutable.
  *
  * <p>A concurrent {@code run} is safe. The copies are deleted only under a {@link DeletionLease}.
- * The two records that end the move count only at the positions that this command has read, and
- * every attempt advances both of those logs before it can commit.
+ * The two records that end the move, one in each log on the target, take effect only if their log
+ * has not advanced since this command read it. Every attempt advances both logs before it can
+ * commit.
  *
  * @param since when the step began
  * @param deadline the time after which the step must send no request
@@ -30,9 +31,9 @@ public record CancelState(
   public enum Step {
     /** Reads the three logs, and checks that no topic of the source is fenced. */
     READ(Duration.ofMinutes(2)),
-    /** Asks the operator. */
+    /** Asks the operator to confirm the cancellation. */
     CONFIRM(Duration.ofDays(30)),
-    /** Stops and deletes the connector. */
+    /** Stops and deletes the MirrorMaker 2 connector. */
     DELETE_MIRROR(Duration.ofMinutes(4)),
     /** Appends {@link DeletionLease#RECORD}, and then reads the fence log of the source. */
     LEASE(CutoverState.LEASE),
@@ -55,7 +56,7 @@ public record CancelState(
   public sealed interface Result {
     record Succeeded() implements Result {}
 
-    /** The step may have taken effect nevertheless, or may still do so. */
+    /** The step has failed, but its requests may have taken effect, or may still do so. */
     record Failed(String problem) implements Result {}
 
     /** The result of {@code READ}. */
@@ -83,7 +84,8 @@ public record CancelState(
   }
 
   /**
-   * Returns the record for {@code END_MOVE}. It has no effect if another copy was prepared since.
+   * Returns the record for {@code END_MOVE}. The record has no effect if the move has been prepared
+   * again since this command read the control log.
    */
   public ControlRecord endRecord() {
     return new ControlRecord(
@@ -133,7 +135,7 @@ public record CancelState(
       return stop(obstacle.get(), now);
     }
     if (!log.preparation().equals(control.preparation())) {
-      return stopForOtherCommand(now); // The operator has confirmed the deletion of other copies.
+      return stopForOtherCommand(now); // The move was prepared again after the READ step.
     }
     return new CancelState(
         Step.DELETE_COPIES, now, since.plus(CutoverState.LEASE), log, target, problem);

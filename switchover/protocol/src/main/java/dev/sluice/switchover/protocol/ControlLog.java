@@ -20,8 +20,8 @@ import java.util.UUID;
  * EMPTY     restored   COMMITTED   the log of a claimed attempt was deleted
  * </pre>
  *
- * <p>Any other record has no effect, so the first decision of an attempt wins. A record that Sluice
- * did not write is skipped.
+ * <p>Each row lists a state, a record and the next state. Any other record has no effect, so an
+ * attempt's first commit or abort wins. A record that Sluice did not write is skipped.
  *
  * @param topicId empty if the topic does not exist
  * @param position the number of records other than {@code prepared}, whether or not they had an
@@ -53,11 +53,11 @@ public record ControlLog(
   /**
    * Returns the control topic of a move, whose name is also the move's ID.
    *
-   * @param prefix the tenant's, or empty for a whole cluster
+   * @param prefix the topic prefix of the tenant that moves, or empty if the whole cluster moves
    * @param previousMap the ID of the map that the source is served with, or empty
    */
   public static String topicFor(String prefix, String previousMap) {
-    // Kafka does not allow two names that differ only in '.' and '_'.
+    // Hash the prefix: Kafka rejects two topic names that differ only in '.' and '_'.
     var name = prefix + " " + previousMap;
     var ascii = new byte[name.length()];
     for (int i = 0; i < ascii.length; i++) {
@@ -81,12 +81,12 @@ public record ControlLog(
     return state == State.COMMITTED || state == State.FINISHED;
   }
 
-  /** Returns whether an attempt has neither been committed nor cleaned up. */
+  /** Returns whether an attempt has started, and has neither been committed nor cleaned up. */
   public boolean isUnfinished() {
     return state == State.STARTED || state == State.ABORTED;
   }
 
-  /** Returns the state after the next record's value. */
+  /** Returns the state after the next record, whose value is {@code text}. */
   public ControlLog apply(String text) {
     var parsed = ControlRecord.parse(text);
     if (parsed.isEmpty()) {

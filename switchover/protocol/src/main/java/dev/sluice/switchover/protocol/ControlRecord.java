@@ -7,21 +7,21 @@ import java.util.Optional;
  * A record of the {@link ControlLog} or the {@link FenceLog}. Its text is the four components,
  * separated by spaces, so that {@code kafka-console-consumer.sh} can show it.
  *
- * @param attempt a random ID without spaces. For a record that belongs to no attempt, it is {@code
- *     -}, or what the log describes.
- * @param position the log's position that the writer has last read. A record that begins an attempt
- *     counts only at that position, so a delayed or repeated one has no effect.
+ * @param attempt a random ID without spaces. A record that belongs to no attempt has {@code -} here
+ *     or, in the fence log, the ID of a map or a move.
+ * @param position the log's position when the writer last read the log. A record that begins an
+ *     attempt takes effect only at that position, so a delayed or repeated record is ignored.
  * @param payload text whose meaning depends on the type
  */
 public record ControlRecord(Type type, String attempt, int position, String payload) {
 
-  /** The start of both topics' names, for ACLs. */
+  /** The prefix of both logs' topic names, so that a prefixed ACL can cover both topics. */
   public static final String TOPIC_PREFIX = "__sluice_switchover_";
 
-  /** The topics' {@code max.message.bytes}. */
+  /** The {@code max.message.bytes} of both logs' topics. */
   public static final int MAX_BYTES = 8 << 20;
 
-  /** The two logs describe which of these they accept. */
+  /** {@link ControlLog} and {@link FenceLog} list the types that each log accepts. */
   public enum Type {
     PREPARED,
     STARTED,
@@ -39,12 +39,15 @@ public record ControlRecord(Type type, String attempt, int position, String payl
     RESTORED
   }
 
-  /** Creates a record that belongs to no attempt. */
+  /** Creates the control log's {@code prepared} record, which belongs to no attempt. */
   public static ControlRecord prepared(String payload) {
     return new ControlRecord(Type.PREPARED, "-", 0, payload);
   }
 
-  /** Creates the record that replaces a deleted control log, with the payloads of its commit. */
+  /**
+   * Creates the record that restores a deleted control log. It holds the plan and the producer
+   * table of the attempt that has claimed the source.
+   */
   public static ControlRecord restored(String attempt, String plan, String producers) {
     return new ControlRecord(Type.RESTORED, attempt, 0, plan + "\n" + producers);
   }

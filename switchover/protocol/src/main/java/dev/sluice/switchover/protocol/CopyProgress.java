@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * An estimate of how far the mirror is. Sizes are those of one replica on the source.
+ * An estimate of how much the mirror has copied. Sizes are those of one replica on the source.
  *
  * @param bytesPerSecond the recent rate of the copy
- * @param secondsLeft -1 while the copy is not getting closer to the source's end
+ * @param secondsLeft -1 while the copy is not getting closer to the source's log end offsets
  */
 public record CopyProgress(
     long copiedBytes, long totalBytes, long bytesPerSecond, long secondsLeft) {

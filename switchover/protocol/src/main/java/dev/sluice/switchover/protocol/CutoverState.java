@@ -12,14 +12,17 @@ import java.util.Optional;
  * attempt that an earlier command has left unfinished, is cleaned up:
  *
  * <ol>
- *   <li>A commit is ruled out. Either the abort wins in the {@link ControlLog}, or the reopening
- *       wins against the claim in the {@link FenceLog}, or the owner has not sent one.
+ *   <li>A commit is ruled out. Either {@code aborted} precedes any commit in the {@link
+ *       ControlLog}, or {@code reopened} precedes any claim in the {@link FenceLog}, or this
+ *       command started the attempt and has not sent a commit.
  *   <li>The fence is removed, and removed again later if a request to set it may be on its way.
- *   <li>Both logs record that, which lets the instances resume, and the logs are read again.
+ *   <li>Both logs get an {@code unfenced} record, which lets the instances resume. The command then
+ *       reads the logs again.
  * </ol>
  *
- * <p>Commands hold no lock, so a killed one delays nobody. Kafka cannot make a change of settings
- * conditional, so two rules keep a suspended one from changing the fence of a later attempt:
+ * <p>Commands hold no lock, so a killed command blocks no other command. Kafka cannot make a change
+ * of settings conditional, so two rules keep a suspended command from changing the fence of a later
+ * attempt:
  *
  * <ul>
  *   <li>A command changes settings or deletes a copy only within {@link #LEASE} of sending a record
@@ -27,8 +30,8 @@ import java.util.Optional;
  *   <li>An attempt begins only if neither log has changed for {@link #QUIET_PERIOD}.
  * </ul>
  *
- * <p>This assumes that a request takes effect no later than the difference, ten seconds, after its
- * timeout.
+ * <p>This assumes that a request takes effect at most ten seconds after its timeout, which is the
+ * difference between those two durations.
  *
  * @param since when the step began
  * @param deadline the time after which the step must send no request
@@ -36,7 +39,7 @@ import java.util.Optional;
 public record CutoverState(
     Step step, Instant since, Instant deadline, Attempt attempt, Progress progress) {
 
-  /** The source is not fenced later than this after the pause began. */
+  /** An attempt is aborted unless it begins to fence the source within this time of its start. */
   public static final Duration FENCE_LIMIT = Duration.ofSeconds(10);
 
   public static final Duration LEASE = Duration.ofSeconds(5);
@@ -53,15 +56,18 @@ public record CutoverState(
     /** Reads both logs. */
     READ(Duration.ofMinutes(2)),
     START_MIRROR(Duration.ofMinutes(3)),
-    /** Succeeds at its limit. */
+    /** Waits for the quiet period, so that the leases of earlier commands expire. */
     WAIT(QUIET_PERIOD),
     /** Does everything that can be done before the pause. */
     CHECK(Duration.ofDays(30)),
-    /** Appends {@code started} on the target. The limits up to the commit count from here. */
+    /**
+     * Appends {@code started} on the target. The limits of all steps up to {@code COMMIT} are
+     * measured from the beginning of this step.
+     */
     START(FENCE_LIMIT),
     /** Waits until every listed instance has paused. */
     PAUSE(FENCE_LIMIT),
-    /** Compares the logs up to the source's end. */
+    /** Compares the copies with the source's partitions, up to the source's log end offsets. */
     CATCH_UP(FENCE_LIMIT),
     /** Stops the mirror, and meanwhile copies the group offsets. */
     STOP_MIRROR(FENCE_LIMIT),
@@ -69,7 +75,10 @@ public record CutoverState(
     ANNOUNCE_FENCE(FENCE_LIMIT),
     /** Fences the source, and confirms it on every broker. */
     FENCE(COMMIT_LIMIT),
-    /** Checks that both logs start and end alike, and reads the source's producers. */
+    /**
+     * Checks that each partition starts and ends at matching offsets on both clusters, and reads
+     * the source's producer state.
+     */
     VERIFY(COMMIT_LIMIT),
     /** Appends {@code claimed} on the source. */
     CLAIM(COMMIT_LIMIT),
@@ -77,7 +86,10 @@ public record CutoverState(
     COMMIT(COMMIT_LIMIT),
     /** Waits until every listed instance serves the target. */
     RELEASE(Duration.ofSeconds(60)),
-    /** Gives the target's topics their final settings, and tells its fence log of the map. */
+    /**
+     * Gives the target's topics their final settings, and records the map in the target's fence
+     * log.
+     */
     FINISH(Duration.ofMinutes(2)),
     /** Appends {@code aborted} on the target. */
     ABORT(APPEND_LIMIT),
@@ -85,11 +97,14 @@ public record CutoverState(
     REOPEN(APPEND_LIMIT),
     /** Removes the fence. */
     UNFENCE(LEASE),
-    /** Succeeds at its limit, when no request to set the fence can arrive any more. */
+    /** Waits until no delayed request to set the fence can take effect any more. */
     SETTLE(QUIET_PERIOD),
     /** Appends {@code unfenced} on the source. */
     CONFIRM(APPEND_LIMIT),
-    /** Lets the target's topics keep mirrored timestamps, and appends {@code unfenced} there. */
+    /**
+     * Sets the copies back to {@code CreateTime}, so that mirrored records keep their timestamps,
+     * and appends {@code unfenced} on the target.
+     */
     RESUME(LEASE),
     DONE(Duration.ZERO);
 
@@ -112,18 +127,18 @@ public record CutoverState(
 
   /** What is known about the fence of an attempt. */
   public enum Fence {
-    /** A request to set it may still take effect. */
+    /** A request to set the fence may still take effect. */
     IN_FLIGHT,
     SETTLED,
-    /** It was never set, or the source's log says that it is gone. */
+    /** The fence was never set, or the source's fence log says that it has been removed. */
     ABSENT
   }
 
   /**
    * The attempt that the command works on.
    *
-   * @param mayCommit whether a commit may have been sent, or may still be, and has not lost
-   * @param since when this command began it
+   * @param mayCommit whether the attempt may have been committed, or may still be committed
+   * @param since when this command started or adopted the attempt
    */
   public record Attempt(String id, boolean mayCommit, Fence fence, Instant since) {
 
@@ -135,8 +150,9 @@ public record CutoverState(
   /**
    * The command's goal, and how far it has come.
    *
-   * @param nextAttempt the ID of the attempt to start once no other is unfinished, if any
-   * @param controlPosition as last read, and so is {@code fencePosition}
+   * @param nextAttempt the ID of the attempt to start once no other attempt is unfinished, if any
+   * @param controlPosition the control log's position as last read. {@code fencePosition} is the
+   *     same for the fence log.
    * @param problem why the command has not achieved its goal
    */
   public record Progress(
@@ -170,19 +186,19 @@ public record CutoverState(
 
     record Succeeded() implements Result {}
 
-    /** The step may have taken effect nevertheless, or may still do so. */
+    /** The step has failed, but its requests may have taken effect, or may still do so. */
     record Failed(String problem) implements Result {}
 
     /** The control log, read at least as far as the record that the step has appended. */
     record OnTarget(ControlLog log) implements Result {}
 
-    /** The same for the fence log. */
+    /** The source's fence log, read at least as far as the record that the step has appended. */
     record OnSource(FenceLog log) implements Result {}
 
-    /** The first result, unless the control log has a commit or cannot be read. */
+    /** The result of {@code READ}, unless the control log has a commit or cannot be read. */
     record Read(ControlLog control, FenceLog fence) implements Result {}
 
-    /** The first result if only the source's log can be read. */
+    /** The result of {@code READ} if only the source's fence log can be read. */
     record TargetUnreadable(String problem, FenceLog fence) implements Result {}
   }
 
@@ -268,7 +284,10 @@ public record CutoverState(
     return next.begin(Step.REOPEN, now);
   }
 
-  /** Keeps what the command knows about an attempt, except that its fence is gone. */
+  /**
+   * Returns the attempt to clean up. Keeps what the command already knows about this attempt, but
+   * no longer assumes that its fence is absent.
+   */
   private Attempt adopt(String id, Instant now) {
     if (!id.equals(attempt.id)) {
       return new Attempt(id, true, Fence.IN_FLIGHT, now);
@@ -350,7 +369,8 @@ public record CutoverState(
 
   private CutoverState onFailure(String reason, Instant now) {
     return switch (step) {
-      // The commit sets the timestamp type, which can be late like the fence.
+      // COMMIT sets the copies' message.timestamp.type. Like a request to set the fence, that
+      // request can take effect after it has timed out.
       case FENCE, COMMIT ->
           with(attempt.with(attempt.mayCommit, Fence.IN_FLIGHT)).giveUp(reason, now);
       case START, PAUSE, CATCH_UP, STOP_MIRROR, ANNOUNCE_FENCE, VERIFY, CLAIM ->
@@ -362,7 +382,10 @@ public record CutoverState(
     };
   }
 
-  /** Begins to clean up this command's own attempt, on the source unless it needs the target. */
+  /**
+   * Begins to clean up this command's own attempt. The cleanup starts on the target if a commit is
+   * possible or there is no fence to remove, and otherwise on the source.
+   */
   private CutoverState giveUp(String reason, Instant now) {
     boolean targetFirst = attempt.mayCommit || attempt.fence == Fence.ABSENT;
     return with(progress.fail(reason)).begin(targetFirst ? Step.ABORT : Step.REOPEN, now);
@@ -384,7 +407,9 @@ public record CutoverState(
   }
 
   /**
-   * Begins a step that the current step's record allows, which was sent no earlier than it began.
+   * Begins a step under the lease of the record that the current step has appended. The lease is
+   * measured from the beginning of the current step, because the record cannot have been sent
+   * earlier.
    */
   private CutoverState lease(Step next, Instant now) {
     return new CutoverState(next, now, since.plus(LEASE), attempt, progress);

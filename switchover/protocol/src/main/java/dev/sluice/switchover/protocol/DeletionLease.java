@@ -8,9 +8,9 @@ import java.util.Optional;
  *
  * <p>After a commit, clients write to the copies, so a deletion must never take effect then. A
  * command first appends {@link #RECORD} to the control log, and then checks that no attempt is
- * running or committed. An attempt that had read the log before that record cannot start any more.
- * A later attempt first waits for {@link CutoverState#QUIET_PERIOD}, which is longer than the
- * lease.
+ * running or committed. A command that last read the control log before that record can no longer
+ * start its attempt. A later attempt first waits for {@link CutoverState#QUIET_PERIOD}, which is
+ * longer than the lease.
  */
 public final class DeletionLease {
 
@@ -21,7 +21,8 @@ public final class DeletionLease {
   private DeletionLease() {}
 
   /**
-   * Returns why no copy may be deleted, or empty if both logs show that the source has the records.
+   * Returns why no copy may be deleted, or empty if both logs show that the clients are still on
+   * the source and that no attempt is unfinished.
    *
    * @param source the fence log of the source
    */

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
  * What a Kafka cluster remembers of one tenant's switchovers, as a pure function of the records in
  * partition 0 of {@link #TOPIC} whose key is the tenant's prefix. Immutable.
  *
- * <p>On the source, it decides who may change the fence, also while the target is down, but it
- * never commits anything:
+ * <p>On the source, the log decides who may change the fence, even while the target is down. It
+ * never commits an attempt. Each row lists a state, a record and the next state:
  *
  * <pre>
  * EMPTY      prepared  OPEN        names the virtual cluster and its map
@@ -24,8 +24,8 @@ import java.util.stream.Stream;
  * </pre>
  *
  * <p>After a commit, the log stays {@code CLAIMED}, which keeps an instance from serving the
- * source. On the target, it tells which map the topics need, so that an earlier configuration is
- * refused:
+ * source. On the target, the log records which map the topics need, so that an instance with an
+ * outdated configuration refuses to serve them:
  *
  * <pre>
  * EMPTY, OPEN without a map
@@ -41,11 +41,13 @@ import java.util.stream.Stream;
  *
  * @param topicId empty if the topic does not exist
  * @param position the number of records other than {@code prepared}, even those without an effect
- * @param virtualClusters the names under which the tenant has moved, or was prepared to
- * @param map the ID of the map that their clients need here, or empty
+ * @param virtualClusters the names of the virtual clusters for which a move of this tenant has been
+ *     prepared
+ * @param map the ID of the map that the tenant's clients need on this Kafka cluster, or empty
  * @param attempt the ID of the latest attempt that has changed the state, or empty. While topics
- *     are copied to this cluster, the ID of their move.
- * @param fenced the payload of the record that has begun the last attempt here
+ *     are being copied to this cluster, it is the ID of their move.
+ * @param fenced the payload of the record that began the last attempt in this log, which describes
+ *     the fenced topics
  */
 public record FenceLog(
     String topicId,
@@ -56,10 +58,10 @@ public record FenceLog(
     String attempt,
     String fenced) {
 
-  /** One topic for all tenants, so that one request tells a proxy that none of them has left. */
+  /** All tenants share this topic, so one request tells a proxy that no tenant has moved away. */
   public static final String TOPIC = ControlRecord.TOPIC_PREFIX + "fence";
 
-  /** Anyone who can write to the topic could otherwise fill the memory. */
+  /** Limits the virtual cluster names, so that a writer to the topic cannot fill the heap. */
   private static final int MAX_NAMES = 100;
 
   private static final String NO_MAP = "-";
@@ -86,13 +88,17 @@ public record FenceLog(
         ControlRecord.Type.PREPARED, map.isEmpty() ? NO_MAP : map, 0, virtualCluster);
   }
 
-  /** Creates the record that announces a copy. It counts only as the next one of this log. */
+  /**
+   * Creates the record that announces that a move copies topics to this cluster. The record takes
+   * effect only if the log has not advanced since this state was read.
+   */
   public ControlRecord incoming(String virtualCluster, String move) {
     return new ControlRecord(ControlRecord.Type.INCOMING, move, position, virtualCluster);
   }
 
   /**
-   * Creates the record that ends the incoming move. It counts only as the next record of this log.
+   * Creates the record that cancels the incoming move. The record takes effect only if the log has
+   * not advanced since this state was read.
    */
   public ControlRecord cancelled() {
     return new ControlRecord(ControlRecord.Type.CANCELLED, attempt, position, "");
@@ -124,11 +130,12 @@ public record FenceLog(
   }
 
   /**
-   * Returns why a virtual cluster would show its clients wrong offsets here, if it would. One that
-   * has never moved, and has no map, only shares the Kafka cluster.
+   * Returns why a virtual cluster would show its clients wrong offsets on this Kafka cluster, if it
+   * would. A virtual cluster that has never moved and has no map only shares the Kafka cluster, so
+   * it has no conflict unless the state is {@code RETURNING}.
    *
-   * @param servedMap the ID of the map that it would apply, or empty
-   * @param move the move whose control log has that map, or empty if it is from a file
+   * @param servedMap the ID of the map that the virtual cluster would apply, or empty
+   * @param move the move whose control log has that map, or empty if the map is from a file
    */
   public Optional<String> findMapConflict(String virtualCluster, String servedMap, String move) {
     boolean concerned =
@@ -137,7 +144,7 @@ public record FenceLog(
             || virtualClusters.contains(virtualCluster);
     if (concerned && isReceiving() && !attempt.equals(move)) {
       return Optional.of(
-          "A switchover is copying these topics to this Kafka cluster, according to topic %s. Use the configuration of the instances that it moves, or end it with 'sluice switchover cancel'."
+          "A switchover is copying these topics to this Kafka cluster, according to topic %s. Use the configuration of the instances that take part in the switchover, or end the switchover with 'sluice switchover cancel'."
               .formatted(TOPIC));
     }
     if (concerned && state == State.OPEN && !map.equals(servedMap)) {
@@ -152,7 +159,7 @@ public record FenceLog(
     return map.isEmpty() ? "no map" : "map " + map;
   }
 
-  /** Returns the state after the value of the tenant's next record. */
+  /** Returns the state after the tenant's next record, whose value is {@code text}. */
   public FenceLog apply(String text) {
     var parsed = ControlRecord.parse(text);
     if (parsed.isEmpty()) {

@@ -2,11 +2,14 @@ package dev.sluice.switchover.protocol;
 
 import java.util.Locale;
 
-/** How far one proxy instance is in a switchover. */
+/** The phase of a switchover on one proxy instance. */
 public enum InstancePhase {
-  /** No attempt holds the instance up. */
+  /** No attempt requires the instance to pause. */
   READY,
-  /** The source must not be served, but the instance cannot vouch for its clients' requests yet. */
+  /**
+   * The instance must stop serving the source, but cannot yet guarantee that no client request will
+   * reach the source.
+   */
   PAUSING,
   /** No client connection is left, and no request can reach the source. */
   PAUSED,

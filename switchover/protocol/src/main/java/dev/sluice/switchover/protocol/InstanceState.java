@@ -7,16 +7,20 @@ import java.time.Instant;
  * What a proxy instance has read in the two logs of a switchover, and what it does as a result. An
  * outdated read changes nothing, and neither does a deleted topic. Immutable.
  *
- * @param pauseEnd when the latest pause ends at the latest
- * @param fenceErrorsEnd when no response can carry the error of a removed fence any more
+ * @param pauseEnd the deadline of the most recent pause
+ * @param fenceErrorsEnd the time until which a Produce response can still carry the
+ *     MESSAGE_TOO_LARGE of a fence that has been removed
  */
 public record InstanceState(
     ControlLog control, FenceLog fence, Instant pauseEnd, Instant fenceErrorsEnd) {
 
-  /** Less than the default request timeout of Kafka's clients, whose connections are queued. */
+  /**
+   * Shorter than the default {@code request.timeout.ms} of Kafka's clients, so that clients whose
+   * connections are queued during the pause do not time out.
+   */
   public static final Duration MAX_PAUSE = Duration.ofSeconds(20);
 
-  /** That default request timeout. */
+  /** How long a client waits for a response: the default {@code request.timeout.ms}. */
   static final Duration RESPONSE_AGE = Duration.ofSeconds(30);
 
   /** The state of a new process, which must read the control log before it serves anything. */
@@ -26,7 +30,7 @@ public record InstanceState(
   /** What an instance does with its clients. */
   public enum Serve {
     SOURCE,
-    /** Closes their connections, and queues new ones until the attempt has ended. */
+    /** Closes the client connections, and queues new connections until the pause ends. */
     PAUSE,
     TARGET,
     NOTHING
@@ -56,7 +60,8 @@ public record InstanceState(
   }
 
   private InstanceState next(ControlLog target, FenceLog source, Instant pause, Instant now) {
-    // The source's last records are lost if its topic has been deleted.
+    // Once the control log says that the attempt is unfenced, drop a fence log that still shows it
+    // as unfinished. If the fence log's topic was deleted, its last records never arrive.
     boolean superseded =
         target.state() == ControlLog.State.UNFENCED
             && source.isUnfinished()

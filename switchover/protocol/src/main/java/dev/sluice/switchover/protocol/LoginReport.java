@@ -4,18 +4,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one instance has found out about the logins of a switchover's target. Contains no secret.
+ * The result of one instance's check of the broker logins for a switchover's target. Contains no
+ * secret.
  */
 public record LoginReport(List<String> refusals, List<String> warnings, List<Login> logins) {
 
   /**
    * What the instance needs to know about the source.
    *
-   * @param topics those that move, as do the groups and transactional IDs
-   * @param scramUsers the mechanisms of each user
-   * @param acls none if it withholds them or has no authorizer
-   * @param deniesByDefault whether a resource without any ACL is known to be closed
-   * @param aclOnlyUsers those who, according to the operator, have no access beyond their ACLs
+   * @param topics the topics that move. The groups and transactional IDs are also those that move.
+   * @param scramUsers the SCRAM mechanisms for which each user has credentials on the source
+   * @param acls the source's ACLs, or none if the source refuses to list them or has no authorizer
+   * @param deniesByDefault whether the source is known to deny access to a resource without any ACL
+   * @param aclOnlyUsers the users who, according to the operator, have no access beyond their ACLs
    */
   public record Request(
       List<String> topics,
@@ -39,10 +40,11 @@ public record LoginReport(List<String> refusals, List<String> warnings, List<Log
   /**
    * A login that every live broker of the target has accepted.
    *
-   * @param name its principal if that is known, and otherwise its file
-   * @param samePrincipal whether one of its clients has that principal on the source too
-   * @param needed how many permissions, each for one operation on one resource, its clients need
-   * @param granted how many of those the target has confirmed
+   * @param name the login's principal if it is known, and otherwise the login's file
+   * @param samePrincipal whether a client of this login has the same principal on the source
+   * @param needed how many permissions the login's clients need. A permission is one operation on
+   *     one resource.
+   * @param granted how many of the needed permissions the target has confirmed
    */
   public record Login(String name, boolean samePrincipal, int needed, int granted) {}
 

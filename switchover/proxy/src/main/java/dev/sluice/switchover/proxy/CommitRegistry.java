@@ -25,7 +25,8 @@ record CommitRegistry(ClusterIdRegistry clusterIds) {
   }
 
   /**
-   * Returns the commit with which clients have moved on from the configuration's map, if they have.
+   * Returns the commit of the move that took the clients away from this configuration's Kafka
+   * cluster and map, if there was such a move.
    */
   Optional<ControlLog> find(VirtualClusterConfig config) {
     return clusterIds
@@ -54,7 +55,7 @@ record CommitRegistry(ClusterIdRegistry clusterIds) {
       return Optional.empty();
     }
     return Optional.of(
-        "Virtual cluster %s has been switched over, and this configuration lacks its latest map. Keep switchover, or use the targetCluster that 'sluice switchover finish' prints. A process that has missed a move must be restarted."
+        "Virtual cluster %s has been switched over, and this configuration lacks its latest map. Keep the switchover section, or use the targetCluster that 'sluice switchover finish' prints. A process that has missed a move must be restarted."
             .formatted(config.name()));
   }
 }

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds out whether a generation's configuration has missed a switchover, because it was forgotten
- * or rolled back. Its topics have then left the Kafka cluster, or need another map.
+ * or rolled back. The generation's topics have then moved to another Kafka cluster, or need another
+ * map.
  *
  * <p>A generation without a map serves even if it cannot read the {@link FenceLog}, because most
  * discovery users have no ACL for it. The fence keeps its clients from writing to topics that have
@@ -36,7 +37,10 @@ final class DepartureCheck {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration INTERVAL = Duration.ofSeconds(10);
 
-  /** Once reads keep failing. A broker logs each one that it denies. */
+  /**
+   * The longer interval for a generation without a map whose reads keep failing. A broker logs
+   * every read that it denies.
+   */
   private static final Duration BACKOFF = Duration.ofMinutes(10);
 
   private static final int MAX_FAILURES = 3;
@@ -68,7 +72,7 @@ final class DepartureCheck {
   }
 
   /**
-   * Starts a check, if one is due and the brokers can be asked.
+   * Starts a check if one is due and the Kafka cluster's ID has been confirmed.
    *
    * @return see {@link #run}
    */
@@ -87,9 +91,10 @@ final class DepartureCheck {
   }
 
   /**
-   * Reads the log, or adopts the result of a generation with the same settings.
+   * Reads the fence log, or reuses a recent read by a generation with the same upstream settings.
    *
-   * @return why the Kafka cluster must not be served, if that is so; fails if it is unknown
+   * @return why the Kafka cluster must not be served, or empty if it may be. The future fails if
+   *     this cluster's fence log cannot be read.
    */
   private Future<Optional<String>> run(String clusterId) {
     var control = proxy.controlExecutor();
@@ -119,11 +124,15 @@ final class DepartureCheck {
     }
   }
 
-  /** A tenant has also left if a shorter prefix has. */
+  /**
+   * Returns why this generation must not serve, if it must not. A tenant's topics have also moved
+   * if a shorter prefix that includes them has moved.
+   */
   private Optional<String> judge(LogFollower.Reading<FenceLog> reading) {
     skippedUntil = reading.warnOfSkipped(skippedUntil, config.name(), FenceLog.TOPIC);
     var prefix = config.topicPrefix();
-    // The source of a switchover is served during an attempt, which the control log explains.
+    // An instance that is configured for the switchover follows each attempt in the control log, so
+    // the fence of its own tenant is no reason to refuse clients.
     boolean followsAttempts = SwitchoverConfig.of(config).target().isPresent() && !hasMoved(config);
     for (var tenant : reading.states().entrySet()) {
       var log = tenant.getValue();
@@ -148,7 +157,7 @@ final class DepartureCheck {
       LOG.atDebug()
           .addKeyValue("virtualCluster", config.name())
           .log(
-              "Cannot tell whether a switchover has left the Kafka cluster: {}",
+              "Cannot tell whether a switchover has moved the topics to another Kafka cluster: {}",
               failure.getMessage());
     }
   }
@@ -156,7 +165,7 @@ final class DepartureCheck {
   private static String describe(FenceLog log) {
     return switch (log.state()) {
       case CLAIMED, RETURNING ->
-          "A switchover has moved these topics to another Kafka cluster, according to topic %s. Use the configuration of the instances that it has moved. %s"
+          "A switchover has moved these topics to another Kafka cluster, according to topic %s. Use the configuration of the instances that took part in the switchover. %s"
               .formatted(FenceLog.TOPIC, IF_FORGED);
 
       default ->

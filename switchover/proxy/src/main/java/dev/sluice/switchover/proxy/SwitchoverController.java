@@ -67,8 +67,9 @@ import org.slf4j.LoggerFactory;
  * source is served, but after the drain it is installed only once the attempt is committed. If the
  * attempt is cleaned up or the pause ends, the drained generation serves again.
  *
- * <p>A commit that finds the source still served closes its connections at once, in any state. New
- * ones are queued until the target's generation is ready.
+ * <p>If the instance reads a commit while it still serves the source, it closes the source's
+ * connections at once, in any lifecycle state. New connections are queued until the target's
+ * generation is ready.
  *
  * <p>{@link #call} and {@link #status} are thread-safe. All other methods must be called on the
  * control thread.
@@ -77,7 +78,10 @@ public final class SwitchoverController implements UpstreamSelector {
 
   private static final Logger LOG = LoggerFactory.getLogger(SwitchoverController.class);
 
-  /** Leaves the command half of the time in which it must start to fence. */
+  /**
+   * Half of {@code CutoverState.FENCE_LIMIT}, which leaves the command the other half to catch up
+   * and stop the mirror before it fences the source.
+   */
   private static final Duration MAX_DRAIN = Duration.ofSeconds(5);
 
   private static final Duration PAUSED_POLL_INTERVAL = Duration.ofMillis(50);
@@ -86,7 +90,8 @@ public final class SwitchoverController implements UpstreamSelector {
   /**
    * The configuration of the next generation.
    *
-   * @param refusal why the logs allow neither Kafka cluster to be served, if they do not
+   * @param refusal why the logs allow neither Kafka cluster to be served, or empty if they allow
+   *     one
    */
   private record Choice(VirtualClusterConfig config, Optional<InitializationException> refusal) {}
 
@@ -102,8 +107,8 @@ public final class SwitchoverController implements UpstreamSelector {
   private volatile @Nullable SwitchoverMonitor monitor;
 
   /**
-   * The monitor with which the last reload has read the logs once. The next monitor starts from
-   * there.
+   * The temporary monitor with which the last reload read the logs. The next monitor starts with
+   * the result of that read.
    */
   private @Nullable SwitchoverMonitor candidate;
 
@@ -111,7 +116,8 @@ public final class SwitchoverController implements UpstreamSelector {
   private volatile Optional<String> moveError = Optional.empty();
 
   /**
-   * The last configuration whose target's logins have passed. It has the digests of their files.
+   * The last configuration that has passed {@link #checkTargetLogins}. A configuration includes the
+   * digests of the login files, so a changed file needs a new check.
    */
   private @Nullable VirtualClusterConfig checkedConfig;
 
@@ -141,7 +147,7 @@ public final class SwitchoverController implements UpstreamSelector {
     return proxy.callSelector(name, selector -> call.apply((SwitchoverController) selector));
   }
 
-  /** Monitors the current configuration unless it is stopped. */
+  /** Monitors the current configuration unless the virtual cluster is stopped. */
   @Override
   public void onChanged() {
     var config = cluster.config();
@@ -165,7 +171,11 @@ public final class SwitchoverController implements UpstreamSelector {
     }
   }
 
-  /** A commit is final. Anything else is known only about the logs that it was read from. */
+  /**
+   * Creates a monitor that starts with what earlier monitors have read in the same control topic. A
+   * commit is final, so it is always kept. Any other state is kept only if the target's bootstrap
+   * servers are unchanged, because other servers may have another log.
+   */
   private SwitchoverMonitor newMonitor(VirtualClusterConfig config) {
     var servers = SwitchoverConfig.of(config).target().orElseThrow().bootstrapServers();
     var known = View.UNREAD;
@@ -187,8 +197,9 @@ public final class SwitchoverController implements UpstreamSelector {
   }
 
   /**
-   * Tries the logins of the target, and predicts which clients they would not serve. An attempt has
-   * no time for that, so it pauses only with a configuration that has passed this check.
+   * Tries the logins of the target, and predicts which clients would be refused after the move. An
+   * attempt has no time for this check, so an instance with such logins pauses only with a
+   * configuration that has passed this check.
    */
   public CompletionStage<LoginReport> checkTargetLogins(LoginReport.Request request) {
     var source = generations.find(cluster.lifecycle().generation());
@@ -274,7 +285,8 @@ public final class SwitchoverController implements UpstreamSelector {
       return NettyFutures.then(
           requireRead(current, proxy), control, _ -> chooseAfterPause(current));
     }
-    // Any other change is applied first, so that an abort can return to the drained generation.
+    // Pause only if the configuration is unchanged. A reload is first applied on the source, so
+    // that an abort can return to the drained generation.
     if (current.serve() == Serve.PAUSE && config.equals(current.config())) {
       if (!SwitchoverConfig.of(config).target().get().logins().isEmpty()
           && !config.equals(checkedConfig)) {
@@ -343,7 +355,10 @@ public final class SwitchoverController implements UpstreamSelector {
     return chooseFromLogs(config, reader, this::mayBeFenced, context);
   }
 
-  /** Must precede the first client of the target, so that no reload can take the map away. */
+  /**
+   * Must be called before the target serves its first client, so that no reload can remove the map
+   * from clients that have moved.
+   */
   private void rememberCommit(SwitchoverMonitor reader) {
     var view = reader.view();
     if (view.isCommitted()) {
@@ -392,7 +407,10 @@ public final class SwitchoverController implements UpstreamSelector {
         .filter(problem -> !problem.isEmpty());
   }
 
-  /** Returns which of the target's brokers clients could not reach after the move, if any. */
+  /**
+   * Returns an error that lists the target's brokers that clients could not reach after the move,
+   * because a gateway has no port or no certificate name for them.
+   */
   private Optional<String> findUnexposed(SwitchoverMonitor current) {
     var view = current.view();
     var tls =
@@ -415,7 +433,8 @@ public final class SwitchoverController implements UpstreamSelector {
                         ? "Increase nodePortCount"
                         : "Add their IDs at the end of nodeIdRanges"));
       }
-      // Clients cannot be verifying the names of a certificate that lacks the current ones.
+      // If the certificate does not even cover the gateway's current hostnames, clients cannot be
+      // verifying hostnames, so the target's brokers need not be covered either.
       var context = tls.get(gateway.name());
       if (context != null
           && GatewayHostnameChecker.findMismatch(gateway, context.subjectAltNames()).isEmpty()) {
@@ -474,7 +493,10 @@ public final class SwitchoverController implements UpstreamSelector {
         : Optional.empty();
   }
 
-  /** Reads both logs and acts on them. The future always succeeds, and waits for the target's. */
+  /**
+   * Reads both logs and acts on them. The future always succeeds, and waits only for the read of
+   * the control log.
+   */
   private Future<?> readLogs() {
     var current = monitor;
     reconcile(); // The pause must also end while a read hangs.
@@ -510,7 +532,7 @@ public final class SwitchoverController implements UpstreamSelector {
         generation, ofLogs.or(((SwitchoverSelection) generation.selection())::departure));
   }
 
-  /** Takes the next step towards what the logs say. Idempotent. */
+  /** Takes the next step towards the state that the logs require. Idempotent. */
   private void reconcile() {
     var current = monitor;
     if (current == null) {
@@ -648,8 +670,8 @@ public final class SwitchoverController implements UpstreamSelector {
   }
 
   /**
-   * An instance that starts during an attempt never reports that it has paused for it, because the
-   * previous process may have left requests unanswered.
+   * An instance that starts during an attempt never reports {@code PAUSED} for that attempt,
+   * because the previous process may have left requests unanswered.
    */
   private InstancePhase phase(SwitchoverMonitor current, VirtualClusterState state, Serve serving) {
     if (serving == Serve.TARGET) {
@@ -658,7 +680,7 @@ public final class SwitchoverController implements UpstreamSelector {
     if (cluster.findPause(state).isEmpty() && !current.view().isCommitted()) {
       return current.serve() == Serve.PAUSE ? InstancePhase.PAUSING : InstancePhase.READY;
     }
-    // A pause for an earlier attempt is going to end.
+    // A pause for an earlier attempt is about to end, so it must not be reported as PAUSED.
     boolean outdated =
         generations.active().stream().map(Generation::config).anyMatch(this::isObsolete);
     return serving == Serve.NOTHING && generations.connectionCount() == 0 && !outdated
@@ -666,7 +688,10 @@ public final class SwitchoverController implements UpstreamSelector {
         : InstancePhase.PAUSING;
   }
 
-  /** Keeps a command's report about the copy for the status. Returns empty without a switchover. */
+  /**
+   * Stores the copy progress that a command has reported, so that the status can show it. Returns
+   * empty without a switchover.
+   */
   public Optional<SwitchoverProgress> reportCopy(CopyProgress progress) {
     var current = monitor;
     if (current != null) {

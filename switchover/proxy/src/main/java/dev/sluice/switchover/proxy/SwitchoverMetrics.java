@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Publishes the switchover of a virtual cluster. Use only on the control thread. */
+/** Publishes the gauges of a virtual cluster's switchover. Use only on the control thread. */
 public final class SwitchoverMetrics {
 
   private static final MetricDefinition PHASE =

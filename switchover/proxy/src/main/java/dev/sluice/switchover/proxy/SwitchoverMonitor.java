@@ -22,14 +22,14 @@ import java.util.function.Consumer;
 
 /**
  * Follows the two logs of a switchover for one configuration, until there is a commit. Each read
- * runs on a virtual thread, and at most one for each log at a time.
+ * runs on a virtual thread, and each log has at most one read in progress.
  *
  * <p>The accessors are thread-safe. All other methods must be called on the control thread.
  */
 final class SwitchoverMonitor {
 
   /**
-   * What has been read.
+   * What the monitor has read from the two logs and from the target's metadata.
    *
    * @param move the map of the control log's latest attempt
    * @param brokerIds the IDs of the target's brokers
@@ -73,7 +73,7 @@ final class SwitchoverMonitor {
 
   private volatile long fenceSkipped;
 
-  /** Creates a monitor that starts with what is known, and has done no I/O yet. */
+  /** Creates a monitor that starts with the given view. Does no I/O. */
   SwitchoverMonitor(VirtualClusterConfig config, View known, SelectorContext context) {
     this.config = config;
     this.view = known;
@@ -113,7 +113,7 @@ final class SwitchoverMonitor {
     return Optional.of(
         findMapConflict()
             .orElse(
-                "A switchover has moved these topics to another Kafka cluster, according to topic %s, but topic %s in switchover.to does not have it. Check switchover.to. If that topic was deleted, 'sluice switchover run' restores it."
+                "A switchover has moved these topics to another Kafka cluster, according to topic %s, but topic %s in switchover.to has no record of that move. Check switchover.to. If the topic in switchover.to was deleted, 'sluice switchover run' restores it."
                     .formatted(FenceLog.TOPIC, controlTopic(config))));
   }
 
@@ -130,7 +130,7 @@ final class SwitchoverMonitor {
     return targetError;
   }
 
-  /** Returns the same for the fence log. */
+  /** Returns why the last read of the fence log failed, if it did. Empty after a commit. */
   Optional<String> sourceError() {
     return view.isCommitted() ? Optional.empty() : sourceError;
   }
@@ -172,7 +172,10 @@ final class SwitchoverMonitor {
         });
   }
 
-  /** Blocks. A commit that this or an earlier process has seen needs no topic. */
+  /**
+   * Blocks. If this process, or a process that it took over from, has seen the commit, returns that
+   * commit without reading the topic, which may have been deleted.
+   */
   private Reading readControlLog(View known) throws IOException {
     var remembered = context.commits().find(config);
     if (remembered.isPresent()) {
@@ -201,12 +204,15 @@ final class SwitchoverMonitor {
       throw new IOException("its map is for the topic prefix '" + move.prefix() + "'");
     }
     if (!move.previousMapId().equals(config.translationId())) {
-      throw new IOException("its map does not continue that of targetCluster");
+      throw new IOException("its map is not based on the map that the source is served with");
     }
     return move;
   }
 
-  /** The topic's name does not tell which Kafka cluster's clients its records are for. */
+  /**
+   * Rejects a move between other Kafka clusters. The control topic's name contains no cluster ID,
+   * so its records could belong to a move from another source, or be a copy from another target.
+   */
   private void requireOwn(Move move, String targetClusterId) throws IOException {
     if (!move.targetClusterId().equals(targetClusterId)) {
       throw new IOException("it was copied from Kafka cluster " + move.targetClusterId());

@@ -14,12 +14,13 @@ import java.util.Optional;
  * A snapshot of a virtual cluster's switchover on this instance.
  *
  * @param serving {@code SOURCE}, {@code TARGET} or {@code NOTHING}
- * @param attempt the latest that has started
+ * @param attempt the ID of the latest attempt that has started
  * @param unansweredRequests the Produce requests that the current pause has left unanswered
- * @param apisInUse what clients have used on the source since the switchover was configured
+ * @param apisInUse the Kafka APIs that clients have used on the source since the switchover was
+ *     configured
  * @param mapsLogins whether the source or the target has {@code logins}
  * @param error why the instance cannot follow the switchover; contains no secret
- * @param copy what a command has last reported, until the move
+ * @param copy the copy progress that a command has last reported; empty after the move
  */
 public record SwitchoverProgress(
     InstancePhase phase,

@@ -32,7 +32,7 @@ final class SwitchoverSelection implements Selection {
   /** Null until the brokers have been discovered. */
   private @Nullable DepartureCheck departureCheck;
 
-  /** Why the last conclusive check has found that the generation must not serve, if it has. */
+  /** Why the generation must not serve, according to the last conclusive check; or empty. */
   private volatile Optional<String> departure = Optional.empty();
 
   /**
@@ -76,7 +76,8 @@ final class SwitchoverSelection implements Selection {
   public CompletionStage<Optional<InitializationException>> verify(
       UpstreamCluster upstream, Optional<UpstreamCluster> serving) {
     departureCheck = new DepartureCheck(upstream, context.reads(), context.proxy());
-    // The periodic check is enough for topics that are being served, and does not delay a renewal.
+    // If the same topics are already being served, rely on the periodic check, so that a read of
+    // the fence log does not delay the new generation.
     var found =
         serving.filter(current -> servesSameTopics(current, upstream)).isPresent()
             ? CompletableFuture.completedFuture(Optional.<InitializationException>empty())
@@ -121,7 +122,8 @@ final class SwitchoverSelection implements Selection {
             && !hasMoved(earlier)
             && SwitchoverConfig.of(config).target().isEmpty();
     return !dropsAttempt
-        // A later check would come too late for clients that leave the proxy.
+        // Clients of a bypassed gateway connect to the brokers directly, so a later check could not
+        // stop them.
         && config.gateways().stream().noneMatch(GatewayConfig::isBypassed)
         && earlier.translationId().equals(config.translationId())
         && earlier.topicPrefix().equals(config.topicPrefix())
@@ -131,10 +133,11 @@ final class SwitchoverSelection implements Selection {
 
   /**
    * Without a map, a check that fails or takes too long is repeated while the generation serves.
-   * With a map it must succeed first, because no fence would stop the clients of an outdated map.
+   * With a map, the check must succeed before the generation serves, because no fence would keep
+   * clients from using an outdated map.
    *
-   * @param refusal why the serving generation refuses its clients, which only a successful check
-   *     can end
+   * @param refusal why the serving generation refuses its clients, if it does. Only a successful
+   *     check ends that refusal.
    */
   private CompletableFuture<Optional<InitializationException>> findDeparture(
       Optional<String> refusal) {

@@ -20,8 +20,8 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * Decides whether the clients get on the target what they have on the source: their logins, their
- * access and the settings that they can notice. Says what is not verified.
+ * Decides whether the clients keep their logins, their permissions and the settings that they can
+ * notice when they move to the target. Warns of everything that it cannot verify.
  */
 public final class AccessCheck {
   private final MoveSnapshot snapshot;
@@ -30,7 +30,10 @@ public final class AccessCheck {
   private final Set<String> warnings = new LinkedHashSet<>();
   private final Set<String> logins = new LinkedHashSet<>();
 
-  /** Makes every instance that maps logins try them on the target. */
+  /**
+   * Runs the check. Each instance with {@code switchover.to.logins} first tries these logins on the
+   * target.
+   */
   public static AccessCheck run(MoveEndpoints endpoints, MoveSnapshot snapshot, MoveOptions options)
       throws IOException, InterruptedException {
     var mapping =
@@ -107,7 +110,7 @@ public final class AccessCheck {
   /**
    * Decides without I/O.
    *
-   * @param reports by instance
+   * @param reports the result of trying the logins, by instance name
    * @param accepted the names of the differences that only cause a warning
    */
   AccessCheck(MoveSnapshot snapshot, Map<String, LoginReport> reports, List<String> accepted) {
@@ -131,7 +134,7 @@ public final class AccessCheck {
     return List.copyOf(warnings);
   }
 
-  /** Returns what each login may do on the target. */
+  /** Returns a line for each login that says how many of the needed permissions it has. */
   List<String> logins() {
     return List.copyOf(logins);
   }
@@ -155,7 +158,8 @@ public final class AccessCheck {
       }
       report.logins().forEach(it -> (it.samePrincipal() ? unchanged : renamed).add(it.name()));
     }
-    // The instances have probed the renamed logins, whose ACLs the source cannot have.
+    // The source has no ACLs to compare for a login whose principal changes with the move. The
+    // instances have probed the permissions of such logins instead.
     compareAcls(
         unchanged,
         acl -> !unchanged.isEmpty() && AclComparison.isFor(acl, unchanged),
@@ -175,11 +179,11 @@ public final class AccessCheck {
           snapshot.source().scramUsers().orElse(Map.of()).getOrDefault(user, Set.of())) {
         if (onTarget.isEmpty()) {
           refusals.add(
-              "User %s is connected, but the target does not list its SCRAM users. Add logins to switchover.to, which can be tried."
+              "User %s is connected, but the target does not list its SCRAM users. Add logins to switchover.to, so that the instances can try them on the target."
                   .formatted(user));
         } else if (!onTarget.get().getOrDefault(user, Set.of()).contains(mechanism)) {
           refusals.add(
-              "User %s is connected, but has no %s credential on the target. Create it with the same password."
+              "User %s is connected, but has no %s credential on the target. Create the credential with the same password."
                   .formatted(user, mechanism.mechanismName()));
         }
       }

@@ -15,8 +15,8 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.utils.internals.SecurityUtils;
 
 /**
- * Finds who gains and who loses access to what moves. An ACL of one cluster is a difference unless
- * one ACL of the other cluster says at least as much. No I/O.
+ * Finds the principals that gain or lose access to the resources that move. An ACL of one cluster
+ * is a difference unless a single ACL of the other cluster is at least as broad. No I/O.
  */
 final class AclComparison {
 
@@ -28,7 +28,7 @@ final class AclComparison {
   /**
    * Creates a comparison.
    *
-   * @param users the clients' users, whose ACLs on the cluster itself are compared too
+   * @param users the clients' users, whose ACLs on the Cluster resource are compared too
    */
   AclComparison(MoveSnapshot snapshot, Set<String> users) {
     this.snapshot = snapshot;
@@ -39,7 +39,7 @@ final class AclComparison {
    * Returns the differences, ordered by ACL.
    *
    * @param mayLose selects the ACLs whose principals need the same access on the target
-   * @param mayGain selects the ACLs whose principals must get no more access there
+   * @param mayGain selects the ACLs whose principals must not gain access on the target
    */
   List<Difference> compare(
       Set<AclBinding> source,
@@ -71,7 +71,10 @@ final class AclComparison {
     return acl.entry().permissionType() == AclPermissionType.ALLOW;
   }
 
-  /** The ACLs of the cluster itself are also those of its brokers and operators. */
+  /**
+   * Returns whether an ACL matters to the clients that move. ACLs on the Cluster resource also
+   * exist for brokers and operators, so only the ACLs of the clients' users count there.
+   */
   private boolean applies(AclBinding acl) {
     return switch (acl.pattern().resourceType()) {
       case TOPIC, GROUP, TRANSACTIONAL_ID ->
@@ -87,7 +90,10 @@ final class AclComparison {
         || acl.entry().principal().equals(EVERYONE);
   }
 
-  /** The target of a whole cluster can have topics and groups of its own. */
+  /**
+   * Returns whether a target's ACL names a resource that the source does not have. When a whole
+   * cluster moves, the target can have unrelated topics and groups.
+   */
   private boolean isForOtherResource(AclBinding acl) {
     var name = acl.pattern().name();
     return acl.pattern().patternType() == PatternType.LITERAL

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A broker setting that clients can notice. {@code broker-settings.tsv} lists them.
  *
  * @param harm which value on the target is worse for clients than the source's
- * @param effect what clients notice then, as a sentence without its period
+ * @param effect what clients notice with a harmful value, as a sentence without its period
  */
 record BrokerSetting(String name, Harm harm, String effect) {
 

@@ -43,8 +43,8 @@ import org.apache.kafka.common.errors.TransactionalIdNotFoundException;
  * @param unavailable the partitions that are offline, under-replicated or being reassigned
  * @param logs the log ranges of the available partitions
  * @param producers the producers that the available partitions remember
- * @param acls absent if the cluster withholds them, as are {@code scramUsers}
- * @param scramUsers each user's mechanisms
+ * @param acls absent if the cluster lacks or denies DescribeAcls
+ * @param scramUsers each user's mechanisms; absent if the cluster lacks or denies that API
  * @param producerIds the next producer ID of each live broker
  * @param sizes see {@link #readSizes}
  */
@@ -75,7 +75,8 @@ public record ClusterFacts(
         cluster.callIfOffered(
             "list the reassignments",
             admin -> admin.listPartitionReassignments().reassignments().get().keySet());
-    // Either call proves that Kafka lists every group, and that no ACL would make it offer more.
+    // Without Describe on Cluster, Kafka silently omits groups from its list. Listing the
+    // reassignments needs that permission, so check it separately only if the listing has failed.
     if (reassigning.isEmpty()) {
       cluster.call("list all groups", "Describe on Cluster", ClusterFacts::requireDescribe);
     }
@@ -132,8 +133,8 @@ public record ClusterFacts(
   }
 
   /**
-   * Returns the bytes of each partition's largest replica, unless the cluster withholds them. Topic
-   * ACLs do not hide these.
+   * Returns the size in bytes of each partition's largest replica, or empty if the cluster does not
+   * report sizes. The result includes topics that ACLs hide from the principal.
    */
   public static Optional<Map<TopicPartition, Long>> readSizes(
       KafkaCluster cluster, Topology topology) throws IOException, InterruptedException {
@@ -175,7 +176,8 @@ public record ClusterFacts(
         "list the transactions",
         "Describe on all transactional IDs that move",
         admin -> {
-          // Kafka lists only the IDs that the principal may describe, so try an arbitrary one.
+          // Kafka silently omits the IDs that the principal may not describe. Describing a made-up
+          // ID turns a missing permission into an error.
           var _ =
               succeeds(
                   admin.describeTransactions(List.of(prefix + "sluice-probe")).all(),
@@ -223,8 +225,9 @@ public record ClusterFacts(
   }
 
   /**
-   * Also considers the producers that the partitions remember, because a broker that is down may
-   * have handed out higher IDs than the live brokers.
+   * Returns the highest producer ID that the cluster is known to have handed out. The producer
+   * state of the partitions counts too, because a broker that is down may have handed out higher
+   * IDs than the live brokers.
    */
   public long highestProducerId() {
     return producers.values().stream()

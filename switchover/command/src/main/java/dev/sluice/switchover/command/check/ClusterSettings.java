@@ -18,8 +18,8 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 
 /**
- * The settings of a Kafka cluster that belong to no topic. Each is absent if the cluster withholds
- * it.
+ * The broker settings, quotas and group settings of a Kafka cluster. Each is absent if the cluster
+ * lacks or denies the request for it.
  *
  * @param brokers the settings of each live broker. A hidden or unset value is an empty string.
  * @param groups the settings that are set on each group with the consumer protocol (KIP-848)
@@ -108,8 +108,9 @@ record ClusterSettings(
   }
 
   /**
-   * Returns whether a resource without ACLs is known to be closed. A broker hides the values of its
-   * authorizer's settings, but lists those that are set. Seeing {@code super.users} proves that.
+   * Returns whether the authorizer is known to deny access to a resource without ACLs. A broker
+   * hides the values of its authorizer's settings, but lists the keys that are set. A listed {@code
+   * super.users} proves that the broker would also list {@link #ALLOW_EVERYONE} if it were set.
    */
   boolean deniesByDefault() {
     return !allowsEverything()

@@ -1,8 +1,8 @@
 package dev.sluice.switchover.command.check;
 
 /**
- * Something that clients would find different on the target. The operator must remove it, or accept
- * it by its name. What would lose records is not a difference, but always a refusal.
+ * A difference between the clusters that clients can notice. The operator must remove it, or accept
+ * it by its name. Anything that would lose records is always a refusal, and cannot be accepted.
  *
  * @param name the entry of {@code acceptDifferences} that accepts it
  * @param effect sentences that say what differs, and what that means for clients

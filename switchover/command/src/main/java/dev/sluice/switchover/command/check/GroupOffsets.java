@@ -38,7 +38,7 @@ public final class GroupOffsets {
   private GroupOffsets() {}
 
   /**
-   * A group. Its partitions are those of the topics that move.
+   * A group, with only its assignments and offsets in the topics that move.
    *
    * @param type {@code CLASSIC} if the broker is too old to tell
    * @param active whether it has members
@@ -112,8 +112,9 @@ public final class GroupOffsets {
   }
 
   /**
-   * Returns the groups as if they had committed the end of each empty partition that they own
-   * without an offset. A member would otherwise reset after the move, and could skip new records.
+   * Returns the groups as if they had committed the log end offset of each empty partition that is
+   * assigned to them and has no committed offset. A member would otherwise apply {@code
+   * auto.offset.reset} after the move, and could skip new records.
    */
   static Map<String, Group> commitEmptyPartitions(
       Map<String, Group> groups, Map<TopicPartition, LogRange> logs) {
@@ -176,8 +177,8 @@ public final class GroupOffsets {
   }
 
   /**
-   * Returns each group's offsets for the target, at the first record that it has not committed. The
-   * source's leader epochs mean nothing there.
+   * Translates each group's committed offsets to the target, so that the group resumes at the same
+   * record. Drops the source's leader epochs, which mean nothing on the target.
    */
   public static SortedMap<String, Map<TopicPartition, OffsetAndMetadata>> translate(
       Map<String, Group> groups, LogComparison logs) throws IOException, InterruptedException {
@@ -207,12 +208,11 @@ public final class GroupOffsets {
   }
 
   /**
-   * Decides where a group resumes whose offset is before the first record that the source still
-   * has.
+   * Decides where a group resumes if its committed offset is before the source's log start offset.
    *
    * <ul>
    *   <li>A running consumer may have read beyond its commit, and a reset would make it skip
-   *       records. It resumes at the first record.
+   *       records. It resumes at the first record that the source still has.
    *   <li>Any other consumer would have been reset by the source, and so gets no offset.
    * </ul>
    *
@@ -258,9 +258,10 @@ public final class GroupOffsets {
   }
 
   /**
-   * Makes the target's offsets equal to the source's, and reads back those that it has changed.
+   * Commits the groups' translated offsets on the target, and reads the changed offsets back.
    *
-   * @param bounds where the logs start. The target must not be trimmed beyond that.
+   * @param bounds where the logs start. The target must not have deleted records beyond {@link
+   *     Bounds#first}.
    */
   public static void copy(
       KafkaCluster source,
@@ -325,7 +326,7 @@ public final class GroupOffsets {
         throw new IOException(
             "Group "
                 + change.getKey()
-                + " has other offsets on the target than were copied. Stop its consumers there.");
+                + " has other offsets on the target than were copied. Stop the group's consumers on the target.");
       }
     }
   }

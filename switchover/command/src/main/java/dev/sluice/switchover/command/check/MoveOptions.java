@@ -6,14 +6,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the operator has accepted.
+ * The operator's decisions about a move.
  *
- * @param since earlier records are only counted, unless a group has yet to read them
+ * @param since records before this time are counted instead of compared, unless a group has yet to
+ *     read them
  * @param acceptedGaps the topics whose records may get other offsets before a gap
  * @param stoppedTransactionalIds the prefixes of the transactional IDs whose producers are stopped
  * @param acceptedDifferences the names of the {@link Difference}s that do not prevent the move
- * @param aclOnlyUsers the users and token subjects whom the source allows no more than their ACLs
- *     do
+ * @param aclOnlyUsers the users and token subjects that have only the permissions of their ACLs on
+ *     the source, and so are not super users
  */
 public record MoveOptions(
     Optional<Instant> since,

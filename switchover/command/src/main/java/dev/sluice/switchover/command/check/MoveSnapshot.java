@@ -22,13 +22,14 @@ import org.apache.kafka.common.TopicPartition;
  *     the source's highest replication factor
  * @param hiddenTopics the source's topics that would move, but that the principal cannot see;
  *     absent if the source has no way to list them
- * @param changedLeftovers the leftovers of an earlier move that accept writes again, or have grown
+ * @param changedLeftovers the leftovers (fenced topics from an earlier move) that accept writes
+ *     again, or have grown
  * @param transactions the source's transactions, by transactional ID
  * @param openOnTarget the transactional IDs of the source that have an open transaction on the
  *     target
  * @param targetLogs the target's fence log, by prefix
  * @param mirror absent if the connector does not exist
- * @param obstacles what the command has tried and cannot do, such as to reach an instance
+ * @param obstacles the errors that occurred while reading, such as an unreachable instance
  */
 public record MoveSnapshot(
     String virtualCluster,
@@ -46,7 +47,11 @@ public record MoveSnapshot(
     Optional<ConnectMirror.Status> mirror,
     List<String> obstacles) {
 
-  /** The producers that may start on the source before the target must be prepared again. */
+  /**
+   * How far the target's producer IDs are advanced beyond the source's highest ID, so that a client
+   * does not share an ID with another producer after the move. The target must be prepared again
+   * when half of the margin is used.
+   */
   public static final long PRODUCER_ID_MARGIN = 10_000;
 
   public MoveScope scope() {
@@ -61,7 +66,10 @@ public record MoveSnapshot(
     return targetLogs.getOrDefault(scope().prefix(), FenceLog.empty(""));
   }
 
-  /** Returns what the settings for copying have replaced in a topic's copy, if it is prepared. */
+  /**
+   * Returns the values that {@link TopicSettings#COPYING} has replaced in a topic's copy, or empty
+   * if the copy is not prepared.
+   */
   public Optional<TopicSettings> ownSettingsOf(String topic) {
     return topics.preparation().find(topic, target.topology()).map(Preparation.Copy::ownSettings);
   }
@@ -82,7 +90,7 @@ public record MoveSnapshot(
         && mirror.filter(it -> it.running() && it.topics().contains(topic)).isPresent();
   }
 
-  /** Returns whether the source's producers are getting close to the IDs of the target. */
+  /** Returns whether the source's producer IDs are close to the IDs that the target hands out. */
   public boolean lacksProducerIds() {
     return target.producerIds().getMin() < source.highestProducerId() + PRODUCER_ID_MARGIN / 2;
   }
@@ -106,7 +114,8 @@ public record MoveSnapshot(
       }
     }
     if (lacksProducerIds()) {
-      return Optional.of("The source is about to reach the target's producer IDs.");
+      return Optional.of(
+          "The source's producer IDs are about to overlap with those that the target hands out.");
     }
     if (mirror
         .filter(it -> it.upToDate() && it.topics().equals(source.topology().topics().keySet()))

@@ -43,33 +43,36 @@ public final class MoveSnapshotReader {
     this.scope = scope;
   }
 
-  /** Returns the map that the source is served with, if any. */
+  /** Returns the map of the earlier move that brought the clients to the source, if any. */
   public Optional<CommittedMap> previousMap() throws IOException, InterruptedException {
     if (previous.isEmpty() && !scope.previousMap().isEmpty()) {
       var instance = endpoints.instances().getFirst();
       previous = instance.readMap().filter(it -> it.clientMap().id().equals(scope.previousMap()));
       if (previous.isEmpty()) {
         throw new IOException(
-            "Instance %s does not serve its configured map, %s. If it has moved, run 'sluice switchover finish' with that move's source and target. Otherwise see 'sluice status'."
+            "Instance %s does not serve its configured map, %s. If the virtual cluster has moved, run 'sluice switchover finish' with that move's source and target. Otherwise see 'sluice status'."
                 .formatted(instance.name(), scope.previousMap()));
       }
     }
     return previous;
   }
 
-  /** Like {@link #read}, but may return what has just been read. Not for a verdict. */
+  /**
+   * Like {@link #read}, but may return a snapshot up to two seconds old. Do not use it for a
+   * verdict.
+   */
   MoveSnapshot readRecent() throws IOException, InterruptedException {
     return latest.isPresent() && System.nanoTime() - latestNanos < FRESH.toNanos()
         ? latest.get()
         : read();
   }
 
-  /** Call before changing anything. */
+  /** Discards the cached snapshot. Call this method before changing a cluster or the mirror. */
   public void forget() {
     latest = Optional.empty();
   }
 
-  /** Fails if an attempt is committed or unfinished. */
+  /** Reads a new snapshot. Fails if an attempt is committed or unfinished. */
   public MoveSnapshot read() throws IOException, InterruptedException {
     var prefix = scope.prefix();
     var control = ControlTopic.controlLog(endpoints.target(), scope).read();
@@ -116,7 +119,8 @@ public final class MoveSnapshotReader {
       changed.removeAll(endpoints.target().findFenced(changed));
       changed.addAll(TopicInventory.findGrown(targetLog, logs));
     }
-    // Looking for a transaction coordinator would create its topic.
+    // Looking for a transaction coordinator would create __transaction_state, so skip the lookup if
+    // the source is known not to have that topic.
     var transactions =
         sizes.isEmpty() || stored.orElseThrow().contains(Topic.TRANSACTION_STATE_TOPIC_NAME)
             ? ClusterFacts.readTransactions(endpoints.source(), prefix)
@@ -164,7 +168,10 @@ public final class MoveSnapshotReader {
     return snapshot;
   }
 
-  /** Validates a change of a switchover, which also opens the connections that it needs. */
+  /**
+   * Sends a change of topic settings with {@code validateOnly}, to find a missing permission before
+   * the pause. The request also opens the connections that the real change needs.
+   */
   private static void rehearse(
       KafkaCluster cluster, Topology topics, String key, String value, List<String> obstacles)
       throws InterruptedException {

@@ -22,7 +22,7 @@ import org.apache.kafka.common.resource.ResourceType;
 /** Finds what the operator should know about a move, although it does not prevent it. No I/O. */
 final class MoveWarnings {
 
-  /** Starts the names of the topics that the guide gives to the mirror's worker. */
+  /** The prefix of the Connect worker's internal topics in {@code docs/proxy/switchover.md}. */
   private static final String WORKER_TOPIC_PREFIX = "__mirror_";
 
   private MoveWarnings() {}
@@ -48,7 +48,7 @@ final class MoveWarnings {
         .forEach(
             topic ->
                 warnings.add(
-                    "Topic %s has records without a timestamp, which get the time of their copy."
+                    "Topic %s has records without a timestamp, which get the time at which the mirror copied them."
                         .formatted(topic)));
     shifts.forEach(
         (topic, shift) ->
@@ -81,7 +81,7 @@ final class MoveWarnings {
             });
     if (!running.isEmpty()) {
       warnings.add(
-          "These groups process their uncommitted records again after the move, as after a crash: %s. If that matters to one, stop it for the move."
+          "These groups process their uncommitted records again after the move, as after a crash: %s. If that matters to a group, stop its consumers for the move."
               .formatted(String.join(", ", running)));
     }
   }
@@ -97,7 +97,7 @@ final class MoveWarnings {
     var extra = new TreeSet<>(topics.extraTopics());
     if (!topics.leftovers().isEmpty()) {
       warnings.add(
-          "The target still has %d fenced topics that these clients have left in an earlier move. 'run' asks before it deletes them. It copies the current ones, unless they are excluded."
+          "The target still has %d fenced topics that these clients have left in an earlier move. 'run' asks before it deletes them. It then copies the source's current topics, unless they are excluded."
               .formatted(topics.leftovers().size()));
     }
     for (var topic : topics.source().topics().keySet()) {
@@ -134,7 +134,7 @@ final class MoveWarnings {
                         .anyMatch(id.getKey()::startsWith));
     if (!ids.isEmpty()) {
       warnings.add(
-          "These transactional IDs have not written to a topic that moves lately: %s. If the producer of one is still running, it fails after the move and must be restarted."
+          "These transactional IDs have not written to a topic that moves lately: %s. A producer that is still running with such an ID fails after the move and must be restarted."
               .formatted(String.join(", ", ids.keySet())));
     }
   }
@@ -160,7 +160,7 @@ final class MoveWarnings {
                   .ifPresent(
                       limit ->
                           warnings.add(
-                              "Topic %s gets retention.bytes=%d instead of %d, because %s. You can lower it again once the groups have read the copied records, or new records have replaced them."
+                              "Topic %s gets retention.bytes=%d instead of %d, because %s. You can lower the limit again once the groups have read the copied records, or new records have replaced them."
                                   .formatted(
                                       topic,
                                       limit,
@@ -197,7 +197,7 @@ final class MoveWarnings {
                       .orElse(List.of());
               for (var key : keys) {
                 warnings.add(
-                    "Topic %s has %s=%s on the source, but will have another value on the target. To keep it, set it there after the move."
+                    "Topic %s has %s=%s on the source, but will have another value on the target. To keep the source's value, set it on the target after the move."
                         .formatted(topic, key, settings.get(key)));
               }
             });
@@ -212,7 +212,7 @@ final class MoveWarnings {
             .collect(Collectors.toCollection(TreeSet::new));
     if (writers.size() > 1 || writers.contains("User:*")) {
       warnings.add(
-          "%s may write to topic %s on the target, and so move the clients. Only this command's principal needs that."
+          "%s may write to topic %s on the target, and so move the clients. Only this command's principal needs Write on that topic."
               .formatted(String.join(", ", writers), controlTopic));
     }
   }

@@ -39,7 +39,10 @@ import org.apache.kafka.common.Uuid;
  */
 public final class Preflight {
 
-  /** The epoch shift is a multiple of this, so that it outlasts many leader elections. */
+  /**
+   * The map adds a multiple of this number to the target's leader epochs. Rounding up keeps the
+   * shift above the source's epochs, even after many more leader elections.
+   */
   private static final int EPOCH_ROOM = 10_000;
 
   private final MoveEndpoints endpoints;
@@ -76,8 +79,8 @@ public final class Preflight {
   }
 
   /**
-   * Checks whether the virtual cluster can move now. A later call compares only what has arrived
-   * since. The comparison can take hours, so everything else is observed after it.
+   * Checks whether the virtual cluster can move now. A later call compares only the records that
+   * have arrived since. The comparison can take hours, so all other facts are read after it.
    *
    * @param scanning whether to look for gaps in the partitions that cannot be compared yet
    */
@@ -158,7 +161,10 @@ public final class Preflight {
     added.forEach(it -> compared.put(it.topic(), idsOf(it.topic(), snapshot)));
   }
 
-  /** Returns whether a compared topic has been deleted or replaced on either cluster. */
+  /**
+   * Forgets the compared topics that were deleted or recreated on either cluster, and returns
+   * whether there were any.
+   */
   private boolean forgetReplaced(MoveSnapshot snapshot) {
     boolean replaced =
         compared
@@ -225,8 +231,9 @@ public final class Preflight {
   }
 
   /**
-   * Returns this move's own map, for the logs as far as they have been compared, once the target is
-   * trimmed.
+   * Returns the map from the source to the target, without earlier moves. The map describes the
+   * logs as far as they have been compared, and assumes that the target's records before {@link
+   * Bounds#first} will be deleted.
    *
    * @param snapshot see {@link Result#ready}
    */
@@ -256,7 +263,7 @@ public final class Preflight {
         source.clusterId(), target.clusterId(), snapshot.scope().prefix(), shift, topics);
   }
 
-  /** Returns what an attempt publishes. */
+  /** Returns the plan that an attempt writes to the control log when it starts. */
   public SwitchoverPlan plan(MoveSnapshot snapshot, SwitchoverMap measured)
       throws IOException, InterruptedException {
     var fenced = new TreeMap<String, SwitchoverPlan.FencedTopic>();

@@ -11,16 +11,17 @@ import java.util.Optional;
 /**
  * What the control log records about the target's topics.
  *
- * @param copies by name
+ * @param copies the copies, by topic name
  */
 public record Preparation(String sourceClusterId, Map<String, Copy> copies) {
 
   /**
    * A topic that the mirror writes to.
    *
-   * @param partitions those that the mirror was started with
-   * @param created whether a command has created it. Another may have other users.
-   * @param ownSettings the values that the settings for copying have replaced
+   * @param partitions the number of partitions that the mirror was started with
+   * @param created whether this move created the topic. A topic that existed before may have other
+   *     users.
+   * @param ownSettings the topic's values that {@link TopicSettings#COPYING} has replaced
    */
   public record Copy(
       String sourceId,
@@ -29,7 +30,10 @@ public record Preparation(String sourceClusterId, Map<String, Copy> copies) {
       boolean created,
       TopicSettings ownSettings) {}
 
-  /** Returns the latest one, which may have no copies, and fails if it is for another source. */
+  /**
+   * Returns the latest preparation in the control log, or an empty preparation if the move is not
+   * prepared. Fails if the move was prepared for another source.
+   */
   public static Preparation of(ControlLog log, String sourceClusterId) throws IOException {
     if (!log.isPrepared()) {
       return new Preparation(sourceClusterId, Map.of());
@@ -37,13 +41,13 @@ public record Preparation(String sourceClusterId, Map<String, Copy> copies) {
     var found = RecordJson.parse(log.preparation(), Preparation.class);
     if (!found.sourceClusterId.equals(sourceClusterId)) {
       throw new IOException(
-          "The target was prepared for the topics of Kafka cluster %s, but the source is %s. Correct source.bootstrapServers or target.bootstrapServers, or end that move with its 'sluice switchover cancel'."
+          "The target was prepared for the topics of Kafka cluster %s, but the source is %s. Correct source.bootstrapServers or target.bootstrapServers, or end the other move by running 'sluice switchover cancel' with its configuration file."
               .formatted(found.sourceClusterId, sourceClusterId));
     }
     return found;
   }
 
-  /** Returns the entry of a target's topic, unless that has been replaced. */
+  /** Returns a topic's copy, or empty if it has none or the target's topic has another ID now. */
   public Optional<Copy> find(String topic, Topology target) {
     return Optional.ofNullable(copies.get(topic)).filter(copy -> target.has(topic, copy.targetId));
   }

@@ -40,7 +40,7 @@ import org.slf4j.helpers.MessageFormatter;
  */
 public final class Refusals {
 
-  /** MirrorMaker renames these, or skips them as internal. */
+  /** Matches the topics that MirrorMaker renames, or skips as internal. */
   private static final Pattern UNCOPYABLE =
       Pattern.compile("\\..*|.*heartbeats|mm2.*\\.internal|.*\\.checkpoints\\.internal");
 
@@ -63,11 +63,13 @@ public final class Refusals {
     refusals.checkTopics(snapshot);
     refusals.refuseIf(
         snapshot.mirror().filter(mirror -> !mirror.id().equals(snapshot.mirrorId())).isPresent(),
-        "The connector in mirror.connector is not this switchover's mirror. Choose another name, or delete it if its own move has ended.");
+        "The connector in mirror.connector is not this switchover's mirror. Choose another name, or delete the connector if the move that it belongs to has ended.");
     return List.copyOf(refusals.found);
   }
 
-  /** Checks what else must hold when the clients move, except for the records. */
+  /**
+   * Checks the additional conditions for moving the clients. {@link #ofLogs} checks the records.
+   */
   public static List<String> ofMove(MoveSnapshot snapshot, MoveOptions options) {
     var refusals = new Refusals();
     snapshot.mirror().flatMap(ConnectMirror.Status::failure).ifPresent(refusals.found::add);
@@ -75,7 +77,7 @@ public final class Refusals {
     refusals.checkProducers(snapshot, options);
     refusals.refuseIf(
         snapshot.hiddenTopics().isEmpty(),
-        "The source offers neither DescribeLogDirs nor ListConfigResources, so a topic that is hidden from the command's principal would stay behind unnoticed. Grant it Describe and DescribeConfigs on Cluster. ListConfigResources needs Kafka 4.1.");
+        "The source offers neither DescribeLogDirs nor ListConfigResources, so a topic that is hidden from the command's principal would stay behind unnoticed. Grant the principal Describe and DescribeConfigs on Cluster. ListConfigResources needs Kafka 4.1.");
     refusals.checkApis(snapshot);
     refusals.found.addAll(ofGroups(snapshot.source().groups(), snapshot.target().groups()));
     return List.copyOf(refusals.found);
@@ -96,13 +98,13 @@ public final class Refusals {
         : List.of();
   }
 
-  /** Checks that no topic is fenced, when neither log has an attempt that would explain it. */
+  /** Checks that no topic is fenced. Call it only if neither log has an unfinished attempt. */
   public static List<String> ofFence(Map<String, TopicSettings> source) {
     return source.entrySet().stream()
         .filter(topic -> topic.getValue().isFenced())
         .map(
             topic ->
-                "Topic %s is fenced on the source by max.message.bytes=%s, and no log of this switchover explains that. If its clients have moved to another cluster, it must stay so."
+                "Topic %s is fenced on the source by max.message.bytes=%s, and no log of this switchover explains that. If its clients have moved to another cluster, the topic must stay fenced."
                     .formatted(topic.getKey(), topic.getValue().get(TopicSettings.MAX_BYTES)))
         .toList();
   }
@@ -111,7 +113,10 @@ public final class Refusals {
     return ENDED.contains(state);
   }
 
-  /** Returns whether a transactional ID has been used, but no topic that moves remembers it. */
+  /**
+   * Returns whether a transactional ID has completed its last transaction, and no partition that
+   * moves has state for its producer.
+   */
   static boolean hasNoRecords(TransactionDescription transaction, MoveSnapshot snapshot) {
     return hasEnded(transaction.state())
         && transaction.state() != TransactionState.EMPTY
@@ -160,7 +165,7 @@ public final class Refusals {
       refuseIf(
           !instance.identity().prefix().equals(prefix)
               || !instance.identity().map().equals(snapshot.scope().previousMap()),
-          "Instance {} has another topic prefix or map than the first. Give all instances the same configuration.",
+          "Instance {} has another topic prefix or map than the first instance. Give all instances the same configuration.",
           name);
       instance
           .clusterId()
@@ -178,7 +183,7 @@ public final class Refusals {
               (neighbor, other) ->
                   refuseIf(
                       other.startsWith(prefix) || prefix.startsWith(other),
-                      "Virtual cluster {} on instance {} uses the same topics, and would stay on the fenced source. Drain it for good, or give the two separate TopicPrefix filters.",
+                      "Virtual cluster {} on instance {} uses the same topics, and would stay on the fenced source. Drain it for good, or give the two virtual clusters TopicPrefix filters that do not overlap.",
                       neighbor,
                       name));
       if (status.isEmpty()) {
@@ -193,7 +198,7 @@ public final class Refusals {
       } else {
         refuseIf(
             !targetId.equals(status.get().targetClusterId()),
-            "Instance {} has another Kafka cluster in switchover.to than the target, {}. Correct one of them.",
+            "Instance {} has another Kafka cluster in switchover.to than the target, {}. Correct switchover.to or target.bootstrapServers.",
             name,
             targetId);
       }
@@ -204,7 +209,7 @@ public final class Refusals {
     var prefix = snapshot.scope().prefix();
     refuseIf(
         snapshot.sourceLog().isReceiving(),
-        "The source is the target of a switchover that has not ended. Complete that with its 'run'.");
+        "The source is the target of a switchover that has not ended. Complete that switchover first, by running 'sluice switchover run' with its configuration file.");
     snapshot
         .targetLogs()
         .forEach(
@@ -217,7 +222,7 @@ public final class Refusals {
                           || !(log.isUnfinished() || log.state() == FenceLog.State.RETURNING);
               refuseIf(
                   !usable,
-                  "The target's topics with the prefix '{}' belong to another switchover, of virtual cluster {}, according to its topic {}. Check target.bootstrapServers, or end that move with its 'sluice switchover cancel'.",
+                  "The target's topics with the prefix '{}' belong to another switchover, of virtual cluster {}, according to its topic {}. Check target.bootstrapServers, or end the other move by running 'sluice switchover cancel' with its configuration file.",
                   other,
                   String.join(" or ", log.virtualClusters()),
                   FenceLog.TOPIC);
@@ -231,7 +236,7 @@ public final class Refusals {
     }
     for (var topic : snapshot.changedLeftovers()) {
       refuse(
-          "Topic {} was left on the target by an earlier move, but has been unfenced since, so it may have records that are nowhere else. Save those, and delete it there yourself.",
+          "Topic {} was left on the target by an earlier move, but has been unfenced since, so it may have records that are nowhere else. Save those records, and delete the topic on the target yourself.",
           topic);
     }
   }
@@ -262,10 +267,10 @@ public final class Refusals {
     for (var topic : snapshot.topics().staleCopies().keySet()) {
       refuseIf(
           !requireNonNull(copies.get(topic)).created(),
-          "Topic {} was deleted or excluded, but the target still has what the mirror has copied. The switchover has not created that topic, so delete it there yourself if nothing else uses it.",
+          "Topic {} was deleted or excluded, but the target still has what the mirror has copied. The switchover has not created that topic, so delete it on the target yourself if nothing else uses it.",
           topic);
     }
-    // A whole cluster's target can have topics of its own.
+    // When a whole cluster moves, the target may have unrelated topics.
     for (var topic : snapshot.topics().extraTopics()) {
       refuseIf(
           copies.containsKey(topic) || (!scope.prefix().isEmpty() && scope.moves(topic)),
@@ -277,12 +282,12 @@ public final class Refusals {
           UNCOPYABLE.matcher(topic).matches(),
           "Topic {} cannot move, because MirrorMaker renames or skips topics with such a name. Add it to excludedTopics.",
           topic);
-      // A topic with the settings for copying was prepared before its control log was deleted.
+      // An unrecorded topic with TopicSettings.COPYING is a copy whose control log was deleted.
       refuseIf(
           !copies.containsKey(topic)
               && !snapshot.isUnusedOnTarget(topic)
               && !snapshot.target().settingsOf(topic).isCopying(),
-          "Topic {} had records on the target before this switchover, so it is not its copy. Find out what uses it there, such as a Connect worker or an earlier mirror, and give that another topic. With excludedTopics, clients would get the target's records instead of the source's.",
+          "Topic {} had records on the target before this switchover, so it is not a copy of the source's topic. Find out what uses it there, such as a Connect worker or an earlier mirror, and give that application another topic. With excludedTopics, clients would get the target's records instead of the source's.",
           topic);
       int copied = snapshot.target().topology().partitionCount(topic);
       refuseIf(
@@ -301,7 +306,7 @@ public final class Refusals {
       boolean onSource = source.unavailable().contains(partition);
       refuseIf(
           onSource || target.unavailable().contains(partition),
-          "Partition {} is offline, under-replicated or being reassigned on the {}. Wait until that has ended.",
+          "Partition {} is offline, under-replicated or being reassigned on the {}. Wait until all its replicas are in sync and no reassignment is running.",
           partition,
           onSource ? "source" : "target");
     }
@@ -323,12 +328,12 @@ public final class Refusals {
             (id, transaction) -> {
               refuseIf(
                   !hasEnded(transaction.state()),
-                  "Transactional ID {} has an open transaction. Let its application complete it, and then stop that.",
+                  "Transactional ID {} has an open transaction. Let its application complete the transaction, and then stop the application.",
                   id);
               refuseIf(
                   options.stoppedTransactionalIds().stream().noneMatch(id::startsWith)
                       && !hasNoRecords(transaction, snapshot),
-                  "Transactional ID {} would fail after the move if its producer is running. Stop it for the move, and add the ID or a prefix of it to stoppedTransactionalIds.",
+                  "Transactional ID {} would fail after the move if its producer is running. Stop the producer for the move, and add the ID or a prefix of it to stoppedTransactionalIds.",
                   id);
               refuseIf(
                   snapshot.openOnTarget().contains(id),
@@ -343,7 +348,7 @@ public final class Refusals {
     return entries <= ProducerTable.MAX_ENTRIES
         ? List.of()
         : List.of(
-            "The source's partitions remember %,d producers, and the retries of only %,d can be recognized. Lower its producer.id.expiration.ms, but not below the producers' delivery.timeout.ms."
+            "The source's partitions remember %,d producers, and the retries of only %,d can be recognized. Lower producer.id.expiration.ms on the source, but not below the producers' delivery.timeout.ms."
                 .formatted(entries, ProducerTable.MAX_ENTRIES));
   }
 
@@ -354,8 +359,8 @@ public final class Refusals {
         boolean sasl =
             use.apiKey() == ApiKeys.SASL_HANDSHAKE.id
                 || use.apiKey() == ApiKeys.SASL_AUTHENTICATE.id;
-        // Every broker answers ApiVersions, whatever its version. With logins, the proxy answers
-        // SASL.
+        // Every broker answers any version of ApiVersions. With logins, the proxy answers the SASL
+        // requests itself.
         if (use.apiKey() != ApiKeys.API_VERSIONS.id && !(sasl && instance.mapsLogins())) {
           Optional<ApiKeys> api =
               ApiKeys.hasId(use.apiKey())
@@ -367,7 +372,7 @@ public final class Refusals {
               !translated
                   || !brokers.stream()
                       .allMatch(broker -> supports(broker, api.orElseThrow(), use.version())),
-              "Client {} has used version {} of {}, which the {}. Stop or change the client, and then restart instance {} so that it forgets this.",
+              "Client {} has used version {} of {}, which the {}. Stop or change the client, and then restart instance {} so that it forgets the client's requests.",
               use.clientId(),
               use.version(),
               api.map(key -> key.name).orElse("API " + use.apiKey()),
@@ -396,14 +401,14 @@ public final class Refusals {
     return range != null && version >= range.minVersion() && version <= range.maxVersion();
   }
 
-  /** Checks the groups, which is repeated during the pause. */
+  /** Checks that the groups' offsets can be copied. The check is repeated during the pause. */
   static List<String> ofGroups(Map<String, Group> source, Map<String, Group> target) {
     var refusals = new Refusals();
     source.forEach(
         (name, group) -> {
           refusals.refuseIf(
               group.type() == GroupType.SHARE || group.type() == GroupType.STREAMS,
-              "Group {} is a {} group, whose state cannot be copied. Stop its members and delete it.",
+              "Group {} is a {} group, whose state cannot be copied. Stop its members and delete the group.",
               name,
               group.type());
           var copy = target.get(name);
@@ -417,7 +422,7 @@ public final class Refusals {
               .ifPresent(
                   partition ->
                       refusals.refuse(
-                          "Group {} has no committed offset for its partition {}, so it would reset and could skip records. Let it commit there, or say where it resumes: once the topic is copied, set its offset on the target with 'kafka-consumer-groups.sh --reset-offsets'.",
+                          "Group {} has no committed offset for its partition {}, so it would reset and could skip records. Let the group commit on that partition, or choose where it resumes: once the topic is copied, set its offset on the target with 'kafka-consumer-groups.sh --reset-offsets'.",
                           name,
                           partition));
         });
@@ -426,7 +431,7 @@ public final class Refusals {
           var group = source.get(name);
           refusals.refuseIf(
               copy.active() && group != null,
-              "Group {} has members on the target, which the move would merge with the source's. Stop them, or give them another group.id. Those that a move has taken away expire with their session timeout.",
+              "Group {} has members on the target, which the move would merge with the source's. Stop them, or give them another group.id. Members that an earlier move has disconnected expire after their session timeout.",
               name);
           if (!copy.active()) {
             copy.offsets().keySet().stream()
@@ -438,7 +443,7 @@ public final class Refusals {
                 .ifPresent(
                     partition ->
                         refusals.refuse(
-                            "Group {} has an offset for {} only on the target, where a consumer would start from it. Delete it with 'kafka-consumer-groups.sh --delete-offsets'.",
+                            "Group {} has an offset for {} only on the target, where a consumer would start from it. Delete the offset with 'kafka-consumer-groups.sh --delete-offsets'.",
                             name,
                             partition));
           }
@@ -446,7 +451,9 @@ public final class Refusals {
     return List.copyOf(refusals.found);
   }
 
-  /** Checks the comparison, which continues during the pause. */
+  /**
+   * Checks that the copies are complete, and have no unaccepted gaps. Repeated during the pause.
+   */
   public static List<String> ofLogs(
       Map<TopicPartition, LogCursor> logs, TopicPatterns acceptedGaps) {
     var refusals = new Refusals();
@@ -496,7 +503,7 @@ public final class Refusals {
     return List.copyOf(refusals.found);
   }
 
-  /** Checks that the map describes the topics that move, which is repeated behind the fence. */
+  /** Checks, once the source is fenced, that the map still describes the topics that move. */
   public static List<String> ofTopology(Topology source, Topology target, SwitchoverMap map) {
     var refusals = new Refusals();
     Stream.concat(source.topics().keySet().stream(), map.topics().keySet().stream())
@@ -507,7 +514,7 @@ public final class Refusals {
                   mapped == null
                       || !matches(source.topics().get(name), mapped.sourceId(), mapped)
                       || !matches(target.topics().get(name), mapped.targetId(), mapped),
-                  "Topic {} was created, deleted or given more partitions meanwhile.",
+                  "Topic {} was created, deleted or given more partitions during the attempt.",
                   name);
             });
     refusals.refuseIf(

@@ -13,7 +13,10 @@ final class RetentionLimits {
 
   private RetentionLimits() {}
 
-  /** Returns the limit that a copy needs instead of the source's, where -1 is no limit. */
+  /**
+   * Returns the {@code retention.bytes} that a copy needs, where -1 is no limit. Returns empty if
+   * the source's value is enough.
+   */
   static OptionalLong findRaised(MoveSnapshot snapshot, String topic) {
     var limit = snapshot.source().settingsOf(topic).retentionBytes();
     if (limit.isEmpty()) {

@@ -48,7 +48,7 @@ final class SettingsComparison {
     return differences;
   }
 
-  /** Returns what could not be compared. */
+  /** Returns a warning for each kind of setting that could not be compared. */
   List<String> warnings() {
     return warnings;
   }
@@ -89,7 +89,7 @@ final class SettingsComparison {
                   .formatted(
                       target.deniesByDefault() ? "source" : "target",
                       ClusterSettings.ALLOW_EVERYONE),
-              "Compare the brokers' files yourself. Sluice can rule the setting out only if no broker has it, all have super.users, and the command's principal has DescribeConfigs on Cluster. Arrange that"));
+              "Compare the brokers' configuration files yourself. Sluice can rule the setting out only if no broker has it, all have super.users, and the command's principal has DescribeConfigs on Cluster. Meet these conditions on both clusters"));
     }
   }
 

@@ -19,7 +19,7 @@ import org.apache.kafka.common.Uuid;
 /**
  * Sorts the topics of both clusters by what a move does with them. No I/O.
  *
- * @param source all of the source's topics, and so is {@code target}
+ * @param source all of the source's topics. Likewise, {@code target} has all of the target's.
  * @param leftovers the target's topics that an earlier move of these clients has fenced
  */
 public record TopicInventory(
@@ -30,9 +30,9 @@ public record TopicInventory(
     SortedMap<String, Uuid> leftovers) {
 
   /**
-   * Returns the topics that the target's fence log names, if the clients have left them with that
-   * attempt. A name alone could be that of another deployment, or of an attempt that was never
-   * committed.
+   * Returns the fenced topics that the target's fence log names, but only if the clients' map
+   * includes the move that fenced them. Otherwise the topics could belong to another deployment, or
+   * to an attempt that was never committed, and must not be deleted.
    *
    * @param served the map that the clients have on the source
    */
@@ -45,7 +45,7 @@ public record TopicInventory(
     return found;
   }
 
-  /** Returns the topics that the last claimed attempt has fenced, as far as they still exist. */
+  /** Returns the topics that the last claimed attempt has fenced and that still exist. */
   static SortedMap<String, Uuid> findFenced(FenceLog log, Topology target) {
     var found = new TreeMap<String, Uuid>();
     if (log.state() == FenceLog.State.CLAIMED || log.state() == FenceLog.State.RETURNING) {
@@ -96,12 +96,16 @@ public record TopicInventory(
     return stale;
   }
 
-  /** Returns the target's topics that stay, and have the name of one that moves. */
+  /**
+   * Returns the target's topics that are named like a topic that moves, and will not be deleted.
+   */
   Topology copies() {
     return remaining().only(this::moves);
   }
 
-  /** Returns the target's other topics that stay, and that clients could see. */
+  /**
+   * Returns the target's topics that clients could see, are not copies, and will not be deleted.
+   */
   Set<String> extraTopics() {
     return remaining().only(name -> !moves(name)).topics().keySet();
   }

@@ -8,7 +8,7 @@ import java.util.Optional;
  * The result of the checks.
  *
  * @param warnings what the operator should know about the move
- * @param logins what each of the target's logins may do
+ * @param logins a line for each login that says how many of the needed permissions it has
  * @param summary absent if the clusters could not be observed
  */
 public record Verdict(
@@ -17,9 +17,10 @@ public record Verdict(
   /**
    * What would move.
    *
-   * @param bytes those of one replica on the source, or -1 if it does not report them
-   * @param uncomparedPartitions those that the mirror is not copying yet
-   * @param surplusOffsets those at the start of the copies that the source has deleted
+   * @param bytes the size of one replica of all partitions on the source, or -1 if it is unknown
+   * @param uncomparedPartitions the number of partitions that the mirror is not copying yet
+   * @param surplusOffsets the number of offsets at the start of the copies whose records the source
+   *     has deleted
    */
   public record Summary(
       String sourceClusterId,

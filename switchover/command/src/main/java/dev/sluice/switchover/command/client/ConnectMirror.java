@@ -35,7 +35,9 @@ public final class ConnectMirror {
 
   private static final String TOPICS_KEY = "topics";
 
-  /** An empty list would be the default, which matches everything. */
+  /**
+   * Matches no topic. With an empty list, MirrorMaker would use its default and copy all topics.
+   */
   private static final String NO_TOPIC = "/none";
 
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
@@ -57,20 +59,20 @@ public final class ConnectMirror {
   private final Map<String, String> settings;
 
   /**
-   * An existing connector.
+   * The state of an existing connector.
    *
-   * @param id see {@link MoveScope#mirrorId}; empty if it is not a switchover's
+   * @param id see {@link MoveScope#mirrorId}; empty if the connector belongs to no switchover
    * @param upToDate whether it has the settings that the command would give it
    * @param running whether it has tasks, and all are running
-   * @param failure why it or a task has failed
+   * @param failure why the connector or one of its tasks has failed
    */
   public record Status(
       String id, Set<String> topics, boolean upToDate, boolean running, Optional<String> failure) {}
 
   /**
-   * Sends the URL's user and password, if any, with basic authentication.
+   * Creates a client, which sends the URL's user and password, if any, with basic authentication.
    *
-   * @param settings those that the connector must have. The operator may change any other.
+   * @param settings the settings that the connector must have. The operator may change all others.
    */
   public ConnectMirror(URI url, String connector, Map<String, String> settings) {
     var base = url.toString().replaceFirst("//[^/]*@", "//").replaceFirst("/$", "");
@@ -110,7 +112,7 @@ public final class ConnectMirror {
     return config;
   }
 
-  /** Creates or changes the connector. One that is stopped stays so. */
+  /** Creates or changes the connector. A stopped connector stays stopped. */
   public void configure(String id, Set<String> topics) throws IOException, InterruptedException {
     var config = readConfig();
     config.putAll(settings);
@@ -139,7 +141,10 @@ public final class ConnectMirror {
     }
   }
 
-  /** Unlike a paused connector, a stopped one has closed its producers and stored its offsets. */
+  /**
+   * Stops the connector, and waits for its tasks to end. Unlike a paused connector, a stopped
+   * connector has closed its producers and stored its offsets.
+   */
   public void stop() throws IOException, InterruptedException {
     send("PUT", "/stop", "");
     await(
@@ -194,12 +199,15 @@ public final class ConnectMirror {
         .filter(part -> stateOf(part).equals("FAILED"))
         .map(
             part ->
-                "The mirror has failed with %s. See %s/status. Once that is fixed, 'run' restarts it."
+                "The mirror has failed with %s. See %s/status. Once the cause is fixed, 'run' restarts the mirror."
                     .formatted(rootCause(part.path("trace").asText()), connectorUrl))
         .findFirst();
   }
 
-  /** Only the message of a protocol error is shown, because any other may quote a password. */
+  /**
+   * Returns the root cause of a stack trace. Only a Kafka protocol error keeps its message, because
+   * the message of any other exception may quote a password.
+   */
   public static String rootCause(String trace) {
     var causes = trace.split("(?m)^Caused by: ", -1);
     var line = causes[causes.length - 1].lines().findFirst().orElse("an unknown error");
@@ -234,7 +242,7 @@ public final class ConnectMirror {
   private static void requireSuccess(HttpResponse<String> response) throws IOException {
     if (response.statusCode() / 100 != 2) {
       throw new IOException(
-          "Cannot control the mirror: %s %s has returned status %d. See the worker's log. It must be version 3.6 or later, and able to read the clusters' propertiesFile through a FileConfigProvider named file."
+          "Cannot control the mirror: %s %s has returned status %d. See the worker's log. The worker must be version 3.6 or later, and able to read the clusters' propertiesFile through a FileConfigProvider named file."
               .formatted(response.request().method(), response.uri(), response.statusCode()));
     }
   }
@@ -258,7 +266,7 @@ public final class ConnectMirror {
                 .formatted(method, connectorUrl, path, e),
             e);
       }
-      // The workers are rebalancing.
+      // Connect returns 409 while its workers rebalance, so that status is retried.
       if (response.statusCode() != CONFLICT || conflicts == MAX_CONFLICTS) {
         return response;
       }

@@ -39,8 +39,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and appends to one of the two logs of a switchover, in partition 0 of its topic. An append
- * fails if the topic has been replaced since the last {@link #read}. Not thread-safe.
+ * Reads and appends to the control log or a fence log, in partition 0 of its topic. An append fails
+ * if the topic has been recreated since the last {@link #read}. Not thread-safe.
  *
  * @param <T> the state that the records result in
  */
@@ -53,11 +53,10 @@ public final class ControlTopic<T> {
   private static final int REPLICAS = 3;
   private static final int TIMEOUT_MS = 5_000;
 
-  /**
-   * The last version of Fetch that names topics, and a version of Produce that every broker has.
-   */
+  /** The last version of Fetch that identifies topics by name instead of by ID. */
   private static final short FETCH_VERSION = 12;
 
+  /** A version of Produce that every supported broker has. */
   private static final short PRODUCE_VERSION = 7;
 
   private final KafkaCluster cluster;
@@ -95,7 +94,7 @@ public final class ControlTopic<T> {
         Optional.empty(),
         ControlLog::empty,
         ControlLog::apply,
-        "Only if 'sluice switchover abort' says that the source accepts writes, delete that topic.");
+        "Run 'sluice switchover abort', and delete that topic only if the command says that the source accepts writes.");
   }
 
   public static ControlTopic<FenceLog> fenceLog(KafkaCluster cluster, String prefix) {
@@ -141,8 +140,8 @@ public final class ControlTopic<T> {
   }
 
   /**
-   * Appends a record, and returns the state that it has led to, or a later one. After an exception,
-   * the record may have been appended, also more than once.
+   * Appends a record, and returns the log's state, which includes that record and possibly later
+   * records. After an exception, the record may have been appended, even more than once.
    */
   public T append(ControlRecord record) throws IOException, InterruptedException {
     var batch =
@@ -198,7 +197,7 @@ public final class ControlTopic<T> {
         .orElseThrow(() -> new LeaderNotAvailableException("it has no leader"));
   }
 
-  /** Reads up to the high watermark, and at least up to an offset. */
+  /** Reads up to the high watermark, and at least up to {@code minEnd}. */
   private boolean fetch(Topology.Topic topic, long minEnd) throws InterruptedException {
     while (!truncated) {
       var position =
@@ -245,7 +244,10 @@ public final class ControlTopic<T> {
     }
   }
 
-  /** Creates the topic, or corrects the settings of one that a broker has created, and reads it. */
+  /**
+   * Creates the topic and reads it. If the topic exists, such as after a broker has created it
+   * automatically, corrects its settings.
+   */
   public T create() throws IOException, InterruptedException {
     int replicas = Math.min(REPLICAS, cluster.topology().brokers().size());
     var settings =

@@ -66,27 +66,25 @@ import org.apache.kafka.common.requests.MetadataResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The source or the target. Requests are retried for 15 seconds, and every {@code IOException} has
- * a message for the operator. Thread-safe.
+ * A client of the source or the target. Requests are retried for 15 seconds, and every {@code
+ * IOException} has a message for the operator. Thread-safe.
  */
 public final class KafkaCluster implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
   private static final Duration BACKOFF = Duration.ofMillis(10);
 
-  /** A controller limits the metadata records of one request. */
+  /** Keeps a request below the controller's limit on the metadata records of one operation. */
   private static final int TOPICS_PER_ALTER = 500;
 
   private final String role;
   private final Admin admin;
   private final BrokerConnections connections;
 
-  /** Empty after a failure, which may be due to a change of leaders or brokers. */
+  /** The last topology. A failed request clears it, because leaders or brokers may have changed. */
   private volatile Optional<Topology> cached = Optional.empty();
 
-  /**
-   * A call to Kafka. It may throw a {@code KafkaException}, and is repeated if that is retriable.
-   */
+  /** A call to Kafka. It is repeated if it throws a {@code RetriableException}. */
   public interface Operation<T> {
     T run(Admin admin) throws ExecutionException, InterruptedException;
   }
@@ -114,8 +112,8 @@ public final class KafkaCluster implements AutoCloseable {
   /**
    * Runs an operation.
    *
-   * @param action follows "Cannot" in a message
-   * @param acl what the principal needs for it
+   * @param action the words that follow "Cannot" in an error message
+   * @param acl the permission that an error message asks for if the operation is not authorized
    */
   public <T> T call(String action, String acl, Operation<T> operation)
       throws IOException, InterruptedException {
@@ -149,7 +147,7 @@ public final class KafkaCluster implements AutoCloseable {
     }
   }
 
-  /** Waits for a result, and returns false if it is the expected error. */
+  /** Waits for a future, and returns false if it fails with the expected exception. */
   public static boolean succeeds(KafkaFuture<?> future, Class<? extends KafkaException> expected)
       throws ExecutionException, InterruptedException {
     try {
@@ -176,7 +174,7 @@ public final class KafkaCluster implements AutoCloseable {
     return call("read the metadata", "Describe on the topics", _ -> refresh());
   }
 
-  /** Reads the topology, and fails unless this is the cluster that a map names. */
+  /** Reads the topology, and fails unless the cluster has the given ID. */
   public Topology topology(String clusterId) throws IOException, InterruptedException {
     var topology = topology();
     if (!topology.clusterId().equals(clusterId)) {
@@ -223,7 +221,7 @@ public final class KafkaCluster implements AutoCloseable {
     return connections.send(List.of(new Call(broker, request)), MetadataResponse.class).getFirst();
   }
 
-  /** Returns the last topology, unless a request has failed since. */
+  /** Returns the cached topology, or reads it again if a request has failed since. */
   public Topology current() throws ExecutionException, InterruptedException {
     var known = cached;
     return known.isPresent() ? known.get() : refresh();
@@ -233,7 +231,7 @@ public final class KafkaCluster implements AutoCloseable {
     return connections;
   }
 
-  /** Returns what each broker supports. */
+  /** Returns the API versions and features that each broker supports. */
   public List<NodeApiVersions> apiVersions() throws IOException, InterruptedException {
     return call(
         "read the API versions",
@@ -260,7 +258,9 @@ public final class KafkaCluster implements AutoCloseable {
         _ -> describeConfigs(current().brokers().subList(0, 1), topics, null).getFirst());
   }
 
-  /** Like {@link #settings}, for topics that exist although a broker may not know it yet. */
+  /**
+   * Like {@link #settings}, but retries until the broker knows all the topics, which may be new.
+   */
   public Map<String, TopicSettings> awaitSettings(Set<String> topics)
       throws IOException, InterruptedException {
     return call(
@@ -274,7 +274,10 @@ public final class KafkaCluster implements AutoCloseable {
         });
   }
 
-  /** Returns the topology of another's topics, once a broker knows at least their partitions. */
+  /**
+   * Waits until a broker knows every topic of {@code like} with at least as many partitions, and
+   * returns this cluster's topology of those topics.
+   */
   public Topology awaitTopology(Topology like) throws IOException, InterruptedException {
     return call(
         "read the metadata",
@@ -469,7 +472,7 @@ public final class KafkaCluster implements AutoCloseable {
   /**
    * Deletes topics by their IDs, and waits until no broker knows their names.
    *
-   * @param deadline after which no request is sent
+   * @param deadline the time after which no DeleteTopics request is sent
    */
   public void deleteTopics(Map<String, Uuid> topics, Instant deadline)
       throws IOException, InterruptedException {
@@ -552,8 +555,8 @@ public final class KafkaCluster implements AutoCloseable {
   }
 
   /**
-   * Takes up to {@code count} producer IDs from each broker, because each has a block of its own,
-   * and returns the last ID of each.
+   * Takes up to {@code count} producer IDs from each broker, and returns statistics of the brokers'
+   * last IDs. Every broker is asked because each hands out IDs from a separate block.
    */
   public LongSummaryStatistics takeProducerIds(int count) throws IOException, InterruptedException {
     var request =

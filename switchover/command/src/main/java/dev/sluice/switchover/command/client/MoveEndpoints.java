@@ -25,13 +25,13 @@ public record MoveEndpoints(
     MoveFiles files,
     Consumer<String> progress) {
 
-  /** The instances' {@code targetCluster} is already the target, with its map. */
+  /** Thrown if an instance's {@code targetCluster} already names the target and the move's map. */
   public static final class FinishedException extends IOException {
     private static final long serialVersionUID = 1L;
 
     public FinishedException(String virtualCluster) {
       super(
-          "Virtual cluster %s has finished its move to the target. For another move, make that the source in the command's file."
+          "Virtual cluster %s has finished its move to the target. For another move, make that cluster the source in the command's configuration file."
               .formatted(virtualCluster));
     }
   }
@@ -42,7 +42,7 @@ public record MoveEndpoints(
     return Tasks.all(instances.stream().map(task).toList());
   }
 
-  /** Asks the first instance that responds which move this is. */
+  /** Identifies the move from the configuration of the first instance that responds. */
   public MoveScope scope() throws IOException, InterruptedException {
     var failures = new ArrayList<IOException>();
     for (var instance : instances) {
@@ -70,7 +70,7 @@ public record MoveEndpoints(
               .map(CommittedMap::clientMap)
               .filter(map -> map.id().equals(identity.map()))
               .map(map -> map.map().targetClusterId());
-      // An abort must not wait for a target that is down.
+      // Ask the source first, because an abort must not wait for a target that is down.
       return served.isPresent()
           && !(identity.hasSwitchover() && served.get().equals(source.topology().clusterId()))
           && served.get().equals(target.topology().clusterId());
@@ -79,7 +79,7 @@ public record MoveEndpoints(
     }
   }
 
-  /** Like {@link #scope}, but asks the source if no instance responds. */
+  /** Like {@link #scope}, but reads the source's fence log if no instance responds. */
   public MoveScope recallScope() throws IOException, InterruptedException {
     try {
       return scope();
@@ -104,7 +104,10 @@ public record MoveEndpoints(
     }
   }
 
-  /** Creates a fence log, and names the virtual cluster and its map there. Returns its state. */
+  /**
+   * Creates the fence log's topic if necessary, records the virtual cluster and its map unless the
+   * log already names the virtual cluster, and returns the log's state.
+   */
   public FenceLog prepareFenceLog(ControlTopic<FenceLog> topic, String map)
       throws IOException, InterruptedException {
     var log = topic.create();
@@ -114,9 +117,10 @@ public record MoveEndpoints(
   }
 
   /**
-   * Says in the target's fence log that the topics there are this move's copies.
+   * Records in the target's fence log that the topics there are this move's copies.
    *
-   * @param known that log as it was checked. The record has no effect if the log has changed since.
+   * @param known the target's fence log when it was checked. The record has no effect if the log
+   *     has changed since.
    */
   public void announceMove(MoveScope scope, FenceLog known)
       throws IOException, InterruptedException {

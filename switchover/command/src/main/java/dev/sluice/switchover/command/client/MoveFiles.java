@@ -12,14 +12,16 @@ import java.nio.file.StandardOpenOption;
  */
 public record MoveFiles(Path directory, String virtualCluster) {
 
-  /** Returns the file of a committed map. Its name has the ID, so it never replaces another map. */
+  /**
+   * Returns the file of a committed map. The name has the map's ID, so no other map is overwritten.
+   */
   public Path mapFile(String mapId) {
     return resolve("%s-map-%s.json".formatted(virtualCluster, mapId));
   }
 
   /**
-   * Returns the file with the payloads of an attempt's commit. It is written before the commit, and
-   * so does not prove that there was one.
+   * Returns the file from which an attempt's commit record can be restored. The file is written
+   * before the commit, so it does not prove that the attempt was committed.
    */
   public Path attemptFile(String attempt) {
     return resolve("%s-attempt-%s.txt".formatted(virtualCluster, attempt));
@@ -29,7 +31,7 @@ public record MoveFiles(Path directory, String virtualCluster) {
     return directory.resolve(name).toAbsolutePath().normalize();
   }
 
-  /** Fails unless files can be created, so that an attempt finds that out before its pause. */
+  /** Fails unless files can be created, so that an attempt fails before it pauses the clients. */
   public void requireWritable() throws IOException {
     if (!Files.isWritable(directory.toAbsolutePath())) {
       throw new IOException(

@@ -3,10 +3,10 @@ package dev.sluice.switchover.command.client;
 import dev.sluice.switchover.protocol.ControlLog;
 
 /**
- * Which move of which topics a command works on.
+ * Identifies the move that a command works on, and selects its topics.
  *
- * @param prefix that of the virtual cluster's {@code TopicPrefix} filter, or empty
- * @param previousMap the ID of the map that the source is served with, or empty
+ * @param prefix the prefix of the virtual cluster's {@code TopicPrefix} filter, or empty
+ * @param previousMap the ID of the map of the move that brought the clients to the source, or empty
  */
 public record MoveScope(String prefix, String previousMap, TopicPatterns excluded) {
 
@@ -15,7 +15,9 @@ public record MoveScope(String prefix, String previousMap, TopicPatterns exclude
     return ControlLog.topicFor(prefix, previousMap);
   }
 
-  /** Returns whether the virtual cluster has a topic, other than Kafka's and Sluice's own. */
+  /**
+   * Returns whether a topic belongs to the virtual cluster. Names that start with "__" never do.
+   */
   public boolean covers(String topic) {
     return topic.startsWith(prefix) && !topic.startsWith("__");
   }
@@ -24,7 +26,7 @@ public record MoveScope(String prefix, String previousMap, TopicPatterns exclude
     return covers(topic) && !excluded.matches(topic);
   }
 
-  /** Returns what marks the connector of this move. */
+  /** Returns the value that marks a connector's configuration as belonging to this move. */
   public String mirrorId(String sourceClusterId, String targetClusterId) {
     return sourceClusterId + ">" + targetClusterId + ":" + prefix + ":" + previousMap;
   }

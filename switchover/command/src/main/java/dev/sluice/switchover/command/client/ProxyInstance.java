@@ -24,7 +24,7 @@ public interface ProxyInstance {
   /** Returns the map that clients are being served with, if any. */
   Optional<CommittedMap> readMap() throws IOException, InterruptedException;
 
-  /** Lets the instance show the progress of the copy. */
+  /** Sends the progress of the copy to the instance, for display. */
   void report(CopyProgress progress) throws IOException, InterruptedException;
 
   Description describe() throws IOException, InterruptedException;
@@ -32,13 +32,13 @@ public interface ProxyInstance {
   /** Makes the instance try the target's logins, and check its clients against them. */
   LoginReport checkLogins(LoginReport.Request request) throws IOException, InterruptedException;
 
-  /** Makes the instance read the logs and act on them. */
+  /** Makes the instance read the control log and the fence log now, and act on them. */
   SwitchoverStatus sync() throws IOException, InterruptedException;
 
   /**
-   * What tells one move from another.
+   * The settings of a virtual cluster that distinguish one move from another.
    *
-   * @param prefix that of the virtual cluster's {@code TopicPrefix} filter, or empty
+   * @param prefix the prefix of the virtual cluster's {@code TopicPrefix} filter, or empty
    * @param map the ID of its {@code targetCluster.map}, or empty
    */
   record Identity(String prefix, String map, boolean hasSwitchover) {}
@@ -46,8 +46,9 @@ public interface ProxyInstance {
   /**
    * The virtual cluster's configuration and clients.
    *
-   * @param clusterId of the Kafka cluster that it serves, if the instance knows it
-   * @param users those who are connected
+   * @param clusterId the ID of the Kafka cluster behind the virtual cluster, if the instance knows
+   *     it
+   * @param users the users of the connected clients
    * @param neighbors the prefixes of the other virtual clusters on that Kafka cluster, by name
    */
   record Description(

@@ -55,7 +55,7 @@ public final class Tasks {
     all(tasks);
   }
 
-  /** Interrupts the task at the timeout, and then returns empty. */
+  /** Runs a task. If the task times out, interrupts it and returns empty. */
   public static <T> Optional<T> within(Duration timeout, Task<T> task)
       throws IOException, InterruptedException {
     try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -26,9 +26,10 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
   public static final String LOG_APPEND_TIME = TimestampType.LOG_APPEND_TIME.name;
 
   /**
-   * The values of {@code max.message.bytes} that a fence sets in turn; no batch is that small. A
-   * broker reports a value before its logs apply it, but applies one change before it reports the
-   * next. So it rejects writes once it reports the second.
+   * The two values of {@code max.message.bytes} that a fence sets, in this order. Each rejects
+   * every batch. A broker reports a new value before its logs enforce it, but applies one change
+   * before it reports the next. So a broker that reports the second value is certain to reject
+   * writes.
    */
   public static final List<String> FENCES = List.of("1", "0");
 
@@ -38,8 +39,9 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
   private static final String UNCLEAN = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
 
   /**
-   * What a copy has until the commit. It then accepts every record that the source has accepted,
-   * although the mirror compresses it anew, and it deletes none, so nothing excuses a missing one.
+   * The "settings for copying", which a copy has until the commit. With them, the copy accepts
+   * every record that the source has accepted, even after the mirror has recompressed it. The copy
+   * also deletes and compacts nothing, so a missing record always means that the copy is damaged.
    */
   public static final Map<String, String> COPYING =
       Map.of(
@@ -58,11 +60,11 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
           TopicConfig.MESSAGE_TIMESTAMP_AFTER_MAX_MS_CONFIG,
           Long.toString(Long.MAX_VALUE));
 
-  /** The target keeps its own value of these, unless the source's is safer. */
+  /** For these settings, a copy keeps the target's value unless the source's value is safer. */
   private static final List<String> DURABILITY =
       List.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, UNCLEAN);
 
-  /** With a weaker value, the target would lose records that the source keeps. */
+  /** With a weaker value of these settings, a copy could lose records that the source keeps. */
   private static final List<String> LOWER_BOUNDS =
       List.of(
           TopicConfig.DELETE_RETENTION_MS_CONFIG,
@@ -70,7 +72,7 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
           TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
           UNCLEAN);
 
-  /** These name the source's brokers, or were removed in Kafka 4.0. */
+  /** Settings that are not copied: they name the source's brokers, or Kafka 4.0 removed them. */
   private static final Pattern NOT_COPIED =
       Pattern.compile(
           ".*\\.throttled\\.replicas|message\\.(format\\.version|downconversion\\.enable|timestamp\\.difference\\.max\\.ms)");
@@ -91,7 +93,7 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
     return get(CLEANUP).contains(TopicConfig.CLEANUP_POLICY_COMPACT);
   }
 
-  /** Returns whether this copy has the settings for copying. */
+  /** Returns whether this copy has all the {@link #COPYING} settings. */
   public boolean isCopying() {
     return COPYING.keySet().stream().allMatch(this::isCopying);
   }
@@ -110,9 +112,11 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
   }
 
   /**
-   * Returns this copy's own values of the settings for copying.
+   * Returns the values that this copy has without the {@link #COPYING} settings, so that they can
+   * be restored later.
    *
-   * @param earlier what was returned before they were last applied
+   * @param earlier the previous result, which has the values that {@link #COPYING} has already
+   *     replaced
    */
   public TopicSettings remember(Optional<TopicSettings> earlier) {
     var own = new TreeMap<String, String>();
@@ -128,8 +132,9 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
   }
 
   /**
-   * Returns the overrides that replace the settings for copying in this topic's copy: its own,
-   * except where the source keeps or accepts more.
+   * Returns the overrides that replace {@link #COPYING} in this source topic's copy after the move.
+   * The copy gets its earlier values back, except where the source keeps or accepts more records,
+   * has another cleanup policy, or either topic uses {@code LogAppendTime}.
    *
    * @param own see {@link #remember}
    */
@@ -187,7 +192,9 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
     return changes;
   }
 
-  /** Returns the other important keys for which the copy of this topic has a weaker value. */
+  /**
+   * Returns the {@link #LOWER_BOUNDS} keys for which the copy has a weaker value than this topic.
+   */
   public List<String> findLackingIn(TopicSettings target) {
     return LOWER_BOUNDS.stream().filter(key -> target.strength(key) < strength(key)).toList();
   }

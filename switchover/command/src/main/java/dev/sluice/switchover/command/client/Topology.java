@@ -26,7 +26,10 @@ public record Topology(String clusterId, List<Node> brokers, SortedMap<String, T
   public record Partition(
       Optional<Node> leader, int leaderEpoch, int replicas, int inSyncReplicas) {
 
-    /** After the move, a consumer may fetch from a follower, and would reset if that is behind. */
+    /**
+     * Returns whether the partition has a leader and a full ISR. After the move, a consumer that
+     * fetches from a lagging follower could find its offset out of range, and reset it.
+     */
     public boolean isHealthy() {
       return leader.isPresent() && inSyncReplicas >= replicas;
     }

@@ -31,7 +31,7 @@ final class FetchedRecords {
   private final Queue<Record> records = new ArrayDeque<>();
   private final BufferSupplier buffers = BufferSupplier.create();
 
-  /** The end of the batches that were read, and at first the fetch offset. */
+  /** The offset after the last batch that was read. It starts as the fetch offset. */
   private long readUntil;
 
   private @Nullable RecordBatch current;

@@ -21,7 +21,8 @@ public final class GapScan {
   /**
    * The part of a partition that is left to read.
    *
-   * @param afterRecord whether a record precedes it. A gap before the first one shifts nothing.
+   * @param afterRecord whether a record precedes {@code from}. A gap before a partition's first
+   *     record shifts no offsets.
    */
   private record Rest(TopicPartition partition, long from, long end, boolean afterRecord) {}
 
@@ -69,7 +70,8 @@ public final class GapScan {
           topics.add(rest.partition.topic());
         } else if (!records.isAtLogEnd()) {
           var remaining = new Rest(rest.partition, records.position(), rest.end, next >= 0);
-          // Only a request's first partition gets a batch that is larger than its limit.
+          // A batch above the fetch size is returned only for a request's first partition, so a
+          // partition that made no progress goes first.
           if (remaining.from == rest.from) {
             pending.addFirst(remaining);
           } else {

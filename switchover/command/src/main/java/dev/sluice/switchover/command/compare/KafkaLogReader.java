@@ -34,7 +34,7 @@ public record KafkaLogReader(KafkaCluster cluster) implements LogReader {
 
   private static final int PARTITION_FETCH_BYTES = 1 << 20;
 
-  /** The last version that names topics. */
+  /** The last version of Fetch that identifies topics by name instead of by ID. */
   private static final short FETCH_VERSION = 12;
 
   @Override
@@ -57,8 +57,8 @@ public record KafkaLogReader(KafkaCluster cluster) implements LogReader {
                                     .setPartitionIndex(partition.partition())
                                     .setCurrentLeaderEpoch(epoch)
                                     .setTimestamp(requireNonNull(timestamps.get(partition)))));
-                    // A consumer would get the high watermark, above which there can be
-                    // acknowledged records.
+                    // Ask as a debugging replica to get the log end offset. A consumer would get
+                    // the high watermark, above which there can be acknowledged records.
                     return ListOffsetsRequest.Builder.forReplica(
                             ApiKeys.LIST_OFFSETS.latestVersion(),
                             ListOffsetsRequest.DEBUGGING_REPLICA_ID)

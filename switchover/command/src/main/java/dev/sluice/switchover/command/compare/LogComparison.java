@@ -52,10 +52,12 @@ public final class LogComparison {
   private final Map<TopicPartition, Hint> hints = new LinkedHashMap<>();
   private final Map<TopicPartition, LogCursor> cursors = new LinkedHashMap<>();
 
-  /** The results of probes, so that the pause repeats none for a stopped group. */
+  /**
+   * Caches the results of probes, so that the pause does not probe again for an unchanged commit.
+   */
   private final Map<PartitionOffset, Long> probed = new HashMap<>();
 
-  /** An offset of the source. */
+  /** An offset in a partition of the source. */
   public record PartitionOffset(TopicPartition partition, long offset) {}
 
   /**
@@ -98,13 +100,13 @@ public final class LogComparison {
     return hints.containsKey(partition);
   }
 
-  /** Gives the mirror another chance where it was behind. */
+  /** Lets the next comparison retry the partitions in which the mirror was behind. */
   public void resume() {
     cursors.values().removeIf(cursor -> cursor.isBehind() && !cursor.isAligned());
     cursors.values().stream().filter(LogCursor::isBehind).forEach(LogCursor::resume);
   }
 
-  /** Catches up until little has arrived in the meantime, so that the next pass is short. */
+  /** Repeats {@link #catchUp} until a pass is short, so that little is left for the pause. */
   public void approachPresent() throws IOException, InterruptedException {
     for (int i = 0; i < MAX_PASSES; i++) {
       long start = System.nanoTime();
@@ -173,9 +175,10 @@ public final class LogComparison {
   }
 
   /**
-   * Returns where to look for each source's first record. A search finds the first equal record,
-   * which is the wrong one if the source has deleted a part of a run of identical ones. The last
-   * two guesses count back from later records instead.
+   * Returns, for each partition, the target's offsets at which the copy of the source's first
+   * record may be. Searching forward finds the first equal record, which is the wrong record if the
+   * source has deleted part of a run of identical records. The last two guesses therefore count
+   * back from later records.
    */
   private Map<TopicPartition, Deque<Offsets>> guessStarts(List<TopicPartition> partitions)
       throws IOException, InterruptedException {
@@ -218,7 +221,10 @@ public final class LogComparison {
     return timestamps;
   }
 
-  /** Returns the delta of each target's newest record, if the source still has it. */
+  /**
+   * Returns the source's offset minus the target's offset of each copy's newest record, if the
+   * source still has that record.
+   */
   private Map<TopicPartition, Long> deltasOfNewest(Collection<TopicPartition> partitions)
       throws IOException, InterruptedException {
     var timestamps = timestamps(target.lookUp(partitions, ListOffsetsRequest.MAX_TIMESTAMP));
@@ -258,7 +264,7 @@ public final class LogComparison {
     return lags;
   }
 
-  /** Reads where the logs start and end now. None may have a problem. */
+  /** Reads where the logs start and end now. Call it only if no cursor has a problem. */
   public Map<TopicPartition, Bounds> readBounds() throws IOException, InterruptedException {
     var logs =
         Tasks.both(() -> source.ranges(cursors.keySet()), () -> target.ranges(cursors.keySet()));
@@ -358,7 +364,8 @@ public final class LogComparison {
       records -= round.stream().mapToLong(LogCursor::matched).sum();
       var waiting = compare(round);
       records += round.stream().mapToLong(LogCursor::matched).sum();
-      // A few partitions are finished at a time, because each can hold the hashes of many keys.
+      // Finish these partitions before starting others, because each unfinished cursor can hold the
+      // hashes of many keys in memory.
       var starved = new ArrayList<LogCursor>();
       for (int i = 0; i < round.size(); i++) {
         var cursor = round.get(i);
@@ -376,7 +383,8 @@ public final class LogComparison {
           pending.addFirst(cursor);
         }
       }
-      // Only a request's first partition gets a batch that is larger than its limit.
+      // A batch above the fetch size is returned only for a request's first partition, so the
+      // partitions that made no progress go first.
       starved.forEach(pending::addFirst);
       progress.accept(
           "Comparing the logs: %,d records equal, %,d partitions to go"
@@ -387,7 +395,9 @@ public final class LogComparison {
     }
   }
 
-  /** Compares one fetch of each partition, and returns those that have run out of records. */
+  /**
+   * Compares one fetch of each partition, and returns the partitions that must wait for records.
+   */
   private Set<TopicPartition> compare(List<LogCursor> round)
       throws IOException, InterruptedException {
     var fetched =

@@ -30,17 +30,17 @@ import org.apache.kafka.common.utils.Utils;
  *
  * <ul>
  *   <li>Those before the source's first record. They are deleted before the move.
- *   <li>On a compacted topic, those in a gap of the source, if a later one has their key or they
+ *   <li>On a compacted topic, those in a gap of the source, if a later record has their key or they
  *       are tombstones.
  * </ul>
  *
- * <p>The mirror closes the source's gaps, so the delta, a record's offset on the source minus that
- * on the target, grows at each. It never shrinks, so with the final delta no consumer's position is
- * translated to a later record than its own.
+ * <p>The <i>delta</i> is a record's offset on the source minus its offset on the target. The mirror
+ * closes the source's gaps, so the delta grows at each gap and never shrinks. Translating a
+ * consumer's position with the final delta can therefore repeat records, but never skips any.
  */
 public final class LogCursor {
 
-  /** About 100 MB. */
+  /** Limits {@link #staleKeys} to about 100 MB of memory. */
   private static final int MAX_STALE_KEYS = 2_000_000;
 
   /**
@@ -49,7 +49,8 @@ public final class LogCursor {
    * @param skipUntil the source's offset up to which records are only counted, if the log has no
    *     gaps; 0 to compare everything
    * @param producers the IDs of the producers that the source remembers
-   * @param end the source's end at that time. Any producer may have written since.
+   * @param end the source's log end offset when {@code producers} was read. Later batches can be
+   *     from any producer.
    */
   public record Hint(boolean compacted, long skipUntil, Set<Long> producers, long end) {
 
@@ -73,7 +74,8 @@ public final class LogCursor {
   private final long sourceStart;
 
   /**
-   * Pairs of offsets at or just after equal records: the first, and those around each new delta.
+   * Pairs of corresponding offsets, by the source's offset: at the first equal record, and around
+   * each change of the delta.
    */
   private final NavigableMap<Long, Offsets> checkpoints = new TreeMap<>();
 
@@ -104,7 +106,8 @@ public final class LogCursor {
   /**
    * Starts a comparison.
    *
-   * @param start the source's log start, and where to begin looking for its first record
+   * @param start the source's log start offset, and the target's offset at which the search for the
+   *     source's first record begins
    */
   LogCursor(TopicPartition partition, Hint hint, Offsets start) {
     this.partition = partition;
@@ -116,16 +119,19 @@ public final class LogCursor {
 
   /** Returns the remedy for a damaged copy. */
   public static String copyAgain(TopicPartition partition) {
-    return "Unless something else writes to the target's topic, replace that with 'sluice switchover recopy %s'."
+    return "Unless something else writes to the target's topic, copy the topic again with 'sluice switchover recopy %s'."
         .formatted(partition.topic());
   }
 
-  /** Sets the log ends to reach. The target's must have been read first. */
+  /**
+   * Sets the log end offsets to compare up to. The target's end must have been read first, or the
+   * target could have records that are beyond the source's end.
+   */
   void aimAt(Offsets ends) {
     goal = ends;
   }
 
-  /** Returns whether it has reached its goal, or cannot. */
+  /** Returns whether the cursor has reached its goal, or cannot reach it. */
   boolean isDone() {
     return problem.isPresent()
         || overrun
@@ -139,7 +145,8 @@ public final class LogCursor {
     while (problem.isEmpty() && found.isEmpty()) {
       var original = originals.peek();
       var copy = copies.peek();
-      // A copy after the goal may be of a record that was written after the source's response.
+      // A target's record beyond the goal is not evidence of a duplicate: its original may have
+      // been written after the source's Fetch response.
       if (copy == null
           || (original == null && !(originals.isAtLogEnd() && copy.offset() < goal.target()))) {
         break;
@@ -155,7 +162,7 @@ public final class LogCursor {
         copies.skip();
       } else if (original == null) {
         fail(
-            "has a record at offset %d of the target that the source does not have, so the mirror has duplicated one or another producer writes there. %s"
+            "has a record at offset %d of the target that the source does not have, so the mirror has duplicated a record, or another producer writes to the target. %s"
                 .formatted(copy.offset(), copyAgain(partition)));
       } else if (matched == 0) {
         fail(
@@ -255,11 +262,11 @@ public final class LogCursor {
     overrun = position.source() < sourceLog.start() || position.target() < targetLog.start();
   }
 
-  /** Ends a pass that cannot reach its goal. */
+  /** Records that the mirror has not delivered the remaining records in time. */
   void failAsBehind() {
     behind = problem.isEmpty();
     fail(
-        "lacks the source's records from offset %d on the target. Wait if the mirror is still copying them. Otherwise they are lost there. %s"
+        "lacks the source's records from offset %d on the target. Wait if the mirror is still copying them. Otherwise the copy has lost them. %s"
             .formatted(position.source(), copyAgain(partition)));
   }
 
@@ -295,7 +302,8 @@ public final class LogCursor {
 
   /**
    * Returns the target's offset of the first record at or after an offset of the source, or empty
-   * if that needs a {@link #probe}. An offset that is out of range stays so.
+   * if only a {@link #probe} can find it. An offset outside the compared range is shifted by the
+   * nearest delta, so that it is not moved into that range.
    */
   OptionalLong locate(long offset) {
     var floor = checkpoints.floorEntry(offset);
@@ -316,7 +324,8 @@ public final class LogCursor {
   }
 
   /**
-   * Returns a cursor that compares about one fetch again, until it has {@link #found} an offset.
+   * Returns a new cursor that compares the logs again from the checkpoint before a source's offset,
+   * until it has {@link #found} the corresponding offset on the target.
    */
   LogCursor probe(long offset, LogRange sourceLog, LogRange targetLog) {
     var floor = Objects.requireNonNull(checkpoints.floorEntry(offset)).getValue();
@@ -333,7 +342,7 @@ public final class LogCursor {
     return probe;
   }
 
-  /** Returns a probe's result, or empty if the source has no record that late any more. */
+  /** Returns a probe's result, or empty if the source has no record left at or after the offset. */
   OptionalLong found() {
     return found;
   }
@@ -343,7 +352,10 @@ public final class LogCursor {
     return problem.isPresent() || overrun;
   }
 
-  /** Returns the last batches of a producer, if they lead up to its state on the source. */
+  /**
+   * Returns a producer's last compared batches, or none if they do not end at the given epoch and
+   * sequence number.
+   */
   public List<ProducerTable.Batch> lastBatches(long producerId, int epoch, int lastSequence) {
     var known = batches.get(producerId);
     return known != null
@@ -353,7 +365,10 @@ public final class LogCursor {
         : List.of();
   }
 
-  /** Returns whether the logs have agreed on more than a run of identical records. */
+  /**
+   * Returns whether records with different timestamps have matched. A run of identical records
+   * could also match at a wrong offset.
+   */
   boolean isAligned() {
     return aligned;
   }
@@ -377,12 +392,15 @@ public final class LogCursor {
     return hint.compacted() || isShifted() || checkpoints.firstKey() != sourceStart;
   }
 
-  /** Returns whether it has counted records, which the rest of the log has not confirmed. */
+  /**
+   * Returns whether the cursor has skipped records, and then found a gap or a problem. The skipped
+   * records must then be compared after all.
+   */
   boolean hasMiscounted() {
     return skipped && (problem().isPresent() || hasGaps());
   }
 
-  /** Returns whether records were deleted before it had compared them. */
+  /** Returns whether either cluster has deleted records before the cursor compared them. */
   boolean isOverrun() {
     return overrun;
   }

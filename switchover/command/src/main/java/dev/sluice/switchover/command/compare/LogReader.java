@@ -16,7 +16,10 @@ interface LogReader {
   /** A record's offset and timestamp. */
   record Position(long offset, long timestamp) {}
 
-  /** Looks up a timestamp in each partition. The result omits those without a record that late. */
+  /**
+   * Finds each partition's first record at or after a timestamp. The result omits the partitions
+   * without such a record.
+   */
   Map<TopicPartition, Position> lookUp(Map<TopicPartition, Long> timestamps)
       throws IOException, InterruptedException;
 

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 
 /**
- * Turns estimates of the mirror's lag into progress, and decides when waiting longer is pointless.
- * It proves nothing; the comparison does. No I/O. Not thread-safe.
+ * Turns estimates of the mirror's lag into progress, and decides when to stop waiting for the
+ * mirror. Only the comparison of the logs proves that a copy is complete. No I/O. Not thread-safe.
  */
 public final class CopyTracker {
 
@@ -20,7 +20,10 @@ public final class CopyTracker {
   private static final Duration MIN_PATIENCE = Duration.ofSeconds(10);
   private static final Duration MAX_PATIENCE = Duration.ofMinutes(10);
 
-  /** The comparison waits several times as long for a record. */
+  /**
+   * The mirror has nearly caught up if it can copy the rest in this time. The comparison waits
+   * several times as long for a missing record.
+   */
   private static final int CLOSE_SECONDS = 2;
 
   private record Sample(Duration time, long copied, long remaining) {}
@@ -32,7 +35,7 @@ public final class CopyTracker {
   /**
    * Adds an estimate.
    *
-   * @param time since the first one
+   * @param time the time since the first estimate
    * @param sizes the bytes of each partition on the source
    */
   public CopyProgress add(
@@ -61,7 +64,7 @@ public final class CopyTracker {
     double seconds = Math.max(1, time.minus(first.time).toMillis()) / 1e3;
     long rate = (long) (Math.max(0, sample.copied - first.copied) / seconds);
     double gain = (first.remaining - remaining) / seconds;
-    // A long copy gets longer to recover from a stall.
+    // The longer the copy has made progress, the more time it gets to recover from a stall.
     var patience =
         Collections.min(List.of(MIN_PATIENCE.plus(closest.time.dividedBy(10)), MAX_PATIENCE));
     ended = remaining <= rate * CLOSE_SECONDS || time.minus(closest.time).compareTo(patience) > 0;

@@ -41,15 +41,16 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the target and the mirror match the source's topics. It can be interrupted and repeated.
  *
- * <p>The mirror is stopped meanwhile, and its offsets for a topic are reset before that gets a new
- * copy. So no copy starts in the middle, and none is written before it has its settings.
+ * <p>The mirror is stopped during the preparation, and its offsets for a topic are reset before the
+ * topic gets a new copy. So no copy starts in the middle of the source's log, and the mirror writes
+ * to no copy before the copy has its settings.
  */
 public final class TargetPreparation {
 
   private static final Logger LOG = LoggerFactory.getLogger(TargetPreparation.class);
   private static final int IDS_PER_ROUND = 100;
 
-  /** A controller limits the metadata records of one request. */
+  /** Keeps a request below the controller's limit on the metadata records of one operation. */
   private static final int TOPICS_PER_REQUEST = 10;
 
   private final MoveEndpoints endpoints;
@@ -59,9 +60,9 @@ public final class TargetPreparation {
   private final ControlTopic<FenceLog> sourceLog;
 
   /**
-   * Use an instance once.
+   * Creates a preparation, which can be run once.
    *
-   * @param snapshot one that {@link Refusals#ofCopy} accepts. Its leftovers will be deleted.
+   * @param snapshot a snapshot that {@link Refusals#ofCopy} accepts. Its leftovers will be deleted.
    */
   public TargetPreparation(MoveEndpoints endpoints, MoveSnapshot snapshot) {
     this.endpoints = endpoints;
@@ -79,7 +80,8 @@ public final class TargetPreparation {
   public void run(Set<String> again) throws IOException, InterruptedException {
     LOG.debug("Preparing: {}; again: {}", snapshot.findUnprepared(), again);
     var source = snapshot.source().topology();
-    // First, so that the mirror's next producer gets a high ID.
+    // Use up the producer IDs first, so that the mirror's next producer gets an ID that no client
+    // has on the source.
     if (snapshot.lacksProducerIds()) {
       useUpProducerIds();
     }
@@ -113,7 +115,10 @@ public final class TargetPreparation {
     return snapshot.ownSettingsOf(topic).isEmpty() && snapshot.isUnusedOnTarget(topic);
   }
 
-  /** An attempt that has begun meanwhile owns the mirror and the settings. */
+  /**
+   * Fails if another command has started an attempt, which then controls the mirror and the topics'
+   * settings.
+   */
   private void requireNoAttempt() throws IOException, InterruptedException {
     Refusals.requireNone(Refusals.ofControlLogs(controlLog.read(), sourceLog.read()));
   }
@@ -159,7 +164,7 @@ public final class TargetPreparation {
     for (var name : copies.topics().keySet()) {
       int count = snapshot.source().topology().partitionCount(name);
       if (copies.partitionCount(name) < count) {
-        // The mirror may have added them.
+        // InvalidPartitionsException is expected if the mirror has already added the partitions.
         endpoints
             .target()
             .call(
@@ -173,7 +178,10 @@ public final class TargetPreparation {
     }
   }
 
-  /** Records what the settings for copying replace, and then applies them. */
+  /**
+   * Records in the control log the values that {@link TopicSettings#COPYING} replaces, and then
+   * applies these settings to the copies.
+   */
   private void recordAndConfigure(Set<String> created) throws IOException, InterruptedException {
     var source = snapshot.source().topology();
     var target = endpoints.target().awaitTopology(source);
@@ -233,7 +241,8 @@ public final class TargetPreparation {
                       ? replicas.get()
                       : Short.MAX_VALUE;
                 });
-    // Kafka assigns replicas to a broker that is down. The move then waits for that broker.
+    // Count the brokers that are down too, because Kafka assigns replicas to them. The move is then
+    // refused until these replicas are in sync.
     int brokers =
         endpoints.target().countBrokers(Math.max(defaultReplicas, snapshot.targetBrokers()));
     var topics = new ArrayList<NewTopic>();

@@ -31,7 +31,7 @@ import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out the steps that {@link CancelState} decides. Use an instance once. */
+/** Carries out the steps that {@link CancelState} decides. Use each object once. */
 public final class Cancellation {
 
   private static final Logger LOG = LoggerFactory.getLogger(Cancellation.class);
@@ -58,8 +58,8 @@ public final class Cancellation {
    * What the command has done.
    *
    * @param deletedTopics the copies that it has deleted
-   * @param keptTopics the copies that existed before the move, or that may have the only records of
-   *     their topic
+   * @param keptTopics the copies that existed before the move, or that may hold records that exist
+   *     nowhere else
    */
   public record Outcome(List<String> deletedTopics, List<String> keptTopics) {}
 
@@ -125,7 +125,8 @@ public final class Cancellation {
     var settings = endpoints.target().settings(copies.keySet());
     copies.forEach(
         (name, copy) -> {
-          // The source may have lost the original, or a tenant's move may have put the copy to use.
+          // A copy is safe to delete only if the source still has the original, and no other move,
+          // such as a tenant's, has put the copy into use.
           boolean redundant =
               source.has(name, copy.sourceId())
                   && settings.containsKey(name)
@@ -148,7 +149,10 @@ public final class Cancellation {
     return new Result.Read(control, fence, targetLog.read());
   }
 
-  /** A connector that is only deleted keeps writing for a moment, and could create a copy again. */
+  /**
+   * Stops the connector before deleting it. Otherwise its tasks would keep writing for a moment,
+   * and could recreate a deleted copy.
+   */
   private Result deleteMirror() throws IOException, InterruptedException {
     var mirror = endpoints.mirror();
     if (mirror.status().filter(it -> it.id().equals(mirrorId)).isPresent()) {

@@ -22,8 +22,8 @@ public final class CommitRestoration {
   private CommitRestoration() {}
 
   /**
-   * Does nothing, and returns false, unless the control log is missing, the source is claimed, and
-   * the file exists.
+   * Restores the control log, and returns whether it did. Does nothing unless the control log is
+   * missing, the source is claimed, and the attempt's file exists.
    */
   public static boolean run(MoveEndpoints endpoints, MoveScope scope, SwitchoverOperator operator)
       throws IOException, InterruptedException {
@@ -62,7 +62,7 @@ public final class CommitRestoration {
           || !topic.getValue().isFenced()
           || !target.has(name, mapped.targetId().toString())) {
         throw new IOException(
-            "Cannot restore the control log: topic %s is not fenced on the source, or its copy has been deleted, so the target may lack its records. If the clients do not need them, add it to excludedTopics."
+            "Cannot restore the control log: topic %s is not fenced on the source, or its copy has been deleted, so the target may lack its records. If the clients do not need those records, add the topic to excludedTopics."
                 .formatted(name));
       }
     }

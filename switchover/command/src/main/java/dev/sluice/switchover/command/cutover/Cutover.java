@@ -53,13 +53,16 @@ import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Carries out the steps that {@link CutoverState} decides. Use an instance once. */
+/** Carries out the steps that {@link CutoverState} decides. Use each object once. */
 public final class Cutover {
 
   private static final Logger LOG = LoggerFactory.getLogger(Cutover.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
 
-  /** Only tests shorten this. Their requests are not late, and so need less time to arrive. */
+  /**
+   * How long to wait for the delayed requests of an earlier command to take effect. Only tests,
+   * whose requests are not delayed, shorten this period.
+   */
   public static final Duration QUIET_PERIOD =
       Duration.ofMillis(
           Long.getLong("sluice.test.quietPeriodMs", CutoverState.QUIET_PERIOD.toMillis()));
@@ -96,7 +99,7 @@ public final class Cutover {
    *
    * @param measured the map from the source to the target. The plan has the map for clients, which
    *     also includes earlier moves.
-   * @param inherited the producers of the previous move
+   * @param inherited the producer table of the previous move
    */
   private record Checked(
       MoveSnapshot snapshot,
@@ -104,15 +107,17 @@ public final class Cutover {
       SwitchoverPlan plan,
       ProducerTable inherited) {}
 
-  /** How long a step has taken. Some overlap. */
+  /** How long a step has taken. Some steps overlap. */
   public record Timing(String step, long durationMs) {}
 
   /**
    * How the command has ended.
    *
-   * @param attempt the last one that it has worked on, or empty
-   * @param problem empty if it has achieved its goal, or found the move committed and complete
-   * @param pause from the start of its own attempt until the instances could serve again
+   * @param attempt the ID of the last attempt that the command has worked on, or empty
+   * @param problem empty if the command has achieved its goal, or found the move committed and
+   *     complete
+   * @param pause the time from the start of this command's attempt until the instances could serve
+   *     clients again
    */
   public record Ending(
       Phase phase,
@@ -146,7 +151,7 @@ public final class Cutover {
   /**
    * Finishes any unfinished attempt.
    *
-   * @param moving whether to start a new one afterwards
+   * @param moving whether to start a new attempt afterwards
    */
   public Ending run(boolean moving) throws InterruptedException {
     var id = HexFormat.of().toHexDigits(new SecureRandom().nextLong());
@@ -178,7 +183,10 @@ public final class Cutover {
         List.copyOf(timings));
   }
 
-  /** The monotonic clock stands still while the machine sleeps, and a lease must not. */
+  /**
+   * Returns the later of the monotonic time and the wall-clock time. The monotonic clock stands
+   * still while the machine sleeps, but a lease must expire during that time too.
+   */
   private Instant now() {
     var elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
     return Collections.max(List.of(startTime.plus(elapsed), Instant.now()));
@@ -222,7 +230,7 @@ public final class Cutover {
     } catch (IOException e) {
       return new Result.Failed(String.valueOf(e.getMessage()));
     } catch (RuntimeException e) {
-      // The attempt must be cleaned up all the same.
+      // Report a failed step instead of throwing, so that the attempt is still cleaned up.
       LOG.error("Unexpected error in step {}", state.step(), e);
       return new Result.Failed("Unexpected error: " + e + ".");
     } finally {
@@ -329,7 +337,9 @@ public final class Cutover {
     return new Result.OnSource(fence);
   }
 
-  /** After a commit, the source and the mirror may be gone. */
+  /**
+   * Reads the logs. After a commit it reads only the control log, because the source may be gone.
+   */
   private Result read() throws IOException, InterruptedException {
     try {
       control = controlLog.read();
@@ -354,7 +364,10 @@ public final class Cutover {
     return new Result.Read(control, fence);
   }
 
-  /** A log that has been deleted and created again shows no attempt either. */
+  /**
+   * Fails if a topic is fenced on the source. Logs without an attempt do not prove that there is no
+   * fence, because they may have been deleted and recreated.
+   */
   private void requireOpen() throws IOException, InterruptedException {
     var topics = endpoints.source().topology().only(scope::moves).topics().keySet();
     Refusals.requireNone(Refusals.ofFence(endpoints.source().settings(topics)));
@@ -367,9 +380,9 @@ public final class Cutover {
     }
     var snapshot = result.ready().orElseThrow();
     endpoints.files().requireWritable();
-    // 'sluice switchover cancel' ends a move with a record in the target's fence log, which counts
-    // only
-    // at the position that it has read. Advancing the log makes a delayed one harmless.
+    // 'sluice switchover cancel' ends a move with a record in the target's fence log. That record
+    // counts only at the position that the command has read, so advancing the log keeps a delayed
+    // record from cancelling the move.
     endpoints.announceMove(scope, snapshot.targetLog());
     var logs = preflight.logs();
     var inherited =
@@ -377,7 +390,8 @@ public final class Cutover {
             .previousMap()
             .map(map -> ProducerTable.parse(map.producers()))
             .orElse(ProducerTable.EMPTY);
-    // The first commit on a cluster creates its offsets topic, which is too slow for the pause.
+    // Copy the offsets once before the pause, because the first offset commit on a cluster creates
+    // __consumer_offsets, which is slow.
     endpoints.progress().accept("Copying the groups' offsets");
     copyOffsets(logs.readBounds());
     fenceProducers(snapshot.transactions().keySet());
@@ -414,7 +428,10 @@ public final class Cutover {
     return result;
   }
 
-  /** A target that does not know an ID would accept a producer that the source has fenced. */
+  /**
+   * Raises the epochs of the transactional IDs on the target. A target that does not know an ID
+   * would accept a zombie producer that the source has fenced.
+   */
   private void fenceProducers(Set<String> ids) throws IOException, InterruptedException {
     if (!ids.isEmpty()) {
       endpoints
@@ -429,7 +446,7 @@ public final class Cutover {
     }
   }
 
-  /** Deletes the target's records before the source's first one. */
+  /** Deletes the records at the start of each copy that the source has already deleted. */
   private void trim(Map<TopicPartition, Bounds> bounds) throws IOException, InterruptedException {
     Refusals.requireNone(Refusals.ofStarts(bounds));
     var starts = new HashMap<TopicPartition, Long>();
@@ -469,7 +486,10 @@ public final class Cutover {
             });
   }
 
-  /** An instance that is restarting will learn the decision, so errors are retried. */
+  /**
+   * Waits until every instance serves the target. Errors are retried, because an instance that is
+   * restarting will read the commit from the control log.
+   */
   private void awaitRelease(String attempt) throws IOException, InterruptedException {
     endpoints.onInstances(
         instance ->
@@ -529,8 +549,9 @@ public final class Cutover {
   }
 
   /**
-   * Behind the fence, observes what a commit needs: the map is for these topics, both logs start
-   * and end with the same compared records, and the target has the groups' latest offsets.
+   * Checks the conditions for a commit while the source is fenced: the map still describes the
+   * topics, both logs start and end with the same compared records, the target has the groups'
+   * latest offsets, and every instance is still paused.
    */
   private void verify(String attempt) throws IOException, InterruptedException {
     var map = checked.orElseThrow().measured();
@@ -614,7 +635,10 @@ public final class Cutover {
     return table;
   }
 
-  /** Leaves alone the topics that were replaced, and the settings that were changed, since. */
+  /**
+   * Gives the copies their final settings, and records that the move is complete. Skips the topics
+   * that were recreated, and the settings that were changed, since the commit.
+   */
   private void finish(CutoverState state) throws IOException, InterruptedException {
     if (control.state() == ControlLog.State.FINISHED) {
       return;
@@ -647,7 +671,7 @@ public final class Cutover {
             : topic.append(FenceLog.arrived(scope.controlTopic(), mapId));
     if (!log.map().equals(mapId)) {
       throw new IOException(
-          "Topic %s on the target is about another move.".formatted(FenceLog.TOPIC));
+          "Topic %s on the target records another move than this one.".formatted(FenceLog.TOPIC));
     }
   }
 
@@ -667,7 +691,7 @@ public final class Cutover {
     waitingFor = "the mirror to start";
     var clusters = Tasks.both(endpoints.source()::topology, endpoints.target()::topology);
     var id = scope.mirrorId(clusters.getFirst().clusterId(), clusters.getLast().clusterId());
-    // Without its connector, the next run creates one.
+    // If the connector is missing, the next 'run' creates it.
     if (endpoints.mirror().status().filter(mirror -> mirror.id().equals(id)).isPresent()) {
       endpoints.mirror().start();
     }
@@ -677,7 +701,7 @@ public final class Cutover {
               try {
                 return Optional.of(instance.sync());
               } catch (IOException _) {
-                return Optional.empty(); // It follows the logs by itself.
+                return Optional.empty(); // The instance also reads the logs unprompted.
               }
             });
   }

@@ -10,15 +10,16 @@ import dev.sluice.switchover.protocol.map.CommittedMap;
 import java.io.IOException;
 
 /**
- * What {@code finish} does after a committed move. It needs neither the source nor the control log.
+ * Implements {@code finish} after a committed move. Needs neither the source nor the control log.
  */
 public final class MoveCompletion {
 
   private MoveCompletion() {}
 
   /**
-   * Returns the map, once it has observed that every instance serves the target with it, and that
-   * the target has it on record. That record follows the topics' final settings.
+   * Returns the map after checking that every instance serves the target with it, and that the
+   * target's fence log names it. The fence log names the map only once the topics have their final
+   * settings.
    */
   public static CommittedMap verify(MoveEndpoints endpoints)
       throws IOException, InterruptedException {
@@ -60,7 +61,7 @@ public final class MoveCompletion {
     return committed;
   }
 
-  /** Deletes the connector if it is this move's, and returns whether it was. */
+  /** Deletes the connector if it belongs to this move, and returns whether it was deleted. */
   public static boolean deleteMirror(MoveEndpoints endpoints, ClientMap clientMap)
       throws IOException, InterruptedException {
     var map = clientMap.map();

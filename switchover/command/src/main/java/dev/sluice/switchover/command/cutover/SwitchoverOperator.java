@@ -6,20 +6,27 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 
-/** The user of a command. A question gets the answer no if nobody can be asked. */
+/**
+ * The person who runs a command. If nobody can be asked, a question is answered with no, unless an
+ * option has confirmed it. {@link #confirmMove} is the exception, and proceeds.
+ */
 public interface SwitchoverOperator {
 
   /** Asks whether the target's fenced topics from an earlier move may be deleted. */
   boolean confirmDeletion(Set<String> leftovers) throws IOException;
 
-  /** Shows what does not prevent the copy, but would prevent the move. */
+  /** Shows the refusals that do not prevent the copy, but would prevent the move. */
   void warnOfRefusals(List<String> refusals);
 
-  /** Shows the refusals, and asks whether they have been fixed. That keeps the comparison. */
+  /**
+   * Shows the refusals, and asks whether their causes have been fixed. Unlike a new command, a
+   * retry does not compare the logs from their start.
+   */
   boolean confirmRetry(List<String> refusals) throws IOException;
 
   /**
-   * Shows the checked plan, and returns whether it has waited for an answer.
+   * Shows the verdict, and asks for confirmation if possible. Returns whether it has waited for an
+   * answer, in which case the checks must be repeated.
    *
    * @throws IOException if the answer is no
    */
@@ -38,6 +45,9 @@ public interface SwitchoverOperator {
   /** Announces a step. */
   void onStep(CutoverState.Step step, String attempt);
 
-  /** Returns whether to give up after the current step, unless it commits. Called on any thread. */
+  /**
+   * Returns whether the operator has interrupted the command, which then gives up after the current
+   * step unless that step commits. Called on any thread.
+   */
   boolean isInterrupted();
 }

@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The map that clients are served with: the composition of what each move has measured. Immutable.
+ * The map that clients are served with: the composition of the maps of all moves so far. Immutable.
  *
- * @param earlierIds those of the maps that it continues, oldest first
+ * @param earlierIds the IDs of the maps that clients had after each earlier move, oldest first
  */
 public record ClientMap(List<String> earlierIds, SwitchoverMap map) {
 
@@ -31,7 +31,6 @@ public record ClientMap(List<String> earlierIds, SwitchoverMap map) {
       int epochShift,
       Map<String, TopicJson> topics) {}
 
-  /** Copies the list. */
   public ClientMap {
     earlierIds = List.copyOf(earlierIds);
   }
@@ -47,7 +46,10 @@ public record ClientMap(List<String> earlierIds, SwitchoverMap map) {
         Stream.concat(earlierIds.stream(), Stream.of(id())).toList(), map.andThen(measured));
   }
 
-  /** Returns 16 hexadecimal digits of a hash of everything in it. Takes time for many topics. */
+  /**
+   * Returns 16 hexadecimal digits of a hash of the whole map. Each call computes the hash again,
+   * which is slow for many topics.
+   */
   public String id() {
     try {
       var digest =
@@ -63,7 +65,7 @@ public record ClientMap(List<String> earlierIds, SwitchoverMap map) {
     return earlierIds.isEmpty() ? "" : earlierIds.getLast();
   }
 
-  /** Returns whether these clients have made the move that had a map. */
+  /** Returns whether the ID is that of this map or of an earlier move's map. */
   public boolean includes(String mapId) {
     return earlierIds.contains(mapId) || id().equals(mapId);
   }

@@ -1,7 +1,8 @@
 package dev.sluice.switchover.protocol.map;
 
 /**
- * The content of a {@code targetCluster.map}: all that an instance needs after a move. Immutable.
+ * The content of the {@code targetCluster.map} file: all that an instance needs after a move.
+ * Immutable.
  *
  * @param producers the text of the commit's {@link ProducerTable}
  */
@@ -12,7 +13,7 @@ public record CommittedMap(ClientMap clientMap, String producers) {
   /**
    * Parses the result of {@link #format}.
    *
-   * @throws IllegalArgumentException if it is something else, or its map has been edited
+   * @throws IllegalArgumentException if the text has another format, or its map has been edited
    */
   public static CommittedMap parse(String text) {
     var json = RecordJson.parse(text, FileJson.class);

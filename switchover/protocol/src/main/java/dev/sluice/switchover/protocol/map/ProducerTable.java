@@ -18,23 +18,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * The idempotent producers' last batches on the source of a switchover. The mirror copies a batch
  * under its own producer ID, so the target cannot recognize a retry whose first response was lost
- * (KIP-98). This table does so in its place. Thread-safe.
+ * (KIP-98). The proxy recognizes such retries with this table instead. Thread-safe.
  *
- * <p>A false match loses records. So a batch must have the same partition, producer ID and epoch,
- * and entries expire, because sequence numbers wrap.
+ * <p>A false match loses records. A batch therefore matches only an entry with the same partition,
+ * producer ID and epoch. Entries also expire, because sequence numbers wrap.
  */
 public final class ProducerTable {
 
   /** The number of batches that a broker remembers, and so the most that can be in flight. */
   public static final int RETAINED_BATCHES = 5;
 
-  /** So many entries always fit in one record of the control log. */
+  /** Limits the size of the table, which must fit in one record of the control log. */
   public static final int MAX_ENTRIES = 50_000;
 
   /** The default of {@code producer.id.expiration.ms}. */
   public static final Duration EXPIRY = Duration.ofDays(1);
 
-  /** For a batch that was not compared. No producer can wrap its sequence numbers so quickly. */
+  /**
+   * How long a retry is recognized by its last sequence number alone, which is necessary if the
+   * command has compared none of the producer's batches with the copy. No producer can wrap its
+   * sequence numbers so quickly.
+   */
   public static final Duration INEXACT_EXPIRY = Duration.ofMinutes(15);
 
   /** More records than a producer can have in flight for one partition. */
@@ -48,15 +52,15 @@ public final class ProducerTable {
   /**
    * A record batch.
    *
-   * @param offset of its first record on the target, or -1 if that is unknown
+   * @param offset the batch's base offset on the target, or -1 if it is unknown
    */
   public record Batch(int firstSequence, int lastSequence, long offset) {}
 
   /**
    * A producer's state on the fenced source.
    *
-   * @param batches the producer's last batches, oldest first. A batch that was not compared is
-   *     missing.
+   * @param batches the producer's last batches, oldest first. A batch that the command has not
+   *     compared with the copy is missing.
    * @param ageMs the time between the fence of the move that recorded this entry and this table's
    *     fence
    */
@@ -66,7 +70,10 @@ public final class ProducerTable {
       this(epoch, lastSequence, batches, 0);
     }
 
-    /** A producer can have batches in flight from both before and after a move. */
+    /**
+     * Prepends the batches of the previous move's entry if this entry continues their sequence. A
+     * producer can have batches in flight from both before and after a move.
+     */
     private Entry after(Entry earlier) {
       if (epoch != earlier.epoch
           || batches.isEmpty()
@@ -86,7 +93,7 @@ public final class ProducerTable {
   private final Map<Long, Integer> mirrorEpochs;
   private final Map<Key, Acknowledged> acknowledged = new ConcurrentHashMap<>();
 
-  /** Creates a table for a target whose partitions remember no producer. */
+  /** Creates a table for a target whose partitions have no producer state. */
   public ProducerTable(Instant fencedAt, Map<Key, Entry> entries) {
     this(fencedAt, entries, Map.of());
   }
@@ -94,7 +101,7 @@ public final class ProducerTable {
   /**
    * Creates a table.
    *
-   * @param mirrorEpochs the latest epoch of each producer ID that the copies remember
+   * @param mirrorEpochs the latest epoch of each producer ID in the producer state of the copies
    */
   public ProducerTable(Instant fencedAt, Map<Key, Entry> entries, Map<Long, Integer> mirrorEpochs) {
     this.fencedAt = fencedAt;
@@ -103,8 +110,8 @@ public final class ProducerTable {
   }
 
   /**
-   * Returns this table with the unexpired entries of the previous move's, because a retry can be
-   * late by more than one move.
+   * Returns this table with the unexpired entries of the previous move's table, because a retry can
+   * be late by more than one move.
    *
    * @param delta returns this move's offset delta for an entry's partition, or empty if the topic
    *     has been deleted
@@ -178,8 +185,9 @@ public final class ProducerTable {
 
   /**
    * Returns whether the target knows this producer ID and epoch from the mirror. Each cluster hands
-   * out its own IDs, so a client can have got the mirror's ID from the source. The target could
-   * then take the client's batch for a retry of the mirror's batch, and drop it.
+   * out its own IDs, so the source may have given a client the same ID that the target gave the
+   * mirror. The target could then take the client's batch for a retry of the mirror's batch, and
+   * drop it.
    */
   public boolean collidesWithMirror(long producerId, int epoch) {
     return epoch <= mirrorEpochs.getOrDefault(producerId, -1);
@@ -194,15 +202,20 @@ public final class ProducerTable {
         : entry;
   }
 
-  /** Returns whether no earlier batch of the producer can be on its way to the target. */
+  /**
+   * Returns whether the batch directly follows the producer's last batch on the source, or has
+   * sequence 0 if the table has no entry for this producer and epoch. No earlier batch of the
+   * producer can then be on its way to the target.
+   */
   public boolean isNext(Key key, int epoch, int first) {
     var entry = entries.get(key);
     return first == (entry == null || entry.epoch() != epoch ? 0 : increment(entry.lastSequence()));
   }
 
   /**
-   * Notes that the target has appended a batch. One is not enough to drop the entry: its response
-   * can be lost together with that of an earlier retry, which is then sent again.
+   * Notes that the target has appended a batch, and drops the producer's entry after {@link
+   * #RETAINED_BATCHES} batches. One batch is not enough: its response can be lost together with the
+   * response to an earlier retry, and the producer then sends that retry again.
    */
   public void onAppended(Key key, int epoch, int last) {
     var entry = entries.get(key);
@@ -231,8 +244,8 @@ public final class ProducerTable {
   }
 
   /**
-   * Returns a line with the time and the mirror's producers, and for each topic a line with its
-   * name and a line for each entry.
+   * Returns the table as text. The first line has the time of the fence and the mirror's producer
+   * IDs and epochs. Each topic then has a line with its name, and a line for each entry.
    */
   public String format() {
     var byTopic = new TreeMap<String, StringBuilder>();
@@ -255,7 +268,7 @@ public final class ProducerTable {
   /**
    * Parses the result of {@link #format}.
    *
-   * @throws IllegalArgumentException if it is something else
+   * @throws IllegalArgumentException if the text has another format
    */
   public static ProducerTable parse(String text) {
     var lines = text.split("\n", -1);
@@ -269,7 +282,8 @@ public final class ProducerTable {
       var fields =
           Arrays.stream(lines[line].strip().split(" ", -1)).mapToLong(Long::parseLong).toArray();
       if (fields.length < 5 || fields.length % 3 != 2) {
-        throw new IllegalArgumentException("a producer of topic " + topic + " is incomplete");
+        throw new IllegalArgumentException(
+            "the producer table's entry for topic " + topic + " is incomplete");
       }
       var batches = new ArrayList<Batch>();
       for (int i = 5; i < fields.length; i += 3) {

@@ -11,7 +11,7 @@ public final class RecordJson {
 
   private static final ObjectMapper MAPPER =
       new ObjectMapper()
-          // Only the components of a record are its content.
+          // Serialize only a Java record's components, not its isXxx() methods.
           .setVisibility(PropertyAccessor.IS_GETTER, JsonAutoDetect.Visibility.NONE)
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
@@ -27,7 +27,7 @@ public final class RecordJson {
   /**
    * Parses the result of {@link #format}.
    *
-   * @throws IllegalArgumentException if it is something else
+   * @throws IllegalArgumentException if the text has another format
    */
   public static <T> T parse(String text, Class<T> type) {
     try {
@@ -38,7 +38,7 @@ public final class RecordJson {
       return value;
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException(
-          "a record's JSON is not that of this version of Sluice", e);
+          "a record's JSON does not have the format that this version of Sluice expects", e);
     }
   }
 }

@@ -26,21 +26,22 @@ public record SwitchoverMap(
     int epochShift,
     SortedMap<String, Topic> topics) {
 
-  /** Leaves half of the range of an epoch to the target. */
+  /** Leaves half of the non-negative int range for the target's own leader epochs. */
   private static final int MAX_EPOCH_SHIFT = 1 << 30;
 
   /**
    * One mirrored topic.
    *
-   * @param sourceId the ID that clients see. After several moves, that of the topic's first
+   * @param sourceId the ID that clients see. After several moves, it is the topic's ID on its first
    *     cluster.
-   * @param deltas for each partition, a record's offset on the source minus that on the target
-   * @param floors the lowest offset that a request gets, for each partition in which a position
-   *     before a gap could otherwise fall before the start of the target's log
+   * @param deltas for each partition, a record's offset on the source minus its offset on the
+   *     target
+   * @param floors by partition, the lowest target offset to which a request's offset is translated.
+   *     Without a floor, a position in a gap at the start of the source's log would translate to an
+   *     offset below the target's log start offset.
    */
   public record Topic(Uuid sourceId, Uuid targetId, List<Long> deltas, Map<Integer, Long> floors) {
 
-    /** Copies the collections. */
     public Topic {
       deltas = List.copyOf(deltas);
       floors = Collections.unmodifiableMap(new TreeMap<>(floors));
@@ -68,7 +69,9 @@ public record SwitchoverMap(
       return floors.isEmpty() ? 0 : floors.getOrDefault(partition, 0L);
     }
 
-    /** Returns the delta of a partition, which is 0 for one that was added later. */
+    /**
+     * Returns the delta of a partition, which is 0 for a partition that was added after the move.
+     */
     public long delta(int partition) {
       return partition >= 0 && partition < deltas.size() ? deltas.get(partition) : 0;
     }
@@ -111,9 +114,9 @@ public record SwitchoverMap(
   }
 
   /**
-   * Returns the map that does what this one and a later move's do in turn.
+   * Returns the composition of this map and the map of the next move.
    *
-   * @param next as measured between this map's target and the next Kafka cluster
+   * @param next the map measured between this map's target and the next Kafka cluster
    */
   public SwitchoverMap andThen(SwitchoverMap next) {
     require(
@@ -129,7 +132,10 @@ public record SwitchoverMap(
         next.sourceClusterId, next.targetClusterId, prefix, epochShift + next.epochShift, composed);
   }
 
-  /** Returns the entry that a later move's entry continues. A recreated topic has none. */
+  /**
+   * Returns this map's entry for a topic of a later move. Returns empty if the topic is new, or has
+   * been recreated since this map's move.
+   */
   public Optional<Topic> findContinued(String name, Topic later) {
     return Optional.ofNullable(topics.get(name)).filter(it -> it.targetId.equals(later.sourceId));
   }

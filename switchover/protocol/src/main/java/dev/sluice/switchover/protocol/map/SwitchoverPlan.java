@@ -7,11 +7,11 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.record.TimestampType;
 
 /**
- * What an attempt publishes when it starts: the map, and what any command needs to end it.
- * Immutable.
+ * What an attempt publishes when it starts: the map, and what any command needs to finish or abort
+ * the attempt. Immutable.
  *
- * @param targetOverrides by topic, the values that replace the settings for copying after the
- *     commit. A key that is absent gets the target's default.
+ * @param targetOverrides by topic, the settings that each copy gets after the commit, in place of
+ *     the settings that it had for mirroring. A key that is absent gets the target's default.
  */
 public record SwitchoverPlan(
     ClientMap clientMap, Fenced fenced, Map<String, Map<String, String>> targetOverrides) {
@@ -25,8 +25,8 @@ public record SwitchoverPlan(
     public static final Fenced NONE = new Fenced("", Map.of());
 
     /**
-     * Returns this with the sum of the log end offsets of each topic. A commit requires that they
-     * stay.
+     * Returns the same topics, each with the sum of its log end offsets. The attempt may be
+     * committed only if those offsets stay unchanged.
      */
     public Fenced endingAt(Map<String, Long> ends) {
       var ended = new TreeMap<>(topics);
@@ -40,8 +40,9 @@ public record SwitchoverPlan(
   /**
    * A topic of the source.
    *
-   * @param maxMessageBytes its own setting, which the fence replaces, or an empty string
-   * @param ends the sum of its log end offsets at the fence, or 0 before that
+   * @param maxMessageBytes the topic's own {@code max.message.bytes}, which the fence replaces, or
+   *     an empty string if the topic has no override
+   * @param ends the sum of its log end offsets at the fence, or 0 before the fence
    */
   public record FencedTopic(String id, String maxMessageBytes, long ends) {}
 
@@ -63,7 +64,10 @@ public record SwitchoverPlan(
     return RecordJson.format(new PlanJson(clientMap.toJson(), fenced, targetOverrides));
   }
 
-  /** Returns the topics whose brokers stamp each record, which they must not do to the mirror's. */
+  /**
+   * Returns the topics that use {@code LogAppendTime}. Their copies must use {@code CreateTime}
+   * until the commit, or the target would overwrite the timestamps of mirrored records.
+   */
   public List<String> stampedTopics() {
     return targetOverrides.entrySet().stream()
         .filter(

@@ -13,7 +13,10 @@ public final class TranslatedApis {
 
   private static final int WITHHELD = -1;
 
-  /** The messages that have a rule. Fetch responses are patched instead of decoded. */
+  /**
+   * The messages that the proxy decodes in order to translate them. Fetch responses are patched
+   * instead of decoded.
+   */
   private static final ApiSelector DECODED =
       ApiSelector.NONE
           .or(both(ApiKeys.PRODUCE))
@@ -47,7 +50,7 @@ public final class TranslatedApis {
     return ApiSelector.NONE.withRequests(api).withResponses(api);
   }
 
-  /** Selects the messages that have a rule, and the requests that must be rejected. */
+  /** Selects the messages that must be translated, and the requests that must be rejected. */
   public static ApiSelector selector() {
     var selector = DECODED;
     for (var api : ApiKeys.values()) {
@@ -59,14 +62,18 @@ public final class TranslatedApis {
   }
 
   public static boolean contains(ApiKeys api, short version) {
-    // The proxy itself withholds the undecodable versions of such an API.
+    // If an API must be decoded, the proxy itself withholds the versions that are too old for
+    // Kafka's message classes.
     short oldest = api.oldestVersion();
     boolean decoded =
         DECODED.matchesRequest(api.id, oldest) || DECODED.matchesResponse(api.id, oldest);
     return version >= (decoded ? oldest : 0) && version <= lastVersion(api);
   }
 
-  /** Leaves the lowest versions to the proxy, which keeps listing Produce v0 for librdkafka. */
+  /**
+   * Removes the unlisted APIs from the response, and lowers the maximum versions to the listed
+   * ones. Minimum versions are left to the proxy, which keeps listing Produce v0 for librdkafka.
+   */
   public static void withholdOthers(ApiVersionsResponseData response) {
     for (var range : response.apiKeys()) {
       int last =

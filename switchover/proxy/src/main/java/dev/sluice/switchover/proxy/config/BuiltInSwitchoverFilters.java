@@ -36,7 +36,10 @@ public enum BuiltInSwitchoverFilters implements SwitchoverFilters {
     return new PlannedMove(SwitchoverPlan.parse(plan).clientMap());
   }
 
-  /** Reads a {@code targetCluster.map}, for a virtual cluster with that ID and prefix. Blocking. */
+  /**
+   * Reads the {@code targetCluster.map} file, and checks that it is for the given Kafka cluster ID
+   * and topic prefix. Blocks.
+   */
   public static MapFile load(FileReference file, Optional<String> clusterId, String prefix) {
     String problem;
     try (var in = Files.newInputStream(file.path())) {
@@ -59,7 +62,10 @@ public enum BuiltInSwitchoverFilters implements SwitchoverFilters {
         file, Optional.empty(), "Cannot use the map in %s: %s.".formatted(file.path(), problem));
   }
 
-  /** A tenant cannot name the control topics anyway. */
+  /**
+   * Adds the filter that protects the two logs' topics, unless the virtual cluster has a topic
+   * prefix, which already keeps its clients from naming those topics.
+   */
   private static List<FilterConfig> chain(String prefix, FilterConfig last) {
     var guard = SwitchoverFilterFactory.forControlTopics(ControlRecord.TOPIC_PREFIX);
     return prefix.isEmpty() ? List.of(filter("switchover-topics", guard), last) : List.of(last);

@@ -33,7 +33,7 @@ public record SwitchoverConfig(Optional<SwitchoverTarget> target, Optional<MapFi
     return equals(NONE) ? Optional.empty() : Optional.of(this);
   }
 
-  /** Returns the keys of a virtual cluster, which may both be absent. */
+  /** Returns the two switchover keys of a virtual cluster, which may both be absent. */
   public static SwitchoverConfig of(VirtualClusterConfig config) {
     return config.selector().orElse(NONE) instanceof SwitchoverConfig keys ? keys : NONE;
   }
@@ -55,7 +55,7 @@ public record SwitchoverConfig(Optional<SwitchoverTarget> target, Optional<MapFi
     return of(config).move().isPresent();
   }
 
-  /** Returns the topic that decides the switchover. */
+  /** Returns the name of the control log's topic on the target. */
   public static String controlTopic(VirtualClusterConfig config) {
     return ControlLog.topicFor(
         config.topicPrefix(),
@@ -101,7 +101,7 @@ public record SwitchoverConfig(Optional<SwitchoverTarget> target, Optional<MapFi
   /**
    * Returns the configuration for the target. The key {@code switchover} must be present.
    *
-   * @param move empty if no client is going to be served with the result
+   * @param move the attempt's map, or empty if the returned configuration will not serve clients
    */
   public static VirtualClusterConfig onTarget(VirtualClusterConfig config, Optional<Move> move) {
     return onTarget(config, move, move.map(Move::targetClusterId));

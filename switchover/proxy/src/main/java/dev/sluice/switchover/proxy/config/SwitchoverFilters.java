@@ -11,11 +11,11 @@ public interface SwitchoverFilters {
   String TYPE = "Switchover";
 
   /**
-   * The map of one attempt. Instances are compared by identity, because they have state.
-   * Thread-safe.
+   * The map of one attempt. Two {@code Move} objects are compared by identity, because each holds a
+   * mutable producer table. Thread-safe.
    */
   interface Move {
-    /** Returns a hash of the map and of those before it. */
+    /** Returns a hash of the map and of the IDs of the earlier moves' maps. */
     String mapId();
 
     /** Returns the ID of the map that the source was served with, or an empty string. */
@@ -28,29 +28,33 @@ public interface SwitchoverFilters {
     /** Returns the prefix of the topics that move. */
     String prefix();
 
-    /** Returns the filters that make the target look like the source, once it is committed. */
+    /**
+     * Returns the filters that make the target look like the source, once the move is committed.
+     */
     List<FilterConfig> filters();
 
     /**
-     * Gives the filters the payload of the commit. May take a second.
+     * Gives the filters the payload of the commit, which is the producer table. May take a second.
      *
-     * @throws IllegalArgumentException if it cannot be parsed
+     * @throws IllegalArgumentException if the payload cannot be parsed
      */
     void commit(String producers);
 
-    /** Returns the content of the map's file. It must have been committed. */
+    /** Returns the content of the map file. Call only after {@link #commit}. */
     String format();
   }
 
   /**
    * Returns the filters for the source.
    *
-   * @param mayBeFenced called on event loops
+   * @param mayBeFenced returns whether the source's MESSAGE_TOO_LARGE may be due to the fence;
+   *     called on event loops
    */
   List<FilterConfig> forSource(String prefix, BooleanSupplier mayBeFenced);
 
   /**
-   * Parses the payload that has started an attempt. May take a second.
+   * Parses the plan, which is the payload of an attempt's {@code started} record. May take a
+   * second.
    *
    * @throws IllegalArgumentException with a message for the operator
    */

@@ -45,7 +45,10 @@ public record SwitchoverTarget(
         bootstrapServers, tls, discoveryProperties, logins, clusterId, filters, served);
   }
 
-  /** Adapts a message that names keys of {@code targetCluster} to the cluster that is moved to. */
+  /**
+   * Rewrites a message that names keys of {@code targetCluster}, so that it names the same keys of
+   * {@code switchover.to}.
+   */
   public static String withOwnKeys(String message) {
     return message.replace("targetCluster", "switchover.to");
   }

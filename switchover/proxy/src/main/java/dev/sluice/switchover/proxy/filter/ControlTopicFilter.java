@@ -22,8 +22,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps clients from changing the topics that decide a switchover. It hides them, and so their IDs,
- * and disconnects a client that names one in a change. Thread-safe.
+ * Keeps clients from changing the topics of the control log and the fence log. It removes those
+ * topics from metadata, so that clients cannot learn their IDs. It disconnects a client that tries
+ * to write to, create, alter or delete such a topic by name. Thread-safe.
  */
 record ControlTopicFilter(String prefix) implements InlineFilter {
 

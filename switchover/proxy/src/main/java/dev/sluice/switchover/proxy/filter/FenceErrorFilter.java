@@ -12,8 +12,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Turns the error of the source's fence, MESSAGE_TOO_LARGE, into one that producers retry. Both
- * mean that nothing was appended. Thread-safe.
+ * Turns the error of the source's fence, MESSAGE_TOO_LARGE, into NOT_ENOUGH_REPLICAS, which
+ * producers retry. Both errors mean that nothing was appended. Thread-safe.
  */
 record FenceErrorFilter(BooleanSupplier mayBeFenced) implements InlineFilter {
 

@@ -29,8 +29,9 @@ final class MapTranslator {
   private final Map<Uuid, String> names = new HashMap<>();
 
   /**
-   * Exchanges each pair of IDs in both directions. A client that names a target ID therefore asks
-   * the broker for a topic that does not exist, and gets the error with the ID that it has sent.
+   * Maps each topic's source ID to its target ID, and its target ID to its source ID. A client that
+   * names a target ID therefore asks the broker for a topic that does not exist, and gets the error
+   * with the ID that it has sent.
    */
   private final Map<Uuid, Uuid> swappedIds = new HashMap<>();
 
@@ -61,8 +62,9 @@ final class MapTranslator {
   }
 
   /**
-   * Modifies a request in place. An unverified name gets its delta, so that the broker can report
-   * the authorization error, and the offset is at worst too low.
+   * Modifies a request in place. If the client may not describe a topic, so that its name is
+   * unverified, the delta is subtracted anyway. The broker can then report the authorization error,
+   * and the offset is at worst too low.
    */
   void translateRequest(ApiMessage request, Map<String, Boolean> mappedNames) {
     swapIds(request);
@@ -99,7 +101,10 @@ final class MapTranslator {
     return new ToClient(mappedNames);
   }
 
-  /** Returns the topic's name if the map has a partition, given the target's ID or the name. */
+  /**
+   * Returns the topic's name if the map has this partition, and otherwise null. The topic is given
+   * by its ID on the target or, if that ID is zero, by its name.
+   */
   @Nullable String findMapped(Uuid topicId, String name, int partition) {
     var mapped = topicId.equals(Uuid.ZERO_UUID) ? name : names.get(topicId);
     var topic = byName.get(mapped);
@@ -111,7 +116,10 @@ final class MapTranslator {
     return epoch >= 0 && epoch < epochShift;
   }
 
-  /** Returns 0 for a sentinel. The topic ID is the target's. */
+  /**
+   * Returns the partition's offset delta, or 0 if the offset is a sentinel such as -1. The topic ID
+   * is the ID on the target.
+   */
   private long delta(
       Uuid topicId, String name, int partition, long offset, Map<String, Boolean> mappedNames) {
     if (offset < 0 || offset == Long.MAX_VALUE) {

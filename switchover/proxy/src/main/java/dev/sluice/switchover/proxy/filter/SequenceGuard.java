@@ -26,19 +26,20 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends each batch of an idempotent producer that has moved once, and in order. The target has
- * none of the producer's sequence numbers, so it would accept any.
+ * Ensures that, after a move, each batch of an idempotent producer is appended only once and in
+ * order. The target has no state for the producer, so it would accept any sequence number.
  *
  * <ul>
  *   <li>A batch that the source has already appended gets its response from the proxy.
- *   <li>An earlier batch that may or may not be in the log gets a retriable error, until its
- *       producer gives up.
+ *   <li>An earlier batch that may or may not be in the source's log gets a retriable error, until
+ *       its producer gives up.
  *   <li>A batch with the mirror's producer ID gets UNKNOWN_PRODUCER_ID, so that its producer starts
  *       a new epoch (KIP-360).
- *   <li>The batch that follows the source's last one is forwarded.
- *   <li>Any other may have overtaken one that is on its way to the source's leader ID. Producers
- *       retry in order, however. So until the partition has acknowledged a batch on this
- *       connection, only retries are forwarded, and other batches get a retriable error.
+ *   <li>The batch that follows the producer's last batch on the source is forwarded.
+ *   <li>Any other batch may have overtaken an earlier batch that the producer sent to the node ID
+ *       of the partition's leader on the source. Producers retry in order, however. So until the
+ *       partition has acknowledged a batch on this connection, only retries are forwarded, and
+ *       other batches get a retriable error.
  * </ul>
  *
  * <p>There is one instance for each connection, with at most one entry for each mapped partition.
@@ -74,9 +75,10 @@ final class SequenceGuard {
   /**
    * The idempotent batches of a request.
    *
-   * @param retries the offsets of their originals, or -1
-   * @param rejected the errors of those that must not be appended
-   * @param delayed the base sequences
+   * @param retries for each batch that the source has already appended, its base offset on the
+   *     target, or -1 if that offset is unknown
+   * @param rejected the error for each batch that must not be appended
+   * @param delayed the base sequence of each batch that the producer must retry to keep the order
    */
   private record Batches(
       Map<Partition, Header> forwarded,
@@ -87,7 +89,10 @@ final class SequenceGuard {
   private final boolean ordering;
   private final Set<Partition> acknowledged = ConcurrentHashMap.newKeySet();
 
-  /** A batch up to this base sequence is a retry. */
+  /**
+   * The highest base sequence that this connection has delayed for each partition. A batch up to
+   * that sequence counts as a retry, and is forwarded.
+   */
   private final Map<Partition, Integer> lastDelayed = new ConcurrentHashMap<>();
 
   /**
@@ -123,7 +128,10 @@ final class SequenceGuard {
     return table.findOriginal(header.key, header.epoch, header.first, header.last, now);
   }
 
-  /** Removes the batches that must not be appended from a request with the target's topic IDs. */
+  /**
+   * Removes the batches that must not be appended. The request must already have the target's topic
+   * IDs.
+   */
   void onRequest(
       FilterContext context,
       ProduceRequestData request,
@@ -132,7 +140,7 @@ final class SequenceGuard {
       ProducerTable table,
       Instant now) {
     boolean deduplicating = !table.isEmpty(now);
-    // Nothing retries a request without a response.
+    // A request with acks=0 gets no response, so the producer never retries it.
     if (request.acks() == 0 || request.transactionalId() != null || !(ordering || deduplicating)) {
       return;
     }
@@ -180,8 +188,9 @@ final class SequenceGuard {
   }
 
   /**
-   * Adds the removed batches to a response with the target's topic IDs and offsets. The state
-   * changes only here, because a request can be filtered twice.
+   * Adds a result for each batch that {@link #onRequest} has removed. The response must still have
+   * the target's topic IDs and offsets. The guard's state changes only here, because a request can
+   * be filtered twice.
    */
   void onResponse(FilterContext context, ProduceResponseData response, ProducerTable table) {
     var batches = context.attachment(Batches.class);
@@ -220,7 +229,7 @@ final class SequenceGuard {
           addResult(response, partition)
               .setErrorCode(Errors.NOT_ENOUGH_REPLICAS.code())
               .setErrorMessage(
-                  "After a switchover, the proxy has the first batch sent again to keep it in order.")
+                  "After a switchover, the proxy asks the producer to retry its first batches, so that they stay in order.")
               .setBaseOffset(-1);
         });
   }
@@ -237,7 +246,10 @@ final class SequenceGuard {
     return result;
   }
 
-  /** Returns null without idempotence, and for records that the broker is going to reject. */
+  /**
+   * Returns null for a batch that is not idempotent, and for records that the broker is going to
+   * reject.
+   */
   private static @Nullable Header readHeader(String topic, PartitionProduceData data) {
     ByteBuffer bytes;
     try {

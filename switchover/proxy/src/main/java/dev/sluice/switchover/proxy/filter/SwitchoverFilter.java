@@ -59,7 +59,7 @@ final class SwitchoverFilter implements InlineFilter {
   /**
    * Creates a filter.
    *
-   * @param producers first called after the commit
+   * @param producers supplies the commit's producer table; not called before the commit
    */
   SwitchoverFilter(SwitchoverMap map, Supplier<ProducerTable> producers, LongSupplier nanoClock) {
     translator = new MapTranslator(map);
@@ -88,7 +88,10 @@ final class SwitchoverFilter implements InlineFilter {
     return isForwarded(onResponse(context, response));
   }
 
-  /** Returns false in particular if a name needs a lookup, which fails inline. */
+  /**
+   * Returns whether the stage has already completed by forwarding the message. It has not if a
+   * topic name needs a Metadata lookup, because an inline call cannot send requests.
+   */
   private static boolean isForwarded(CompletionStage<?> stage) {
     var result = stage.toCompletableFuture();
     return result.state() == Future.State.SUCCESS && result.resultNow() instanceof Forward;
@@ -156,7 +159,10 @@ final class SwitchoverFilter implements InlineFilter {
             });
   }
 
-  /** The filter does not know when the move was, except that it was not after its own creation. */
+  /**
+   * Returns the connection's guard. The filter does not know the time of the move, so it measures
+   * the age of the source's metadata from its own creation.
+   */
   private SequenceGuard sequenceGuard(FilterContext context) {
     return context.connectionState(
         SequenceGuard.class,
@@ -166,8 +172,9 @@ final class SwitchoverFilter implements InlineFilter {
   }
 
   /**
-   * A fetch session (KIP-227) would keep using names that are no longer verified. Without one, the
-   * client lists all its partitions in every request, as it does if the broker's cache is full.
+   * A fetch session (KIP-227) would keep using topic names that are no longer verified. Without a
+   * session, the client lists all its partitions in every request, as it does if the broker's cache
+   * is full.
    */
   private static void declineSession(FetchRequestData request) {
     request.setSessionId(FetchMetadata.INVALID_SESSION_ID);
@@ -190,8 +197,9 @@ final class SwitchoverFilter implements InlineFilter {
   }
 
   /**
-   * The target has all of the source's records, so no position in a source epoch was truncated. A
-   * consumer would reset its position if the epoch had no end offset (KIP-320).
+   * Reports that each requested source epoch has no upper bound. The target has all of the source's
+   * records, so no position in a source epoch was truncated. A consumer would reset its position if
+   * the epoch's end offset were undefined (KIP-320).
    */
   private static void confirmSourceEpochs(
       FilterContext context, OffsetForLeaderEpochResponseData response) {
@@ -210,7 +218,10 @@ final class SwitchoverFilter implements InlineFilter {
     }
   }
 
-  /** The target has only the group's offsets, and GROUP_ID_NOT_FOUND is fatal to a consumer. */
+  /**
+   * The target has the group's offsets but not its members. GROUP_ID_NOT_FOUND is fatal to a
+   * consumer, whereas UNKNOWN_MEMBER_ID makes the consumer rejoin.
+   */
   private static void maybeAskToRejoin(
       FilterContext context, ConsumerGroupHeartbeatResponseData response) {
     if (response.errorCode() == Errors.GROUP_ID_NOT_FOUND.code()

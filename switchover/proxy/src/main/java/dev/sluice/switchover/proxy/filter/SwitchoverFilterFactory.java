@@ -26,9 +26,9 @@ public final class SwitchoverFilterFactory implements FilterFactory {
   }
 
   /**
-   * Returns the factory of the filter that applies a map, which must be the last one.
+   * Returns the factory of the filter that applies a map, which must be last in the filter chain.
    *
-   * @param producers first called after the commit
+   * @param producers supplies the commit's producer table; not called before the commit
    */
   public static SwitchoverFilterFactory forMap(
       SwitchoverMap map, Supplier<ProducerTable> producers) {
@@ -56,7 +56,10 @@ public final class SwitchoverFilterFactory implements FilterFactory {
     return List.of();
   }
 
-  /** To clients, other offsets are as different as other names. */
+  /**
+   * A map changes the meaning of the offsets that clients have cached, so changing this filter
+   * needs a drain, as changing topic names does.
+   */
   @Override
   public boolean rewritesNames() {
     return translating;

@@ -20,7 +20,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Determines whether a name in the map still refers to the mapped topic, which may have been
+ * Determines whether a topic name in the map still refers to the mapped topic, which may have been
  * deleted and created again. Holds at most one entry for each mapped topic. Thread-safe.
  *
  * <p>A broker's confirmation is valid for {@link #VALIDITY}. A response that shows the topic's
@@ -37,7 +37,7 @@ final class TopicNameVerifier {
   private final Map<String, Uuid> targetIds = new HashMap<>();
   private final LongSupplier nanoClock;
 
-  /** When the lookup started that last confirmed each name. */
+  /** For each topic name, the start time of the last lookup that confirmed the topic's ID. */
   private final Map<String, Long> confirmedNanos = new ConcurrentHashMap<>();
 
   private final Set<String> deleted = ConcurrentHashMap.newKeySet();
@@ -110,7 +110,7 @@ final class TopicNameVerifier {
     }
   }
 
-  /** An error response can echo a name and an ID that the client chose. */
+  /** Ignores errors, because an error can echo a topic name and ID that the client chose. */
   private boolean isResultForMappedName(String name, short errorCode) {
     return errorCode == Errors.NONE.code() && targetIds.containsKey(name);
   }

@@ -17,7 +17,10 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Replaces offsets and leader epochs, and knows where messages have them. */
+/**
+ * Replaces the offsets and leader epochs in Kafka messages. {@link #applyTo} finds the fields, and
+ * an implementation supplies the new values.
+ */
 interface Translation {
 
   /**

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Follows one of the two logs of a switchover with the discovery credentials. Thread-safe; reads
- * block and take turns.
+ * block, and run one at a time.
  *
  * @param <T> the state that the records of one key result in
  */
@@ -32,7 +32,7 @@ public final class LogFollower<T> implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogFollower.class);
 
-  /** Anyone who can write to the topic could otherwise fill the memory. */
+  /** Limits the record keys, so that a writer to the topic cannot fill the heap. */
   private static final int MAX_KEYS = 10_000;
 
   private final UpstreamPoller poller;
@@ -58,8 +58,8 @@ public final class LogFollower<T> implements AutoCloseable {
     /**
      * Logs a warning if a record has been skipped since an earlier read.
      *
-     * @param earlier the {@link #skippedUntil} of that read
-     * @return the argument for the next call
+     * @param earlier the {@link #skippedUntil} of the earlier read
+     * @return the value to pass as {@code earlier} in the next call
      */
     public long warnOfSkipped(long earlier, String virtualCluster, String topic) {
       if (skippedUntil > earlier) {
@@ -73,7 +73,7 @@ public final class LogFollower<T> implements AutoCloseable {
       return skippedUntil;
     }
 
-    /** Returns the state of a tenant. The control log has only that of the empty key. */
+    /** Returns the state for a tenant's prefix. The control log has only the empty key. */
     public T get(String key) {
       return states.getOrDefault(key, empty);
     }
@@ -194,7 +194,8 @@ public final class LogFollower<T> implements AutoCloseable {
 
   private void apply(String key, String value) throws IOException {
     if (states.size() >= MAX_KEYS && !states.containsKey(key)) {
-      throw new IOException("topic " + topic + " has records that no switchover wrote");
+      throw new IOException(
+          "topic " + topic + " has more distinct record keys than Sluice supports");
     }
     states.put(key, fold.apply(states.getOrDefault(key, empty.apply(topicId)), value));
   }

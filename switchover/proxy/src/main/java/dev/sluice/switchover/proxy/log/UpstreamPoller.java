@@ -60,7 +60,8 @@ final class UpstreamPoller implements AutoCloseable {
   /**
    * Creates a poller, which loads its files and logs in at the first read.
    *
-   * @param config the brokers must report its cluster ID, if it has one
+   * @param config the Kafka cluster to read. If it has a cluster ID, the brokers must report that
+   *     ID.
    * @param timeout the limit for one request to one server
    */
   UpstreamPoller(VirtualClusterConfig config, Duration timeout) {

@@ -11,20 +11,21 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
 
 /**
- * Works out from a source's ACLs what a user may do with the resources that move. What they leave
- * open counts as allowed. Immutable; too slow for an event loop.
+ * Works out from a source's ACLs what a user may do with the resources that move. A permission that
+ * the ACLs do not rule out counts as allowed. Immutable; too slow for an event loop.
  */
 final class SourceAccess {
 
   /**
    * Permissions that a client's login needs on the target.
    *
-   * @param doubt why the client is only assumed to have them on the source, and the remedy
+   * @param doubt why the client is only assumed to have these permissions on the source, and the
+   *     remedy; empty if the client is known to have them
    */
   record Need(Set<Permission> permissions, Optional<String> doubt) {}
 
   private static final String REMEDY =
-      ". To require less, give targetCluster logins, which can be probed, or let the source's ACLs name ";
+      ". To require fewer permissions, add logins to targetCluster, so that Sluice can probe them, or add ACLs on the source for ";
 
   private final Set<String> aclOnlyUsers;
   private final List<LoginReport.Acl> acls;
@@ -71,16 +72,19 @@ final class SourceAccess {
         new Need(
             withoutAcl,
             Optional.of(
-                "the source has no ACL for that, and the command cannot rule out allow.everyone.if.no.acl.found with DescribeConfigs on Cluster"
+                "the source has no ACL for those resources, and the command cannot rule out allow.everyone.if.no.acl.found with DescribeConfigs on Cluster"
                     + REMEDY
-                    + "everyone who uses it")));
+                    + "everyone who uses those resources")));
   }
 
   private Set<Permission> select(Predicate<Permission> condition) {
     return all.stream().filter(condition).collect(Collectors.toSet());
   }
 
-  /** The address that the brokers see is unknown, and so are the members of a group principal. */
+  /**
+   * The client's address and the members of a group principal are unknown. So an ALLOW counts for
+   * any host and any group, and a DENY counts only if it covers this user on all hosts.
+   */
   private static boolean appliesTo(LoginReport.Acl acl, String principal) {
     boolean named = acl.principal().equals(principal) || acl.principal().equals("User:*");
     return acl.allow()

@@ -36,9 +36,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds the clients of a switchover's source that the target's logins would not serve, or would
- * allow less than the source does. The probes run one at a time, because managed services limit the
- * rate of new connections.
+ * Finds the clients of a switchover's source that, with the target's logins, would be refused or
+ * would have fewer permissions than on the source. The probes run one at a time, because managed
+ * services limit the rate of new connections.
  *
  * <p>Use an instance once, and only on its event loop.
  */
@@ -60,9 +60,9 @@ public final class TargetLoginCheck {
 
   /**
    * Prepares a temporary generation for the target, which tries its logins, and checks the clients
-   * against it. Call on the control thread.
+   * against that generation. Call on the control thread.
    *
-   * @return a stage that never fails, because an error is a refusal too
+   * @return a stage that never fails, because an error is reported as a refusal
    */
   public static CompletionStage<LoginReport> run(
       VirtualCluster cluster,
@@ -213,12 +213,16 @@ public final class TargetLoginCheck {
         .findFirst();
   }
 
-  /** So far the source has checked the passwords, so no client has tried the users file. */
+  /**
+   * Checks the users file against the source's credentials. So far the source's brokers have
+   * checked the passwords, so no client has proved that its password matches the users file.
+   */
   private void checkPasswords(Map<String, List<String>> scramUsers) {
     var credentials = new HashSet<>(credentialsInUse);
     scramUsers.forEach(
         (user, mechanisms) -> mechanisms.forEach(it -> credentials.add(new Credential(user, it))));
-    // Nothing shows the credentials of the others, who may even have been deleted since the import.
+    // Token subjects, and users who are neither connected nor among the source's SCRAM users,
+    // cannot be verified. Such a user may even have been deleted since the import.
     target
         .config()
         .mappedClients()
@@ -303,7 +307,10 @@ public final class TargetLoginCheck {
         });
   }
 
-  /** Asks the source itself, unless only the client has the credentials for that. */
+  /**
+   * Returns the permissions that the client has on the source. Probes the source if the proxy can
+   * log in as the client does. If only the client has the credentials, uses the source's ACLs.
+   */
   private Future<List<SourceAccess.Need>> findNeeds(ClientPrincipal client, SourceAccess access) {
     var login = source.logins().loginOf(client);
     if (login.isEmpty() && !source.config().logins().isEmpty()) {
@@ -315,7 +322,7 @@ public final class TargetLoginCheck {
           sameIdentities
               ? List.of()
               : access.unknown(
-                  "it has another identity there. To require less, list it in targetCluster.logins"));
+                  "the client has another identity on the source. To require fewer permissions, list the client in targetCluster.logins"));
     }
     if (login.isEmpty()
         && (client.type() == ClientPrincipal.Type.USER
@@ -340,7 +347,8 @@ public final class TargetLoginCheck {
                 probe.isSuccess()
                     ? List.of(new SourceAccess.Need(probe.getNow(), Optional.empty()))
                     : access.unknown(
-                        "asking the source has failed: " + probe.cause().getMessage())));
+                        "the probe of the client's permissions on the source has failed: "
+                            + probe.cause().getMessage())));
   }
 
   private void require(
@@ -354,9 +362,9 @@ public final class TargetLoginCheck {
         need.doubt()
             .map(
                 it ->
-                    "The source may allow %s that, because %s. Grant it on the target only if the client has it today"
+                    "The source may allow %s this access, because %s. Grant it on the target only if the client has it today"
                         .formatted(client, it))
-            .orElse("Grant that on the target: %s has it on the source".formatted(client));
+            .orElse("Grant this access on the target: %s has it on the source".formatted(client));
     refusals.add(
         "Login %s lacks %s. %s.".formatted(login.name(), Permission.describe(missing), advice));
   }
