@@ -1,5 +1,6 @@
 package dev.sluice.switchover.command.check;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.switchover.command.check.GroupOffsets.Group;
@@ -11,6 +12,7 @@ import dev.sluice.switchover.command.client.Topology;
 import dev.sluice.switchover.command.compare.LogComparison.Bounds;
 import dev.sluice.switchover.command.compare.LogCursor;
 import dev.sluice.switchover.protocol.ControlLog;
+import dev.sluice.switchover.protocol.ControlRecord;
 import dev.sluice.switchover.protocol.FenceLog;
 import dev.sluice.switchover.protocol.map.ProducerTable;
 import dev.sluice.switchover.protocol.map.SwitchoverMap;
@@ -39,6 +41,9 @@ import org.slf4j.helpers.MessageFormatter;
  * Decides why a switchover must not start. Each refusal names its object and the remedy. No I/O.
  */
 public final class Refusals {
+
+  /** More than the headers of a control record and of the batch that holds it. */
+  private static final int BATCH_OVERHEAD_BYTES = 1_024;
 
   /** Matches the topics that MirrorMaker renames, or skips as internal. */
   private static final Pattern UNCOPYABLE =
@@ -350,6 +355,19 @@ public final class Refusals {
         : List.of(
             "The source's partitions remember %,d producers, and the retries of only %,d can be recognized. Lower producer.id.expiration.ms on the source, but not below the producers' delivery.timeout.ms."
                 .formatted(entries, ProducerTable.MAX_ENTRIES));
+  }
+
+  /**
+   * Refuses a commit that the control log would reject, which would show only after the source is
+   * claimed and the move can no longer be aborted.
+   */
+  public static List<String> ofCommitSize(String plan, String producers) {
+    int bytes = (plan + producers).getBytes(UTF_8).length;
+    return bytes <= ControlRecord.MAX_BYTES - BATCH_OVERHEAD_BYTES
+        ? List.of()
+        : List.of(
+            "The list of the source's topics and producers takes %,d bytes, which exceeds the control log's limit of %,d. Lower producer.id.expiration.ms on the source, but not below the producers' delivery.timeout.ms."
+                .formatted(bytes, ControlRecord.MAX_BYTES - BATCH_OVERHEAD_BYTES));
   }
 
   private void checkApis(MoveSnapshot snapshot) {

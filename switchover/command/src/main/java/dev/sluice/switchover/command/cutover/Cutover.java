@@ -632,6 +632,8 @@ public final class Cutover {
                       : OptionalLong.empty();
                 });
     Refusals.requireNone(Refusals.ofProducerCount(table.size()));
+    Refusals.requireNone(Refusals.ofCommitSize(plan().format(), table.format()));
+
     return table;
   }
 

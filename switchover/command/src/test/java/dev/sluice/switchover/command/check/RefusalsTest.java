@@ -25,6 +25,7 @@ import dev.sluice.switchover.protocol.map.SwitchoverMap;
 import dev.sluice.switchover.protocol.map.SwitchoverPlan;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -903,5 +904,25 @@ class RefusalsTest {
     return new AclBinding(
         new ResourcePattern(type, name, PatternType.LITERAL),
         new AccessControlEntry("User:" + user, "*", AclOperation.READ, AclPermissionType.ALLOW));
+  }
+
+  @Test
+  void shouldRefuseCommitOfProducersWhoseEntriesAreTooLong() {
+    var batch = new ProducerTable.Batch(1_000_000_000, 1_000_000_001, 10_000_000_000L);
+    var entry =
+        new ProducerTable.Entry(
+            0, batch.lastSequence(), Collections.nCopies(ProducerTable.RETAINED_BATCHES, batch));
+    var entries = new HashMap<ProducerTable.Key, ProducerTable.Entry>();
+    for (int id = 0; id < ProducerTable.MAX_ENTRIES; id++) {
+      entries.put(new ProducerTable.Key("orders", 0, id), entry);
+    }
+    var table = new ProducerTable(Instant.EPOCH, entries);
+
+    assertThat(Refusals.ofProducerCount(table.size())).isEmpty();
+    assertThat(Refusals.ofCommitSize("", table.format()))
+        .singleElement()
+        .asString()
+        .contains("exceeds the control log's limit");
+    assertThat(Refusals.ofCommitSize("", "0")).isEmpty();
   }
 }
