@@ -11,11 +11,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
@@ -25,7 +24,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  */
 @Tag("acceptance")
 @ResourceLock(SwitchoverLab.LOCK)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ExtendWith(SharedLabExtension.class)
+@Order(SharedLabExtension.ORDER)
 class SwitchoverCrashIT {
 
   private enum Victim {
@@ -40,16 +40,10 @@ class SwitchoverCrashIT {
     COMMITTED
   }
 
-  private SwitchoverLab lab;
+  private final SwitchoverLab lab;
 
-  @BeforeAll
-  void startLab() throws Exception {
-    lab = SwitchoverLab.small();
-  }
-
-  @AfterAll
-  void stopLab() {
-    lab.close();
+  SwitchoverCrashIT(SwitchoverLab lab) {
+    this.lab = lab;
   }
 
   @Test

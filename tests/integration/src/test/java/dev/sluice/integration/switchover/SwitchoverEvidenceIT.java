@@ -48,11 +48,10 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,7 +60,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What a switchover must observe before it succeeds, with MirrorMaker 2 and without load. */
 @Tag("acceptance")
 @ResourceLock(SwitchoverLab.LOCK)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ExtendWith(SharedLabExtension.class)
+@Order(SharedLabExtension.ORDER)
 class SwitchoverEvidenceIT {
 
   private static final String TOPIC = "orders";
@@ -71,16 +71,10 @@ class SwitchoverEvidenceIT {
   /** So that a hundred records are more than one fetch, and {@code --since} skips some. */
   private static final int VALUE_BYTES = 30_000;
 
-  private SwitchoverLab lab;
+  private final SwitchoverLab lab;
 
-  @BeforeAll
-  void startLab() throws Exception {
-    lab = SwitchoverLab.small();
-  }
-
-  @AfterAll
-  void stopLab() {
-    lab.close();
+  SwitchoverEvidenceIT(SwitchoverLab lab) {
+    this.lab = lab;
   }
 
   @Test
@@ -260,6 +254,7 @@ class SwitchoverEvidenceIT {
             send(topic, "none", incompressible);
             send(topic, "zstd", repeated);
 
+            scenario.accept(stricter.name());
             mirror(scenario, topic, 2);
             scenario.plan();
             scenario.move();

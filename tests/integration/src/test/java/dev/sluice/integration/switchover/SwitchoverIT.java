@@ -35,18 +35,18 @@ import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.QueryableStoreTypes;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** The control, lost responses, a fence that remains, and Kafka Streams, on small clusters. */
 @Tag("acceptance")
 @ResourceLock(SwitchoverLab.LOCK)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ExtendWith(SharedLabExtension.class)
+@Order(SharedLabExtension.ORDER)
 class SwitchoverIT {
 
   private static final String STREAMS_ID = AuditRunId.PREFIX + "counter";
@@ -56,16 +56,10 @@ class SwitchoverIT {
   /** The number of keys over which the audit spreads its sequence numbers. */
   private static final int KEYS = 101;
 
-  private SwitchoverLab lab;
+  private final SwitchoverLab lab;
 
-  @BeforeAll
-  void startLab() throws Exception {
-    lab = SwitchoverLab.small();
-  }
-
-  @AfterAll
-  void stopLab() {
-    lab.close();
+  SwitchoverIT(SwitchoverLab lab) {
+    this.lab = lab;
   }
 
   /** The control: the same records reach the target, and the instance is merely pointed at it. */
