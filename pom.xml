@@ -25,6 +25,7 @@
     <module>proxy/example-filter</module>
     <module>proxy/runtime</module>
     <module>proxy/take-over</module>
+    <module>node-connections</module>
     <module>switchover/protocol</module>
     <module>switchover/proxy</module>
     <module>switchover/command</module>
@@ -427,6 +428,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>take-over</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>node-connections</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

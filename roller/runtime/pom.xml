@@ -28,6 +28,10 @@
       <artifactId>planner</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>node-connections</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
     </dependency>
@@ -85,7 +89,7 @@
                 <configuration>
                   <rules>
                     <bannedDependencies>
-                      <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner.</message>
+                      <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner and node-connections.</message>
                       <excludes>
                         <exclude>dev.sluice:*</exclude>
                         <exclude>io.netty:*</exclude>
@@ -93,6 +97,7 @@
                       </excludes>
                       <includes>
                         <include>dev.sluice:planner</include>
+                        <include>dev.sluice:node-connections</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

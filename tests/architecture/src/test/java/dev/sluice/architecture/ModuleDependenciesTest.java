@@ -18,6 +18,7 @@ class ModuleDependenciesTest {
   private static final String PROTOCOL = "dev.sluice.protocol..";
   private static final String PROXY = "dev.sluice.proxy..";
   private static final String ROLLER = "dev.sluice.roller..";
+  private static final String CONNECTIONS = "dev.sluice.connections..";
   private static final String KUBERNETES = "dev.sluice.kubernetes..";
   private static final String FILTER_API = "dev.sluice.filter..";
   private static final String FILTERS = "dev.sluice.filters..";
@@ -53,7 +54,18 @@ class ModuleDependenciesTest {
       dependsOnlyOn(PROXY, PROXY, LIFECYCLE, PROTOCOL, FILTER_API);
 
   @ArchTest
-  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER = dependsOnlyOn(ROLLER, ROLLER, PLANNER);
+  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER_AND_CONNECTIONS =
+      dependsOnlyOn(ROLLER, ROLLER, PLANNER, CONNECTIONS);
+
+  @ArchTest
+  static final ArchRule ONLY_CONNECTIONS_USE_KAFKAS_NETWORK_CLIENT =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(CONNECTIONS)
+          .should()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName("org.apache.kafka.clients.NetworkClient")
+          .because("it is not a public API of Kafka, and changes between releases");
 
   @ArchTest
   static final ArchRule KUBERNETES_DEPENDS_ONLY_ON_ROLLER_MODULES =
@@ -99,8 +111,8 @@ class ModuleDependenciesTest {
           FILTERS);
 
   @ArchTest
-  static final ArchRule SWITCHOVER_COMMAND_DEPENDS_ONLY_ON_SWITCHOVER_PROTOCOL =
-      dependsOnlyOn(SWITCHOVER_COMMAND, SWITCHOVER_COMMAND, SWITCHOVER_PROTOCOL);
+  static final ArchRule SWITCHOVER_COMMAND_DEPENDS_ONLY_ON_ITS_PROTOCOL_AND_CONNECTIONS =
+      dependsOnlyOn(SWITCHOVER_COMMAND, SWITCHOVER_COMMAND, SWITCHOVER_PROTOCOL, CONNECTIONS);
 
   @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);
 

@@ -26,6 +26,7 @@ class RepositoryLayoutTest {
   @ValueSource(strings = {"proxy/", "roller/"})
   void shouldKeepProductsIndependent(String product) throws Exception {
     var allowed = new ArrayList<>(select(product, "/project"));
+    allowed.addAll(select("node-connections", "/project"));
     assertThat(select(product, DEPENDENCIES + "[not(scope='test')]"))
         .as("production dependencies of %s", product)
         .isNotEmpty()

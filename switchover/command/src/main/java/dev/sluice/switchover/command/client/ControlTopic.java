@@ -2,7 +2,7 @@ package dev.sluice.switchover.command.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.sluice.switchover.command.client.BrokerConnections.Call;
+import dev.sluice.connections.NodeConnections.Call;
 import dev.sluice.switchover.protocol.ControlLog;
 import dev.sluice.switchover.protocol.ControlRecord;
 import dev.sluice.switchover.protocol.FenceLog;

@@ -2,7 +2,8 @@ package dev.sluice.switchover.command.client;
 
 import static java.util.stream.Collectors.toMap;
 
-import dev.sluice.switchover.command.client.BrokerConnections.Call;
+import dev.sluice.connections.NodeConnections;
+import dev.sluice.connections.NodeConnections.Call;
 import dev.sluice.switchover.protocol.ControlRecord;
 import java.io.IOException;
 import java.time.Duration;
@@ -71,6 +72,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KafkaCluster implements AutoCloseable {
 
+  private static final int REQUEST_TIMEOUT_MS = 10_000;
   private static final Duration TIMEOUT = Duration.ofSeconds(15);
   private static final Duration BACKOFF = Duration.ofMillis(10);
 
@@ -79,7 +81,7 @@ public final class KafkaCluster implements AutoCloseable {
 
   private final String role;
   private final Admin admin;
-  private final BrokerConnections connections;
+  private final NodeConnections connections;
 
   /** The last topology. A failed request clears it, because leaders or brokers may have changed. */
   private volatile Optional<Topology> cached = Optional.empty();
@@ -105,7 +107,7 @@ public final class KafkaCluster implements AutoCloseable {
     config.put(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, (int) TIMEOUT.toMillis() / 2);
     config.put(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, (int) TIMEOUT.toMillis());
     this.role = role;
-    this.connections = new BrokerConnections(config);
+    this.connections = new NodeConnections("sluice-switchover", config, REQUEST_TIMEOUT_MS);
     this.admin = Admin.create(config);
   }
 
@@ -227,7 +229,7 @@ public final class KafkaCluster implements AutoCloseable {
     return known.isPresent() ? known.get() : refresh();
   }
 
-  public BrokerConnections connections() {
+  public NodeConnections connections() {
     return connections;
   }
 

@@ -2,7 +2,7 @@ package dev.sluice.switchover.command.compare;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.sluice.switchover.command.client.BrokerConnections.Call;
+import dev.sluice.connections.NodeConnections.Call;
 import dev.sluice.switchover.command.client.KafkaCluster;
 import dev.sluice.switchover.command.compare.LogReader.Position;
 import java.io.IOException;

@@ -1,5 +1,6 @@
-package dev.sluice.switchover.command.client;
+package dev.sluice.connections;
 
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +16,7 @@ import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.ManualMetadataUpdater;
 import org.apache.kafka.clients.MetadataRecoveryStrategy;
 import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.clients.NetworkClientUtils;
 import org.apache.kafka.clients.NodeApiVersions;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
@@ -28,41 +30,54 @@ import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.internals.LogContext;
 
 /**
- * Sends requests to brokers of the caller's choice, which an Admin client cannot. Connections stay
- * open. Thread-safe; calls take turns.
+ * Connections to Kafka nodes of the caller's choice, with a client's security settings.
+ *
+ * <p>An Admin client cannot replace this: it chooses the broker for most requests, never contacts a
+ * fenced broker, and of the controllers only the active one.
+ *
+ * <p>A connection opens on first use and stays open. Thread-safe; calls take turns.
  */
-public final class BrokerConnections implements AutoCloseable {
+public final class NodeConnections implements AutoCloseable {
 
-  private static final int TIMEOUT_MS = 10_000;
   private static final int MAX_IN_FLIGHT = 100;
   private static final long BACKOFF_MS = 20;
 
-  private final Metrics metrics = new Metrics();
+  private final int timeoutMs;
   private final ApiVersions apiVersions = new ApiVersions();
+  private final Metrics metrics;
   private final NetworkClient client;
 
-  public record Call(Node broker, AbstractRequest.Builder<?> request) {}
+  public record Call(Node node, AbstractRequest.Builder<?> request) {}
 
-  BrokerConnections(Map<String, Object> config) {
-    var log = new LogContext("[sluice-switchover] ");
+  /**
+   * Creates the client without connecting.
+   *
+   * @param clientId also starts each of the client's log messages, in brackets
+   * @param config the properties of an Admin client, of which only the security settings are used
+   * @param timeoutMs applies separately to connecting and to each request
+   * @throws KafkaException if the security settings are invalid
+   */
+  public NodeConnections(String clientId, Map<String, Object> config, int timeoutMs) {
+    this.timeoutMs = timeoutMs;
+    var log = new LogContext("[" + clientId + "] ");
     var channels =
         ClientUtils.createChannelBuilder(new AdminClientConfig(config), Time.SYSTEM, log);
+    metrics = new Metrics();
     var selector =
-        new Selector(
-            Selector.NO_IDLE_TIMEOUT_MS, metrics, Time.SYSTEM, "switchover", channels, log);
+        new Selector(Selector.NO_IDLE_TIMEOUT_MS, metrics, Time.SYSTEM, "node", channels, log);
     client =
         new NetworkClient(
             selector,
             new ManualMetadataUpdater(),
-            "sluice-switchover",
+            clientId,
             MAX_IN_FLIGHT,
             BACKOFF_MS,
             BACKOFF_MS,
             Selectable.USE_DEFAULT_BUFFER_SIZE,
             Selectable.USE_DEFAULT_BUFFER_SIZE,
-            TIMEOUT_MS,
-            TIMEOUT_MS,
-            TIMEOUT_MS,
+            timeoutMs,
+            timeoutMs,
+            timeoutMs,
             Time.SYSTEM,
             true,
             apiVersions,
@@ -73,14 +88,28 @@ public final class BrokerConnections implements AutoCloseable {
   }
 
   /**
+   * Opens a connection and authenticates. {@link #send} does this too, but does not tell a refusal
+   * from a timeout.
+   *
+   * @return false if connecting times out
+   * @throws IOException if the connection is refused or closed
+   * @throws KafkaException if authentication fails
+   */
+  public synchronized boolean connect(Node node) throws IOException {
+    return NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs);
+  }
+
+  /**
    * Sends the requests at once, and returns their responses in the same order.
    *
-   * @throws KafkaException which is retriable if a connection fails or times out
+   * @throws NetworkException if a connection fails or times out
+   * @throws KafkaException if authentication fails, or a node does not support a request
    */
   public synchronized <R> List<R> send(List<Call> calls, Class<R> type)
       throws InterruptedException {
     var unsent = new ArrayDeque<>(IntStream.range(0, calls.size()).boxed().toList());
     var responses = new TreeMap<Integer, ClientResponse>();
+    long deadline = Time.SYSTEM.hiResClockMs() + timeoutMs;
     while (responses.size() < calls.size()) {
       if (Thread.interrupted()) {
         throw new InterruptedException();
@@ -88,24 +117,32 @@ public final class BrokerConnections implements AutoCloseable {
       long now = Time.SYSTEM.milliseconds();
       for (var indexes = unsent.iterator(); indexes.hasNext(); ) {
         int index = indexes.next();
-        var broker = calls.get(index).broker();
-        if (client.ready(broker, now)) {
+        var node = calls.get(index).node();
+        if (client.ready(node, now)) {
           indexes.remove();
           client.send(
               client.newClientRequest(
-                  broker.idString(),
+                  node.idString(),
                   calls.get(index).request(),
                   now,
                   true,
-                  TIMEOUT_MS,
+                  timeoutMs,
                   response -> responses.put(index, response)),
               now);
         }
       }
-      client.poll(BACKOFF_MS, now);
+      if (!client.poll(BACKOFF_MS, now).isEmpty()) {
+        deadline = Time.SYSTEM.hiResClockMs() + timeoutMs;
+      }
       for (int index : unsent) {
-        if (client.connectionFailed(calls.get(index).broker())) {
-          throw connectionFailure(calls.get(index).broker());
+        var node = calls.get(index).node();
+        if (client.connectionFailed(node)) {
+          throw connectionFailure(node);
+        }
+        // NetworkClient has no timeout for the TLS and SASL handshakes, which a frozen node stalls.
+        if (Time.SYSTEM.hiResClockMs() > deadline && !client.hasInFlightRequests(node.idString())) {
+          client.disconnect(node.idString());
+          throw connectionFailure(node);
         }
       }
     }
@@ -114,24 +151,23 @@ public final class BrokerConnections implements AutoCloseable {
         (index, response) -> {
           if (!response.hasResponse()) {
             throw Objects.requireNonNullElse(
-                response.versionMismatch(), connectionFailure(calls.get(index).broker()));
+                response.versionMismatch(), connectionFailure(calls.get(index).node()));
           }
           bodies.add(type.cast(response.responseBody()));
         });
     return bodies;
   }
 
-  private KafkaException connectionFailure(Node broker) {
+  private KafkaException connectionFailure(Node node) {
     return Objects.requireNonNullElse(
-        client.authenticationException(broker),
+        client.authenticationException(node),
         new NetworkException(
-            "broker %d at %s:%d does not respond"
-                .formatted(broker.id(), broker.host(), broker.port())));
+            "node %d at %s:%d does not respond".formatted(node.id(), node.host(), node.port())));
   }
 
-  /** Returns what a broker that has responded to a request supports. */
-  Optional<NodeApiVersions> versionsOf(Node broker) {
-    return Optional.ofNullable(apiVersions.get(broker.idString()));
+  /** Returns what a node that has responded to a request supports. */
+  public Optional<NodeApiVersions> versionsOf(Node node) {
+    return Optional.ofNullable(apiVersions.get(node.idString()));
   }
 
   @Override
