@@ -20,6 +20,7 @@ public final class ClientIncidents {
   private final AuditCounters counts = new AuditCounters();
   private final Map<AuditPhase, Stats> statsByPhase = new EnumMap<>(AuditPhase.class);
   private Stats intervalStats = new Stats();
+  private long maxIntervalLatencyNanos;
   private AuditPhase currentPhase = AuditPhase.WARM_UP;
   private long lastProgressNanos = NEVER;
   private boolean stopped;
@@ -70,6 +71,11 @@ public final class ClientIncidents {
     lastProgressNanos = nowNanos;
   }
 
+  /** Records the time from a record's send to its acknowledgement or its first delivery. */
+  synchronized void recordLatency(long nanos) {
+    maxIntervalLatencyNanos = Math.max(maxIntervalLatencyNanos, nanos);
+  }
+
   /** Ends the current pause and ignores later ones. Called when the load stops. */
   public synchronized void stopTrackingPauses(long nowNanos) {
     if (lastProgressNanos != NEVER) {
@@ -101,8 +107,10 @@ public final class ClientIncidents {
     var snapshot =
         new IntervalIncidents(
             new TreeMap<>(intervalStats.incidentsByMessage),
-            Duration.ofNanos(intervalStats.longestPauseNanos));
+            Duration.ofNanos(intervalStats.longestPauseNanos),
+            Duration.ofNanos(maxIntervalLatencyNanos));
     intervalStats = new Stats();
+    maxIntervalLatencyNanos = 0;
     return snapshot;
   }
 

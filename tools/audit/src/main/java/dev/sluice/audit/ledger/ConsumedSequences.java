@@ -2,6 +2,7 @@ package dev.sluice.audit.ledger;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** Tracks the sequence numbers that one consumer received from one producer. Thread-safe. */
 public final class ConsumedSequences {
@@ -27,25 +28,31 @@ public final class ConsumedSequences {
   /**
    * Records a consumed value. It counts as corrupted unless it is a valid payload from the
    * producer.
+   *
+   * @return the record's sequence number, or empty for a duplicate or a corrupted record
    */
-  public synchronized void recordConsumed(int partition, long offset, byte[] value) {
-    RecordPayload.parse(value)
-        .filter(payload -> payload.producer().equals(produced.producer()))
-        .filter(payload -> SequenceSet.isInRange(payload.sequence()))
-        .ifPresentOrElse(
-            payload -> {
-              offsets.add(payload.sequence(), offset);
-              recordConsumed(partition, payload.sequence());
-            },
-            this::recordCorrupted);
+  public synchronized OptionalLong recordConsumed(int partition, long offset, byte[] value) {
+    var sequence =
+        RecordPayload.parse(value)
+            .filter(payload -> payload.producer().equals(produced.producer()))
+            .map(RecordPayload::sequence)
+            .filter(SequenceSet::isInRange);
+    if (sequence.isEmpty()) {
+      recordCorrupted();
+      return OptionalLong.empty();
+    }
+    offsets.add(sequence.get(), offset);
+    return recordConsumed(partition, sequence.get())
+        ? OptionalLong.of(sequence.get())
+        : OptionalLong.empty();
   }
 
-  /** Records the sequence number of an intact record. */
-  public synchronized void recordConsumed(int partition, long sequence) {
+  /** Records the sequence number of an intact record, and returns false for a duplicate. */
+  public synchronized boolean recordConsumed(int partition, long sequence) {
     AuditPhase phase = produced.phaseOf(sequence);
     if (!sequences.add(sequence)) {
       faults.increment(AuditMetric.DUPLICATED, phase);
-      return;
+      return false;
     }
     long highest = highestByPartition.getOrDefault(partition, -1L);
     if (sequence < highest) {
@@ -53,6 +60,7 @@ public final class ConsumedSequences {
     } else {
       highestByPartition.put(partition, sequence);
     }
+    return true;
   }
 
   /** Counts a corrupted record. */

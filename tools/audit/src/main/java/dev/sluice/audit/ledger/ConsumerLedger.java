@@ -20,8 +20,13 @@ public record ConsumerLedger(
   }
 
   public void recordConsumed(int partition, long offset, byte[] value) {
-    consumption.consumed().recordConsumed(partition, offset, value);
-    incidents.recordProgress(System.nanoTime());
+    long nowNanos = System.nanoTime();
+    consumption
+        .consumed()
+        .recordConsumed(partition, offset, value)
+        .ifPresent(
+            sequence -> incidents.recordLatency(source.produced().ageNanos(sequence, nowNanos)));
+    incidents.recordProgress(nowNanos);
   }
 
   @Override

@@ -10,9 +10,12 @@ import java.util.TreeMap;
  * One client's incidents in part of a phase, such as one of several restarts.
  *
  * @param incidentsByMessage occurrences by message, each prefixed with the metric label and a colon
- * @param longestPause the longest pause that ended in the interval
+ * @param longestPause the longest time without any progress that ended in the interval
+ * @param maxLatency the longest time from a send until a producer got the acknowledgement, or a
+ *     consumer got the record. Unlike the pause, it shows a stall of only one partition.
  */
-public record IntervalIncidents(SortedMap<String, Long> incidentsByMessage, Duration longestPause) {
+public record IntervalIncidents(
+    SortedMap<String, Long> incidentsByMessage, Duration longestPause, Duration maxLatency) {
 
   public IntervalIncidents {
     incidentsByMessage = Collections.unmodifiableSortedMap(new TreeMap<>(incidentsByMessage));

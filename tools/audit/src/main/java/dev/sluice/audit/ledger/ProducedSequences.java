@@ -7,11 +7,15 @@ import java.util.Map;
 /** Tracks the sent and acknowledged sequence numbers of one producer. Thread-safe. */
 public final class ProducedSequences {
 
+  /** The number of latest records whose send time is kept. */
+  static final int TIMED_RECORDS = 1 << 14;
+
   /** The first sequence number of each started phase. */
   private final Map<AuditPhase, Long> phaseStarts = new EnumMap<>(Map.of(AuditPhase.WARM_UP, 0L));
 
   private final SequenceSet acknowledged = new SequenceSet();
   private final OffsetFingerprints offsets = new OffsetFingerprints();
+  private final long[] sendNanos = new long[TIMED_RECORDS];
   private final String producer;
   private long nextSequence;
 
@@ -37,6 +41,20 @@ public final class ProducedSequences {
               .formatted(sequence, SequenceSet.MAX_RECORDS));
     }
     nextSequence = Math.max(nextSequence, sequence + 1);
+    sendNanos[(int) (sequence % TIMED_RECORDS)] = System.nanoTime();
+  }
+
+  /**
+   * Returns how long ago a record was sent, in nanoseconds. The result is a lower bound for a
+   * record that is not among the latest {@link #TIMED_RECORDS}, and zero for one that is not
+   * reported yet.
+   */
+  synchronized long ageNanos(long sequence, long nowNanos) {
+    if (sequence < 0 || sequence >= nextSequence) {
+      return 0;
+    }
+    long timed = Math.max(sequence, nextSequence - TIMED_RECORDS);
+    return nowNanos - sendNanos[(int) (timed % TIMED_RECORDS)];
   }
 
   /** Records an acknowledgement. */

@@ -26,7 +26,9 @@ public record ProducerLedger(
   public void recordAcknowledged(long sequence, long offset) {
     produced.offsets().add(sequence, offset);
     produced.recordAcknowledged(sequence);
-    incidents.recordProgress(System.nanoTime());
+    long nowNanos = System.nanoTime();
+    incidents.recordProgress(nowNanos);
+    incidents.recordLatency(produced.ageNanos(sequence, nowNanos));
   }
 
   @Override

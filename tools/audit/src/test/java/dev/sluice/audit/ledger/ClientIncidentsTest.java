@@ -34,6 +34,30 @@ class ClientIncidentsTest {
   }
 
   @Test
+  void shouldShowLatencyOfOneRecordWhileOthersMakeProgress() {
+    var producer = ProducerLedger.of("topic", "producer");
+    var consumer = ConsumerLedger.of("consumer", producer, ClientReport.Role.CONSUMER, true);
+    producer.produced().recordSent(0);
+    long sentNanos = System.nanoTime();
+    for (int sequence = 1; sequence < 1_000; sequence++) {
+      producer.produced().recordSent(sequence);
+      producer.recordAcknowledged(sequence, sequence);
+    }
+    var waited = Duration.ofNanos(System.nanoTime() - sentNanos);
+    var value = new RecordPayload("producer", 0).value(100);
+
+    producer.recordAcknowledged(0, 0);
+    consumer.recordConsumed(0, 0, value);
+
+    assertThat(producer.incidents().takeIntervalStats().maxLatency())
+        .isGreaterThanOrEqualTo(waited);
+    assertThat(consumer.incidents().takeIntervalStats().maxLatency())
+        .isGreaterThanOrEqualTo(waited);
+    consumer.recordConsumed(0, 0, value);
+    assertThat(consumer.incidents().takeIntervalStats().maxLatency()).as("of a duplicate").isZero();
+  }
+
+  @Test
   void shouldLimitDistinctMessages() {
     for (int i = 0; i < 1_000; i++) {
       incidents.record(AuditMetric.WARNINGS, "kind " + i);
