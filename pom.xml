@@ -102,8 +102,9 @@
     <tests.jit>${tests.withoutC2} -Dsluice.localcluster.fastStartup=true</tests.jit>
     <!-- What modules with fuzz tests or simulations use instead. The profiles that run their long tests clear it. -->
     <tests.simulationJit>${tests.withoutC2}</tests.simulationJit>
+    <tests.agent></tests.agent>
     <tests.heap>1g</tests.heap>
-    <tests.jvm>-Xmx${tests.heap} -XX:+UseSerialGC ${tests.jit} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
+    <tests.jvm>-Xmx${tests.heap} -XX:+UseSerialGC ${tests.jit} ${tests.agent} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
   </properties>
 
   <dependencyManagement>
@@ -851,6 +852,19 @@
       <properties>
         <tests.tags>acceptance</tests.tags>
         <tests.simulationJit></tests.simulationJit>
+      </properties>
+    </profile>
+
+    <!-- See tools/build/coverage. -->
+    <profile>
+      <id>coverage</id>
+      <activation>
+        <property>
+          <name>env.COVERAGE_AGENT</name>
+        </property>
+      </activation>
+      <properties>
+        <tests.agent>${env.COVERAGE_AGENT}</tests.agent>
       </properties>
     </profile>
 

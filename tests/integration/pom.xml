@@ -312,7 +312,7 @@
           </systemPropertyVariables>
           <environmentVariables>
             <!-- Applies to the sluice processes that the tests start. -->
-            <JAVA_OPTS>${tests.jit}</JAVA_OPTS>
+            <JAVA_OPTS>${tests.jit} ${tests.agent}</JAVA_OPTS>
           </environmentVariables>
         </configuration>
       </plugin>
@@ -363,7 +363,7 @@
                     <io.netty.handler.ssl.noOpenSsl>true</io.netty.handler.ssl.noOpenSsl>
                   </systemPropertyVariables>
                   <environmentVariables>
-                    <JAVA_OPTS>${tests.jit} -Dio.netty.handler.ssl.noOpenSsl=true</JAVA_OPTS>
+                    <JAVA_OPTS>${tests.jit} ${tests.agent} -Dio.netty.handler.ssl.noOpenSsl=true</JAVA_OPTS>
                   </environmentVariables>
                 </configuration>
               </execution>

@@ -7,13 +7,15 @@ import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Links the container image's Java runtime, which a change of dependencies can break, and starts
- * Sluice on it. Unlike {@link ContainerImageIT}, this needs neither root nor a container engine.
+ * Links the Java runtime of the container image and the archive for Linux, which a change of
+ * dependencies can break, and starts Sluice on it. Unlike {@link ContainerImageIT}, this needs
+ * neither root nor a container engine.
  */
 @Tag("integration")
 class LinkedRuntimeIT {
@@ -36,6 +38,8 @@ class LinkedRuntimeIT {
         .doesNotContain("jdk.compiler@");
     try (var proxy =
         SluiceProcess.start(
+            // The runtime lacks the module that the agent for coverage needs.
+            Map.of("JAVA_OPTS", ""),
             home.resolve("bin/sluice"),
             "proxy",
             "--bootstrap-server=localhost:" + FreePorts.allocate(),
