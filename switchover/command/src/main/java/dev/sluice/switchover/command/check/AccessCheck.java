@@ -161,7 +161,6 @@ public final class AccessCheck {
     // The source has no ACLs to compare for a login whose principal changes with the move. The
     // instances have probed the permissions of such logins instead.
     compareAcls(
-        unchanged,
         acl -> !unchanged.isEmpty() && AclComparison.isFor(acl, unchanged),
         acl -> !renamed.contains(acl.entry().principal().replaceFirst("^User:", "")));
     renamed.addAll(unchanged);
@@ -188,7 +187,7 @@ public final class AccessCheck {
         }
       }
     }
-    compareAcls(users, _ -> true, _ -> true);
+    compareAcls(_ -> true, _ -> true);
     compareSettings(users);
     if (!users.isEmpty() || !snapshot.source().clusterSettings().allowsEverything()) {
       warnings.add(
@@ -196,8 +195,7 @@ public final class AccessCheck {
     }
   }
 
-  private void compareAcls(
-      Set<String> users, Predicate<AclBinding> mayLose, Predicate<AclBinding> mayGain) {
+  private void compareAcls(Predicate<AclBinding> mayLose, Predicate<AclBinding> mayGain) {
     var source = snapshot.source().acls();
     var target = snapshot.target().acls();
     if (source.isEmpty() || target.isEmpty()) {
@@ -206,7 +204,7 @@ public final class AccessCheck {
               .formatted(source.isEmpty() ? "source" : "target"));
       return;
     }
-    new AclComparison(snapshot, users)
+    new AclComparison(snapshot.scope())
         .compare(source.get(), target.get(), mayLose, mayGain)
         .forEach(this::add);
   }

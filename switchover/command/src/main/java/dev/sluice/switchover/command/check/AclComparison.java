@@ -1,5 +1,6 @@
 package dev.sluice.switchover.command.check;
 
+import dev.sluice.switchover.command.client.MoveScope;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -22,17 +23,10 @@ final class AclComparison {
 
   private static final String EVERYONE = "User:*";
 
-  private final MoveSnapshot snapshot;
-  private final Set<String> users;
+  private final MoveScope scope;
 
-  /**
-   * Creates a comparison.
-   *
-   * @param users the clients' users, whose ACLs on the Cluster resource are compared too
-   */
-  AclComparison(MoveSnapshot snapshot, Set<String> users) {
-    this.snapshot = snapshot;
-    this.users = users;
+  AclComparison(MoveScope scope) {
+    this.scope = scope;
   }
 
   /**
@@ -52,7 +46,7 @@ final class AclComparison {
             .map(acl -> describe(acl, false));
     var surplus =
         findOnlyIn(target, source)
-            .filter(acl -> !isForOtherResource(acl) && (allows(acl) ? mayGain : mayLose).test(acl))
+            .filter(acl -> (allows(acl) ? mayGain : mayLose).test(acl))
             .map(acl -> describe(acl, true));
     return Stream.concat(missing, surplus).toList();
   }
@@ -72,15 +66,15 @@ final class AclComparison {
   }
 
   /**
-   * Returns whether an ACL matters to the clients that move. ACLs on the Cluster resource also
-   * exist for brokers and operators, so only the ACLs of the clients' users count there.
+   * Returns whether an ACL matters to the resources that move, including those that clients have
+   * yet to create. Every ACL on the Cluster resource does: Create permits any new topic, and Alter
+   * any new ACL.
    */
   private boolean applies(AclBinding acl) {
     return switch (acl.pattern().resourceType()) {
       case TOPIC, GROUP, TRANSACTIONAL_ID ->
-          snapshot.scope().covers(acl.pattern().name())
-              || covers(acl.pattern(), snapshot.scope().prefix(), true);
-      default -> isFor(acl, users);
+          scope.covers(acl.pattern().name()) || covers(acl.pattern(), scope.prefix(), true);
+      default -> true;
     };
   }
 
@@ -90,24 +84,8 @@ final class AclComparison {
         || acl.entry().principal().equals(EVERYONE);
   }
 
-  /**
-   * Returns whether a target's ACL names a resource that the source does not have. When a whole
-   * cluster moves, the target can have unrelated topics and groups.
-   */
-  private boolean isForOtherResource(AclBinding acl) {
-    var name = acl.pattern().name();
-    return acl.pattern().patternType() == PatternType.LITERAL
-        && !name.equals(ResourcePattern.WILDCARD_RESOURCE)
-        && switch (acl.pattern().resourceType()) {
-          case TOPIC -> !snapshot.source().topology().topics().containsKey(name);
-          case GROUP -> !snapshot.source().groups().containsKey(name);
-          case TRANSACTIONAL_ID -> !snapshot.transactions().containsKey(name);
-          default -> false;
-        };
-  }
-
   private boolean implies(AclBinding wider, AclBinding acl) {
-    var prefix = snapshot.scope().prefix();
+    var prefix = scope.prefix();
     var pattern = acl.pattern();
     // Only the part of an ACL that concerns the tenant counts.
     boolean coversResources =

@@ -363,6 +363,12 @@ class RefusalsTest {
             "--add --allow-principal 'User:alice' --allow-host '*' --operation Read --cluster",
             test -> test.source.acls.add(acl(ResourceType.CLUSTER, "kafka-cluster", "alice"))),
         new Case(
+            "User:eve gains access",
+            test -> test.target.acls.add(acl(ResourceType.CLUSTER, "kafka-cluster", "eve"))),
+        new Case(
+            "on LITERAL TOPIC created-later",
+            test -> test.target.acls.add(acl(ResourceType.TOPIC, "created-later", "eve"))),
+        new Case(
             "Client app has used version 99 of Fetch, which the map",
             test -> test.use(ApiKeys.FETCH, 99)),
         new Case(
@@ -435,9 +441,6 @@ class RefusalsTest {
               test.target.acls.add(acl(ResourceType.TOPIC, "*", "bob"));
             }),
         new Case(
-            "ACL for a topic that only the target has",
-            test -> test.target.acls.add(acl(ResourceType.TOPIC, "own", "eve"))),
-        new Case(
             "more generous broker",
             test -> test.setBrokers("group.max.session.timeout.ms", "30000", "1800000")),
         new Case(
@@ -484,9 +487,6 @@ class RefusalsTest {
                   "g", new Group(GroupType.CLASSIC, true, Set.of(PARTITION), Map.of()));
               test.target.groups.put("g", group(false, 2));
             }),
-        new Case(
-            "cluster ACL of a broker",
-            test -> test.source.acls.add(acl(ResourceType.CLUSTER, "kafka-cluster", "broker"))),
         new Case("supported version", test -> test.use(ApiKeys.FETCH, 12)),
         new Case(
             "offsets of an aborted attempt",
