@@ -46,6 +46,7 @@ public final class ConnectMirror {
   private static final int MAX_CONFLICTS = 250;
   private static final int NOT_FOUND = 404;
   private static final int CONFLICT = 409;
+  private static final int INTERNAL_ERROR = 500;
   private static final String KAFKA_ERRORS = "org.apache.kafka.common.errors.";
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -266,8 +267,12 @@ public final class ConnectMirror {
                 .formatted(method, connectorUrl, path, e),
             e);
       }
-      // Connect returns 409 while its workers rebalance, so that status is retried.
-      if (response.statusCode() != CONFLICT || conflicts == MAX_CONFLICTS) {
+      // While its workers rebalance, Connect returns 409, or 500 with this reason.
+      boolean rebalancing =
+          response.statusCode() == CONFLICT
+              || (response.statusCode() == INTERNAL_ERROR
+                  && response.body().contains("a rebalance is expected"));
+      if (!rebalancing || conflicts == MAX_CONFLICTS) {
         return response;
       }
       Thread.sleep(POLL_INTERVAL);
