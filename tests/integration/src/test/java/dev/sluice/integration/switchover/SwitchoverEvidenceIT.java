@@ -233,13 +233,9 @@ class SwitchoverEvidenceIT {
 
   @Test
   void shouldCopyLargestRecordsAndKeepDurabilityOfTarget() throws Exception {
-    var broker = new ConfigResource(ConfigResource.Type.BROKER, "");
     var stricter = new ConfigEntry("min.insync.replicas", "2");
-    getResult(
-        lab.targetAdmin()
-            .incrementalAlterConfigs(
-                Map.of(broker, List.of(new AlterConfigOp(stricter, OpType.SET))))
-            .all());
+    var sizeLimit = new ConfigEntry("log.retention.bytes", "1000");
+    alterTargetDefault(stricter);
     try {
       withTopic(
           Map.of("retention.ms", "3600000"),
@@ -254,8 +250,10 @@ class SwitchoverEvidenceIT {
             send(topic, "none", incompressible);
             send(topic, "zstd", repeated);
 
-            scenario.accept(stricter.name());
+            scenario.accept(stricter.name(), sizeLimit.name());
             mirror(scenario, topic, 2);
+            // The copy was created under another default.
+            alterTargetDefault(sizeLimit);
             scenario.plan();
             scenario.move();
 
@@ -269,11 +267,11 @@ class SwitchoverEvidenceIT {
                 .filteredOn(
                     entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG)
                 .extracting(entry -> entry.name() + "=" + entry.value())
-                .containsExactly("retention.ms=3600000");
+                .containsExactlyInAnyOrder("retention.ms=3600000", "retention.bytes=-1");
           });
     } finally {
-      var original = new AlterConfigOp(new ConfigEntry(stricter.name(), "1"), OpType.SET);
-      getResult(lab.targetAdmin().incrementalAlterConfigs(Map.of(broker, List.of(original))).all());
+      alterTargetDefault(new ConfigEntry(stricter.name(), "1"));
+      alterTargetDefault(new ConfigEntry(sizeLimit.name(), "-1"));
     }
   }
 
@@ -811,6 +809,20 @@ class SwitchoverEvidenceIT {
           JavaClients.awaitTopicOnAllBrokers(lab.sourceAdmin(), topic);
           body.run(scenario, topic);
         });
+  }
+
+  private void alterTargetDefault(ConfigEntry entry) throws Exception {
+    var admin = lab.targetAdmin();
+    var brokers = new ConfigResource(ConfigResource.Type.BROKER, "");
+    var change = List.of(new AlterConfigOp(entry, OpType.SET));
+    getResult(admin.incrementalAlterConfigs(Map.of(brokers, change)).all());
+    await(entry.toString())
+        .atMost(JavaClients.TIMEOUT)
+        .until(
+            () ->
+                getResult(admin.describeConfigs(List.of(brokers)).all()).values().stream()
+                    .map(config -> config.get(entry.name()))
+                    .allMatch(found -> found != null && found.value().equals(entry.value())));
   }
 
   private static TopicPartition first(String topic) {

@@ -48,6 +48,10 @@ record BrokerSetting(String name, Harm harm, String effect) {
 
   /** Returns a broker's value, or empty if the broker's version or service does not have it. */
   Optional<String> valueOn(Map<String, String> broker) {
+    return valueOn(broker, name);
+  }
+
+  static Optional<String> valueOn(Map<String, String> broker, String name) {
     var value = Optional.ofNullable(broker.get(name));
     if (!name.equals("log.retention.ms") || value.filter(it -> !it.isEmpty()).isPresent()) {
       return value;

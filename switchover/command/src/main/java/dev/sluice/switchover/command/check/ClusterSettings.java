@@ -1,6 +1,7 @@
 package dev.sluice.switchover.command.check;
 
 import dev.sluice.switchover.command.client.KafkaCluster;
+import dev.sluice.switchover.command.client.TopicSettings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,26 @@ record ClusterSettings(
         .filter(selected)
         .forEach(it -> values.put(it.name(), Objects.requireNonNullElse(it.value(), "")));
     return values;
+  }
+
+  /**
+   * Returns the values of the {@link TopicSettings#COPYING} settings that a topic inherits now. A
+   * setting is missing if the brokers disagree about it, or do not show it.
+   */
+  Map<String, String> topicDefaults() {
+    var defaults = new TreeMap<String, String>();
+    for (var key : TopicSettings.COPYING.keySet()) {
+      var name = key.equals(TopicSettings.MAX_BYTES) ? "message.max.bytes" : "log." + key;
+      var values =
+          brokers.orElse(List.of()).stream()
+              .map(broker -> BrokerSetting.valueOn(broker, name))
+              .distinct()
+              .toList();
+      if (values.size() == 1) {
+        values.getFirst().ifPresent(value -> defaults.put(key, value));
+      }
+    }
+    return defaults;
   }
 
   /** Returns whether the brokers are known to have no authorizer. */

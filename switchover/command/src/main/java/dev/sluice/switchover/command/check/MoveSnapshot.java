@@ -67,11 +67,14 @@ public record MoveSnapshot(
   }
 
   /**
-   * Returns the values that {@link TopicSettings#COPYING} has replaced in a topic's copy, or empty
-   * if the copy is not prepared.
+   * Returns the values that a topic's copy would have now without {@link TopicSettings#COPYING}, or
+   * empty if the copy is not prepared.
    */
   public Optional<TopicSettings> ownSettingsOf(String topic) {
-    return topics.preparation().find(topic, target.topology()).map(Preparation.Copy::ownSettings);
+    return topics
+        .preparation()
+        .find(topic, target.topology())
+        .map(copy -> copy.ownSettings().inheriting(target.clusterSettings().topicDefaults()));
   }
 
   /** Returns whether the target's topic of that name is known to have never had a record. */

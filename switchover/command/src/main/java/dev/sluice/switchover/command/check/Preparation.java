@@ -21,7 +21,7 @@ public record Preparation(String sourceClusterId, Map<String, Copy> copies) {
    * @param partitions the number of partitions that the mirror was started with
    * @param created whether this move created the topic. A topic that existed before may have other
    *     users.
-   * @param ownSettings the topic's values that {@link TopicSettings#COPYING} has replaced
+   * @param ownSettings the topic's overrides that {@link TopicSettings#COPYING} has replaced
    */
   public record Copy(
       String sourceId,

@@ -112,23 +112,27 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
   }
 
   /**
-   * Returns the values that this copy has without the {@link #COPYING} settings, so that they can
-   * be restored later.
+   * Returns this copy's own overrides of the {@link #COPYING} settings, so that they can be
+   * restored later. Inherited values are left out, because the brokers' defaults can change
+   * meanwhile.
    *
-   * @param earlier the previous result, which has the values that {@link #COPYING} has already
+   * @param earlier the previous result, which has the overrides that {@link #COPYING} has already
    *     replaced
    */
   public TopicSettings remember(Optional<TopicSettings> earlier) {
     var own = new TreeMap<String, String>();
-    var set = new TreeSet<String>();
     for (var key : COPYING.keySet()) {
       var known = earlier.isPresent() && isCopying(key) ? earlier.get() : this;
-      own.put(key, known.get(key));
-      if (known.override(key).isPresent()) {
-        set.add(key);
-      }
+      known.override(key).ifPresent(value -> own.put(key, value));
     }
-    return new TopicSettings(own, set);
+    return new TopicSettings(own, new TreeSet<>(own.keySet()));
+  }
+
+  /** Returns the settings of a topic that has these overrides, and inherits the given values. */
+  public TopicSettings inheriting(Map<String, String> defaults) {
+    var effective = new TreeMap<>(defaults);
+    overridden.forEach(key -> effective.put(key, get(key)));
+    return new TopicSettings(effective, overridden);
   }
 
   /**
@@ -136,7 +140,7 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
    * The copy gets its earlier values back, except where the source keeps or accepts more records,
    * has another cleanup policy, or either topic uses {@code LogAppendTime}.
    *
-   * @param own see {@link #remember}
+   * @param own the copy's settings without {@link #COPYING}. An unknown value gets an override.
    */
   public Map<String, String> afterMove(TopicSettings own) {
     var overrides = new TreeMap<String, String>();
@@ -202,7 +206,7 @@ public record TopicSettings(Map<String, String> values, Set<String> overridden) 
   /**
    * Returns the keys that are set on this topic, and will have another value in its copy.
    *
-   * @param own see {@link #remember}
+   * @param own see {@link #afterMove}
    */
   public List<String> findOverridesMissingIn(TopicSettings target, TopicSettings own) {
     var later = new HashMap<>(target.values);

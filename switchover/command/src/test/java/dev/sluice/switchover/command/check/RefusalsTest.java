@@ -598,6 +598,7 @@ class RefusalsTest {
     source.groups.put("mailer", group(true, 1));
     source.groups.put("stopped", group(false, 1));
     source.settings.put("retention.ms", "1");
+    setBrokers("log.retention.ms", "1000", "1000");
     source.overridden.add("retention.ms");
     source.topics.put("counter-counts-changelog", topic(Uuid.randomUuid(), 1, 0));
     source.groups.put("counter", group(true, 1));
@@ -684,7 +685,7 @@ class RefusalsTest {
     var own = new TopicSettings(defaults, Set.of()).remember(Optional.empty());
     var copying = new TopicSettings(TopicSettings.COPYING, TopicSettings.COPYING.keySet());
 
-    assertThat(original.afterMove(copying.remember(Optional.of(own))))
+    assertThat(original.afterMove(copying.remember(Optional.of(own)).inheriting(defaults)))
         .isEqualTo(Map.of("retention.ms", "30", "cleanup.policy", "compact"));
     assertThat(
             new TopicSettings(Map.of("min.insync.replicas", "1"), Set.of("min.insync.replicas"))

@@ -66,6 +66,7 @@ class TopicSettingsPropertyTest {
     CREATES_WITH_ALL_OVERRIDES(DURABLE),
     ADOPTS_MIN_ISR_OF_SOURCE(DURABLE),
     KEEPS_UNCLEAN_ELECTIONS(DURABLE),
+    TRUSTS_EARLIER_DEFAULTS(KEEPS),
     RETURNS_TO_DEFAULTS(KEEPS);
 
     private final String violates;
@@ -142,10 +143,19 @@ class TopicSettingsPropertyTest {
       assertAtLeast(name + DURABLE, copy.describe(), List.of(source, before), MIN_ISR, UNCLEAN);
     } while (random.nextInt(3) == 0);
 
+    var earlierDefaults = Map.copyOf(copy.defaults());
+    var changed = Topic.random(random).defaults();
+    TopicSettings.COPYING
+        .keySet()
+        .forEach(key -> copy.defaults().put(key, requireNonNull(changed.get(key))));
+    Map<String, String> knownDefaults =
+        mutant == Mutant.TRUSTS_EARLIER_DEFAULTS
+            ? earlierDefaults
+            : random.nextBoolean() ? copy.defaults() : Map.of();
     var overrides =
         mutant == Mutant.RETURNS_TO_DEFAULTS
             ? Map.<String, String>of()
-            : source.afterMove(own.get());
+            : source.afterMove(own.get().inheriting(knownDefaults));
     do {
       copy.alter(copy.describe().endCopying(overrides));
       var after = copy.describe();
