@@ -88,8 +88,8 @@ public final class NodeConnections implements AutoCloseable {
   }
 
   /**
-   * Opens a connection and authenticates. {@link #send} does this too, but does not tell a refusal
-   * from a timeout.
+   * Opens a connection and authenticates. {@link #send} does this too, but does not tell a refused
+   * connection from a timeout.
    *
    * @return false if connecting times out
    * @throws IOException if the connection is refused or closed

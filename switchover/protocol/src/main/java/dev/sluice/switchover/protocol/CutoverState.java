@@ -249,7 +249,7 @@ public record CutoverState(
   private CutoverState onRead(ControlLog control, FenceLog fence, Instant now) {
     if (fence.isUnfinished() && !fence.attempt().equals(control.attempt())) {
       return withoutTarget(
-          "The control log on the target does not have that attempt. Check target.bootstrapServers. If the log was deleted, 'sluice switchover run' restores it from the file *-attempt-ID.txt, which must be next to the command's configuration file. Without that file, 'sluice switchover finish' can still get the map from an instance that serves the target.",
+          "The control log on the target does not have that attempt. Check target.bootstrapServers. If the log was deleted, 'sluice switchover run' restores it from the file *-attempt-ID.txt, which must be next to the command's configuration file. If that file is lost too, but every proxy instance already serves the target, run 'sluice switchover finish'.",
           fence,
           now);
     }

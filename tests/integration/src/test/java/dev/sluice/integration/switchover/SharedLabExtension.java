@@ -12,7 +12,9 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  */
 final class SharedLabExtension implements ParameterResolver {
 
-  /** The lab stays up until the run ends, so its classes come after those that start their own. */
+  /**
+   * The shared clusters use CPU time until the run ends, so the classes that need them run last.
+   */
   static final int ORDER = Integer.MAX_VALUE;
 
   private static final Namespace NAMESPACE = Namespace.create(SharedLabExtension.class);
