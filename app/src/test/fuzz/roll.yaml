@@ -3,7 +3,7 @@ platform:
 kafka:
   bootstrapServers: "localhost:9092"
   bootstrapControllers: "localhost:9093"
-  properties: { retries: 3, sasl.jaas.config: "${env:SECRET}" }
+  sasl: { mechanism: PLAIN, username: sluice, password: { password: "${env:SECRET}" } }
 nodes:
   - { id: 1, roles: [broker], address: "kafka-1:9092", variables: { host: kafka-1, port: 22 } }
   - { id: 2, roles: [controller], skip: true, variables: { host: kafka-2 } }

@@ -45,12 +45,12 @@ final class ClientSettingsLoader implements ClientSettings.Source {
     try {
       return sslContexts.load();
     } catch (TlsMaterialException e) {
-      throw new IOException("kafka." + e.message().replaceFirst("^tls", config.keys().tls()), e);
+      throw new IOException("kafka." + e.message(), e);
     }
   }
 
   private String jaasConfig(KafkaClientConfig.Sasl sasl) throws IOException {
-    var key = "kafka." + config.keys().sasl() + ".password";
+    var key = "kafka.sasl.password";
     String password;
     try {
       password = new String(sasl.password().read(key));

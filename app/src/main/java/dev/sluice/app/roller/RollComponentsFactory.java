@@ -141,13 +141,7 @@ final class RollComponentsFactory implements RollEnvironment.Components {
                 .filter(other -> Objects.equals(other.getFileName(), file.getFileName()))
                 .count()
             > 1;
-    var client =
-        new KafkaClientConfig(
-            KafkaClientConfig.Keys.BROKERS,
-            Optional.of(file),
-            Map.of(),
-            Optional.empty(),
-            Optional.empty());
+    var client = KafkaClientConfig.of(Optional.of(file));
     return new VerifySettings.CanaryClient(
         String.valueOf(ambiguous ? file : file.getFileName()), new ClientSettingsLoader(client));
   }

@@ -420,15 +420,20 @@ class CommandLineFactoryTest {
   }
 
   private String writeRollConfig(String jaasConfig) throws IOException {
+    var properties =
+        Files.writeString(
+            directory.resolve("client.properties"),
+            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config="
+                + jaasConfig);
     return writeConfig(
         """
         platform: { command: { status: [a], restart: [b] } }
         stateDir: '%s'
         kafka:
           bootstrapServers: "127.0.0.1:1"
-          properties: { security.protocol: SASL_PLAINTEXT, sasl.mechanism: PLAIN, sasl.jaas.config: '%s' }
+          propertiesFile: '%s'
         """
-            .formatted(directory, jaasConfig));
+            .formatted(directory, properties));
   }
 
   private void writeJournal(String clusterId) throws IOException {

@@ -10,6 +10,7 @@ import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,18 +31,23 @@ class ClientSettingsLoaderTest {
         "tls: {}|SSL",
         SASL + "|SASL_PLAINTEXT",
         SASL + ", tls: {}|SASL_SSL",
-        SASL + ", properties: {security.protocol: ssl}|SASL_SSL",
-        "tls: {}, properties: {security.protocol: SASL_PLAINTEXT}|SASL_SSL"
+        SASL + ", propertiesFile: ssl|SASL_SSL",
+        "tls: {}, propertiesFile: SASL_PLAINTEXT|SASL_SSL"
       })
   void shouldDeriveSecurityProtocolWithoutWeakeningIt(String yaml, String protocol)
       throws Exception {
+    for (var name : List.of("ssl", "SASL_PLAINTEXT")) {
+      Files.writeString(dir.resolve(name), "security.protocol=" + name);
+    }
+
     assertThat(new ClientSettingsLoader(parse(yaml).brokers()).load().properties())
         .containsEntry("security.protocol", protocol);
   }
 
   @Test
   void shouldNotGiveBrokerLoginToControllersWithOwnSettings() throws Exception {
-    var controllers = parse(SASL + ", controllerTls: {}").controllers();
+    Files.writeString(dir.resolve("ssl"), "security.protocol=SSL");
+    var controllers = parse(SASL + ", controllerPropertiesFile: ssl").controllers();
 
     assertThat(new ClientSettingsLoader(controllers).load().properties())
         .containsOnlyKeys("security.protocol")
@@ -52,8 +58,7 @@ class ClientSettingsLoaderTest {
   void shouldRebuildSslContextOnlyWhenCertificatesInDirectoryChange() throws Exception {
     var secret = Files.createDirectory(dir.resolve("ca"));
     TestCertificateAuthority.create("a").root().writeCertificateChain(secret.resolve("ca.crt"));
-    var loader =
-        new ClientSettingsLoader(parse("controllerTls: {trust: {storeFile: ca}}").controllers());
+    var loader = new ClientSettingsLoader(parse("tls: {trust: {storeFile: ca}}").controllers());
     var first = loader.load();
 
     Files.writeString(secret.resolve("ca.password"), "unrelated");
@@ -65,7 +70,7 @@ class ClientSettingsLoaderTest {
     Files.writeString(secret.resolve("old.crt"), "");
     assertThatThrownBy(loader::load)
         .isInstanceOf(IOException.class)
-        .hasMessageContainingAll("kafka.controllerTls.trust.storeFile", "old.crt");
+        .hasMessageContainingAll("kafka.tls.trust.storeFile", "old.crt");
   }
 
   @Test

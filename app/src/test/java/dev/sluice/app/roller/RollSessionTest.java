@@ -18,7 +18,8 @@ class RollSessionTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
-  void shouldCloseClientsWhenInterruptedWhileConnecting() {
+  void shouldCloseClientsWhenInterruptedWhileConnecting(@TempDir Path dir) throws Exception {
+    Files.writeString(dir.resolve("client.properties"), "client.id=interrupted-session");
     var result =
         new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty())
             .load(
@@ -26,9 +27,9 @@ class RollSessionTest {
     platform: { command: { status: [a], restart: [b] } }
     kafka:
       bootstrapServers: "127.0.0.1:1"
-      properties: { client.id: interrupted-session }
+      propertiesFile: client.properties
     """,
-                Path.of("/etc/roll"));
+                dir);
     var config = ((RollConfigLoader.Result.Accepted) result).config();
 
     Thread.currentThread().interrupt();
@@ -49,6 +50,7 @@ class RollSessionTest {
 
   @Test
   void shouldCloseClientsWhenKubernetesClientCannotBeCreated(@TempDir Path dir) throws Exception {
+    Files.writeString(dir.resolve("client.properties"), "client.id=invalid-kubeconfig");
     var result =
         new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty())
             .load(
@@ -56,7 +58,7 @@ class RollSessionTest {
     platform: { kubernetes: { pods: [ { labels: { app: kafka }, roles: [broker] } ] } }
     kafka:
       bootstrapServers: "127.0.0.1:1"
-      properties: { client.id: invalid-kubeconfig }
+      propertiesFile: client.properties
     """,
                 dir);
     var config = ((RollConfigLoader.Result.Accepted) result).config();

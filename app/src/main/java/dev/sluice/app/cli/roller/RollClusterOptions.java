@@ -5,7 +5,6 @@ import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.app.roller.config.KafkaClientConfig.Keys;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.app.roller.config.RollConfigLoader.Result.Accepted;
@@ -127,23 +126,24 @@ final class RollClusterOptions {
       if (bootstrapControllers != null) {
         kafka.put("bootstrapControllers", bootstrapControllers);
       }
-      overrideProperties(kafka, Keys.BROKERS, "--command-config", commandConfig);
-      overrideProperties(
-          kafka, Keys.CONTROLLERS, "--controller-command-config", controllerCommandConfig);
+      if (commandConfig != null) {
+        kafka.put("propertiesFile", requireReadable("--command-config", commandConfig));
+        // These sections would take precedence over the file.
+        kafka.remove(List.of("tls", "sasl"));
+      }
+      if (controllerCommandConfig != null) {
+        kafka.put(
+            "controllerPropertiesFile",
+            requireReadable("--controller-command-config", controllerCommandConfig));
+      }
     }
   }
 
-  /** Also drops the other settings, which would take precedence over the file. */
-  private void overrideProperties(
-      ObjectNode kafka, Keys keys, String option, @Nullable Path propertiesFile) {
-    if (propertiesFile == null) {
-      return;
+  private String requireReadable(String option, Path file) {
+    if (!Files.isReadable(file)) {
+      throw usageError("Cannot read the " + option + " file " + file + ".");
     }
-    if (!Files.isReadable(propertiesFile)) {
-      throw usageError("Cannot read the " + option + " file " + propertiesFile + ".");
-    }
-    kafka.remove(List.of(keys.properties(), keys.tls(), keys.sasl()));
-    kafka.put(keys.propertiesFile(), propertiesFile.toAbsolutePath().toString());
+    return file.toAbsolutePath().toString();
   }
 
   private ParameterException usageError(String message) {

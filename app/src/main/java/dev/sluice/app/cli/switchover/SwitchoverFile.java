@@ -42,13 +42,7 @@ public record SwitchoverFile(
     }
 
     Map<String, String> readProperties() throws IOException {
-      return new KafkaClientConfig(
-              KafkaClientConfig.Keys.BROKERS,
-              propertiesFile,
-              Map.of(),
-              Optional.empty(),
-              Optional.empty())
-          .readProperties();
+      return KafkaClientConfig.of(propertiesFile).readProperties();
     }
 
     KafkaCluster connect(String role) throws IOException {

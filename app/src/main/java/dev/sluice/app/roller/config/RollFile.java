@@ -1,7 +1,6 @@
 package dev.sluice.app.roller.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.app.roller.config.KafkaClientConfig.Keys;
 import dev.sluice.app.roller.config.RollConfig.AdminConfig;
 import dev.sluice.app.roller.config.RollConfig.ComparisonConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
@@ -16,6 +15,7 @@ import dev.sluice.proxy.tls.PasswordSource;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,13 +78,26 @@ record RollFile(
       Optional<List<Endpoint>> bootstrapControllers) {
 
     AdminConfig toConfig() {
-      var brokers = KafkaClientConfig.bind(node, Keys.BROKERS);
-      var controllers =
-          Keys.CONTROLLERS.anySetIn(node)
-              ? KafkaClientConfig.bind(node, Keys.CONTROLLERS)
-              : brokers;
+      var brokers =
+          new KafkaClientConfig(
+              readableFile("propertiesFile"),
+              node.child("tls").bind(TlsConfig.class),
+              node.child("sasl").bind(KafkaClientConfig.Sasl.class));
+      var controllerFile = readableFile("controllerPropertiesFile");
+      var controllers = controllerFile.isPresent() ? KafkaClientConfig.of(controllerFile) : brokers;
       return new AdminConfig(
           join(bootstrapServers), bootstrapControllers.map(Kafka::join), brokers, controllers);
+    }
+
+    private Optional<Path> readableFile(String key) {
+      var setting = node.child(key);
+      var file = setting.bind(Path.class);
+      try {
+        var _ = KafkaClientConfig.of(file).readProperties();
+      } catch (IOException _) {
+        setting.error("cannot read properties file " + setting.displayValue());
+      }
+      return file;
     }
 
     private static String join(List<Endpoint> addresses) {

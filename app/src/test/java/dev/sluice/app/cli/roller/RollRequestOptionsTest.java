@@ -43,7 +43,7 @@ class RollRequestOptionsTest {
             dir.resolve("roll.yaml"),
             """
             platform: { command: { restart: [old], restartTimeout: 1h } }
-            kafka: { bootstrapServers: "old:1", properties: { client.id: old } }
+            kafka: { bootstrapServers: "old:1", tls: {} }
             stateDir: old
             policy: { maxParallel: 7 }
             """);
@@ -67,6 +67,7 @@ class RollRequestOptionsTest {
 
     assertThat(config.kafka().bootstrapServers()).isEqualTo("new:1");
     assertThat(config.kafka().bootstrapControllers()).contains("new:2");
+    assertThat(config.kafka().brokers().tls()).isEmpty();
     assertThat(config.kafka().brokers().readProperties()).isEqualTo(Map.of("client.id", "broker"));
     assertThat(config.kafka().controllers().readProperties())
         .isEqualTo(Map.of("client.id", "controller"));

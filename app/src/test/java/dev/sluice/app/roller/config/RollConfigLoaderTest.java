@@ -32,7 +32,7 @@ class RollConfigLoaderTest {
       """
       platform:
         command: { status: [ssh, "{host}", status], restart: [ssh, "{host}", restart] }
-      kafka: { bootstrapServers: "localhost:9092", properties: { retries: 3 } }
+      kafka: { bootstrapServers: "localhost:9092", tls: {} }
       """;
 
   private static Result load(String text) {
@@ -53,21 +53,8 @@ class RollConfigLoaderTest {
   }
 
   @Test
-  void shouldUseBrokerPropertiesForControllersUnlessOverridden() throws Exception {
-    var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.empty());
-    var yaml =
-        """
-        platform: { command: { status: [a], restart: [b] } }
-        kafka: { bootstrapServers: "kafka:9092", properties: { security.protocol: SSL }%s }
-        """;
-    var inherited = (RollConfigLoader.Result.Accepted) loader.load(yaml.formatted(""), Path.of(""));
-    var separate =
-        (RollConfigLoader.Result.Accepted)
-            loader.load(yaml.formatted(", controllerProperties: {}"), Path.of(""));
-
-    assertThat(inherited.config().kafka().controllers().properties())
-        .containsOnlyKeys("security.protocol");
-    assertThat(separate.config().kafka().controllers().properties()).isEmpty();
+  void shouldUseBrokerSettingsForControllersByDefault() {
+    assertThat(loadValid(COMMAND_CONFIG).kafka().controllers().tls()).isPresent();
   }
 
   @Test
@@ -85,7 +72,6 @@ class RollConfigLoaderTest {
   @ValueSource(
       strings = {
         "kafka: { bootstrapServers: 'a:1' }\nrecovery: { agent: 'http://a:1', token: s3cret }",
-        "kafka: { bootstrapServers: 'a:1', properties: 'ssl.key.password=s3cret' }",
         "kafka: { bootstrapServers: 'a:1', sasl: 'bob:s3cret' }",
         "kafka: { bootstrapServers: 'a:1' }\nverify: { canaries: 'ssl.key.password=s3cret' }"
       })
@@ -169,7 +155,7 @@ class RollConfigLoaderTest {
                   - { id: 1, roles: [broker], variables: { host: kafka-1, port: 22 } }
                 """);
 
-    assertThat(config.kafka().brokers().properties()).containsEntry("retries", "3");
+    assertThat(config.kafka().brokers().tls()).isPresent();
     assertThat(config.variables().get(1)).containsEntry("port", "22");
   }
 
@@ -291,7 +277,7 @@ class RollConfigLoaderTest {
 
     var settings = ((PlatformConfig.Kubernetes) config.platform()).settings();
     assertThat(settings.action()).isEqualTo(PodRollSettings.RestartMethod.DELETE);
-    assertThat(settings.container()).isEqualTo(PodRollSettings.DEFAULT_CONTAINER);
+    assertThat(settings.container()).isEqualTo("kafka");
     assertThat(settings.configuration()).contains(new ConfigLocation(true, "s", "k"));
     assertThat(settings.selections())
         .extracting(PodNodeMapping::nodeIdSource)

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 public final class KubernetesApiException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  static final int NO_RESPONSE = 0;
   public static final int UNAUTHORIZED = 401;
   public static final int FORBIDDEN = 403;
   public static final int NOT_FOUND = 404;
@@ -22,7 +21,7 @@ public final class KubernetesApiException extends IOException {
     this.statusCode = statusCode;
   }
 
-  /** Returns the HTTP status code, or {@link #NO_RESPONSE} if there was no response. */
+  /** Returns the HTTP status code, or 0 if there was no response. */
   public int statusCode() {
     return statusCode;
   }

@@ -21,9 +21,6 @@ public record PodRollSettings(
     RestartMethod action,
     Optional<ConfigLocation> configuration) {
 
-  /** Strimzi's name for the Kafka container. */
-  public static final String DEFAULT_CONTAINER = "kafka";
-
   public PodRollSettings {
     selections = List.copyOf(selections);
     if (selections.isEmpty()) {

@@ -86,7 +86,7 @@ public final class RollSession implements AutoCloseable {
               + servers
               + ": "
               + e.getMessage()
-              + ". Check the address and the client settings (--command-config or kafka.properties).";
+              + ". Check the address and the client settings (--command-config or kafka.propertiesFile).";
       throw AdminClients.isTimeout(e)
           ? new ClusterUnreachableException(
               message

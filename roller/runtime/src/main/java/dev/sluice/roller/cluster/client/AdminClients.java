@@ -163,12 +163,12 @@ public final class AdminClients implements AutoCloseable {
     checkSecurityProtocol(
         brokers,
         AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
-        "--command-config or kafka.properties");
+        "--command-config or kafka.propertiesFile");
     if (controllers().isPresent()) {
       checkSecurityProtocol(
           controllers,
           AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG,
-          "--controller-command-config or kafka.controllerProperties");
+          "--controller-command-config or kafka.controllerPropertiesFile");
     }
   }
 
