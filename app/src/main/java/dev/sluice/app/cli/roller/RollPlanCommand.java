@@ -115,6 +115,7 @@ final class RollPlanCommand implements Callable<Integer> {
           .map(request -> RollTable.formatUnfinished(request, options))
           .ifPresent(terminal.out()::println);
       RollTable.format(plan, runner.nodes()).forEach(terminal.out()::println);
+      runner.fetchBackoffAdvice(plan).ifPresent(terminal.out()::println);
       if (plan.nextDecision() instanceof RollDecision.Done && options.reason().isEmpty()) {
         terminal.out().println("To restart nodes that have no detected changes, pass --reason.");
       }

@@ -199,6 +199,11 @@ public final class RollRunner {
     return MetadataVersionProbe.upgradeNotice(context);
   }
 
+  /** Returns how to shorten the pauses that the plan's restarts cause, if the brokers can. */
+  public Optional<String> fetchBackoffAdvice(RollPlan plan) throws InterruptedException {
+    return FetchBackoffProbe.advise(context.adminClients().brokers(), plan);
+  }
+
   /** Gives the caller access to the roll loop, so that it can stop the roll. */
   @FunctionalInterface
   public interface StartCallback {

@@ -46,6 +46,7 @@ class SecuredUpgradeIT {
   private static final String USER = "roller";
   private static final String NOTICE =
       "metadata.version is 3.9-IV0, and every node supports 4.4-IV2.";
+  private static final String BACKOFF_ADVICE = "set replica.fetch.backoff.ms=50";
   private static final Pattern STARTED_VERSION = Pattern.compile("Kafka version: (\\S+)");
   private static final int RECORDS_AFTER_ROLL = 50;
 
@@ -85,9 +86,11 @@ class SecuredUpgradeIT {
       }
 
       var plan = "plan " + options(cluster, sshd, RollTestHarness.PLAN_POLICY);
-      assertThat(runOnTerminal(plan, "", 0)).contains(NOTICE).containsPattern(" 4\\.4 +ready");
+      assertThat(runOnTerminal(plan + " --reason next", "", 0))
+          .contains(NOTICE, BACKOFF_ADVICE)
+          .containsPattern(" 4\\.4 +ready");
       finalizeUpgrade(cluster);
-      assertThat(runOnTerminal(plan, "", 0)).doesNotContain("metadata.version");
+      assertThat(runOnTerminal(plan, "", 0)).doesNotContain("metadata.version", BACKOFF_ADVICE);
     }
   }
 
