@@ -80,6 +80,7 @@ nav:
           - Secured clusters: roller/secured-clusters.md
           - Safety rules: roller/safety.md
           - What "OK" means: roller/node-checks.md
+          - Client impact: roller/client-impact.md
           - Bad changes: roller/bad-changes.md
           - Production checklist: roller/production.md
       - Operate:
