@@ -146,7 +146,7 @@
                 <configuration>
                   <rules>
                     <bannedDependencies>
-                      <message>kubernetes may use only the planner and roller modules, and must not use the Vert.x HTTP client.</message>
+                      <message>kubernetes may use only the roller module and its dependencies, and must not use the Vert.x HTTP client.</message>
                       <excludes>
                         <exclude>dev.sluice:*</exclude>
                         <exclude>io.fabric8:kubernetes-httpclient-vertx*</exclude>
@@ -154,6 +154,7 @@
                       <includes>
                         <include>dev.sluice:planner</include>
                         <include>dev.sluice:roller</include>
+                        <include>dev.sluice:node-connections</include>
                       </includes>
                     </bannedDependencies>
                   </rules>
