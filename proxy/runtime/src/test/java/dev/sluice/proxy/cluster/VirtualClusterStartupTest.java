@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Tests how startup failures of virtual clusters are isolated, reported and retried. */
@@ -92,8 +93,10 @@ class VirtualClusterStartupTest {
   void shouldStopProxyOnFailureWhenServeIsNone() throws Exception {
     int badPort = FreePorts.allocateRange(3);
     int goodPort = FreePorts.allocateRange(3);
+    // The shutdown can close a probe's connection before its request, so count bytes instead.
+    var clientBytes = new AtomicInteger();
     try (var _ = ProxyFixture.occupyPort(badPort);
-        var broker = StubBroker.echo();
+        var broker = new StubBroker(client -> clientBytes.addAndGet(client.readToEnd().length));
         var proxy =
             start(
                 VirtualClusterFailurePolicy.DEFAULT,
@@ -104,7 +107,7 @@ class VirtualClusterStartupTest {
       assertThat(result.reason())
           .contains(
               "proxy.onVirtualClusterFailure.serve is 'none'", "bad has failed", "port " + badPort);
-      assertThat(broker.connectionCount()).isZero();
+      assertThat(clientBytes).hasValue(0);
       assertThat(proxy.proxy().lifecycles())
           .allMatch(lifecycle -> lifecycle.state() instanceof Stopped);
       try (ServerSocket socket = ProxyFixture.occupyPort(goodPort)) {
