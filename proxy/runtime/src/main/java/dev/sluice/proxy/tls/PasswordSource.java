@@ -3,7 +3,6 @@ package dev.sluice.proxy.tls;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /** The source of a password. Its string representation never contains the password. */
@@ -20,11 +19,6 @@ public sealed interface PasswordSource {
     public String toString() {
       return "Inline[hidden]";
     }
-  }
-
-  /** Returns the file that contains the password, if any. */
-  default Optional<FileReference> passwordFile() {
-    return this instanceof FromFile(var file) ? Optional.of(file) : Optional.empty();
   }
 
   /**
