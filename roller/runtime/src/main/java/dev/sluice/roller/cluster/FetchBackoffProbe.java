@@ -2,14 +2,17 @@ package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollPlan;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,35 +31,47 @@ public final class FetchBackoffProbe {
   private FetchBackoffProbe() {}
 
   /**
-   * Returns the advice if the plan restarts a broker, the cluster has other brokers, and that
-   * broker uses the default backoff.
+   * Returns the advice if the plan restarts one of several brokers, and any ready broker uses the
+   * default backoff. Returns nothing if a ready broker's config cannot be read.
    */
   public static Optional<String> advise(Admin admin, RollPlan plan) throws InterruptedException {
     var brokers = plan.nextDecision().nodes().stream().filter(NodeAssessment::isBroker).toList();
-    var restarted =
-        brokers.stream()
-            .filter(broker -> broker.isReady() && restarts(plan, broker.nodeId()))
-            .findFirst();
-    if (brokers.size() < 2 || restarted.isEmpty()) {
+    if (brokers.size() < 2
+        || brokers.stream().noneMatch(broker -> restarts(plan, broker.nodeId()))) {
       return Optional.empty();
     }
+    Map<Integer, Map<String, CurrentConfigEntry>> configs = new HashMap<>();
     try {
-      return advise(NodeConfigProbe.describe(admin, restarted.get().nodeId(), TIMEOUT));
+      for (var broker : brokers) {
+        if (broker.isReady()) {
+          configs.put(broker.nodeId(), NodeConfigProbe.describe(admin, broker.nodeId(), TIMEOUT));
+        }
+      }
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug("Cannot read {}", KEY, e);
       return Optional.empty();
     }
+    return advise(configs);
   }
 
-  /** Gives no advice if the operator has set the property, to whatever value. */
-  static Optional<String> advise(Map<String, CurrentConfigEntry> config) {
-    var entry = config.get(KEY);
-    if (entry == null || entry.source() != CurrentConfigEntry.Source.DEFAULT) {
+  /** Names the brokers on which the operator has not set the property, to whatever value. */
+  static Optional<String> advise(Map<Integer, Map<String, CurrentConfigEntry>> configsByBroker) {
+    var ids =
+        configsByBroker.entrySet().stream()
+            .filter(broker -> isDefault(broker.getValue().get(KEY)))
+            .map(Map.Entry::getKey)
+            .sorted()
+            .toList();
+    if (ids.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
-        "Each broker restart can delay sends by about a second. To shorten that, set %s=50 in the brokers' properties."
-            .formatted(KEY));
+        "Each broker restart can delay sends by about a second. To shorten that, set %s=50 in the properties of %s."
+            .formatted(KEY, PlannerMessageFormat.nodes(ids)));
+  }
+
+  private static boolean isDefault(@Nullable CurrentConfigEntry entry) {
+    return entry != null && entry.source() == CurrentConfigEntry.Source.DEFAULT;
   }
 
   private static boolean restarts(RollPlan plan, int nodeId) {

@@ -10,10 +10,16 @@ import org.junit.jupiter.api.Test;
 class FetchBackoffProbeTest {
 
   @Test
-  void shouldAdviseOnlyUntilOperatorHasChosenValue() {
-    assertThat(FetchBackoffProbe.advise(backoff(Source.DEFAULT))).isPresent();
-    assertThat(FetchBackoffProbe.advise(backoff(Source.STATIC))).isEmpty();
-    assertThat(FetchBackoffProbe.advise(Map.of())).isEmpty();
+  void shouldNameEveryBrokerThatStillHasDefault() {
+    var configs =
+        Map.of(1, backoff(Source.STATIC), 2, backoff(Source.DEFAULT), 3, backoff(Source.DEFAULT));
+
+    assertThat(FetchBackoffProbe.advise(configs).orElseThrow()).endsWith(" of nodes 2, 3.");
+  }
+
+  @Test
+  void shouldNotAdviseWhereValueIsChosenOrUnknown() {
+    assertThat(FetchBackoffProbe.advise(Map.of(1, backoff(Source.STATIC), 2, Map.of()))).isEmpty();
   }
 
   private static Map<String, CurrentConfigEntry> backoff(Source source) {

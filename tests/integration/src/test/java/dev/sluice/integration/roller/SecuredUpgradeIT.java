@@ -87,7 +87,8 @@ class SecuredUpgradeIT {
 
       var plan = "plan " + options(cluster, sshd, RollTestHarness.PLAN_POLICY);
       assertThat(runOnTerminal(plan + " --reason next", "", 0))
-          .contains(NOTICE, BACKOFF_ADVICE)
+          .contains(NOTICE)
+          .containsPattern(BACKOFF_ADVICE + " in the properties of nodes \\d+, \\d+, \\d+\\.")
           .containsPattern(" 4\\.4 +ready");
       finalizeUpgrade(cluster);
       assertThat(runOnTerminal(plan, "", 0)).doesNotContain("metadata.version", BACKOFF_ADVICE);
