@@ -182,8 +182,8 @@ class ProxyProcessIT {
 
   @Test
   void shouldExitWithTwoOnUsageErrorThroughSymlink() throws Exception {
-    var link = dir.resolve("s");
-    Files.createSymbolicLink(link, SluiceProcess.home().resolve("bin").resolve("sluice"));
+    var bin = Files.createSymbolicLink(dir.resolve("bin"), SluiceProcess.home().resolve("bin"));
+    var link = Files.createSymbolicLink(dir.resolve("s"), bin.resolve("sluice"));
     try (var proxy = SluiceProcess.start(link, "proxy")) {
       assertThat(proxy.awaitExit()).isEqualTo(2);
     }
