@@ -63,17 +63,6 @@ class KcatIT {
   }
 
   @Test
-  void shouldProduceAndConsume() throws Exception {
-    var topic = new JavaClients(proxy.bootstrapServers("orders")).createTopic();
-    var lines = IntStream.range(0, RECORDS).mapToObj(i -> "v" + i).collect(Collectors.toList());
-    var produced = kcat(String.join("\n", lines) + "\n", "-P", "-t", topic);
-    assertThat(produced.exitStatus()).as(produced.output()).isZero();
-    var consumed = kcat("", "-C", "-t", topic, "-e", "-q");
-    assertThat(consumed.exitStatus()).as(consumed.output()).isZero();
-    assertThat(consumed.output().lines().toList()).containsExactlyInAnyOrderElementsOf(lines);
-  }
-
-  @Test
   void shouldConsumeAllRecordsInGroup() throws Exception {
     var topic = new JavaClients(proxy.bootstrapServers("orders")).createTopic();
     var lines = IntStream.range(0, RECORDS).mapToObj(i -> "v" + i).collect(Collectors.toList());

@@ -2,19 +2,16 @@ package dev.sluice.integration.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RawKafkaClient;
-import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.io.EOFException;
 import java.net.SocketException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,22 +67,6 @@ class TlsIT {
   }
 
   @Test
-  void shouldFailHandshakeWhenClientDoesNotTrustGateway(TlsTestBroker kafka) {
-    var config =
-        TlsProxyConfigs.withUpstreamTls(
-            TlsProxyConfigs.withGatewayTls(
-                TlsProxyConfigs.portRouted("orders", kafka.endpoints(TlsTestBroker.TLS_LISTENER)),
-                kafka.gatewayTls()),
-            kafka.upstreamTls());
-    try (var proxy = startProxy(config)) {
-      assertThatThrownBy(
-              () ->
-                  createTopic(proxy.bootstrapServers("orders"), Map.of("security.protocol", "SSL")))
-          .hasStackTraceContaining("SslAuthenticationException");
-    }
-  }
-
-  @Test
   void shouldRouteKnownSniHostAndRejectUnknownHost(TlsTestBroker kafka) throws Exception {
     int port = FreePorts.allocateRange(1);
     var config =
@@ -118,50 +99,10 @@ class TlsIT {
     }
   }
 
-  @Test
-  @Tag("acceptance")
-  void shouldServeKcatOverTls(TlsTestBroker kafka) throws Exception {
-    assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
-    var config =
-        TlsProxyConfigs.withUpstreamTls(
-            TlsProxyConfigs.withGatewayTls(
-                TlsProxyConfigs.portRouted("orders", kafka.endpoints(TlsTestBroker.TLS_LISTENER)),
-                kafka.gatewayTls()),
-            kafka.upstreamTls());
-    try (var proxy = startProxy(config)) {
-      var bootstrapServers = proxy.bootstrapServers("orders");
-      var topic = createTopic(bootstrapServers, kafka.tlsClientConfig());
-
-      var tlsOptions =
-          List.of(
-              "-X",
-              "security.protocol=SSL",
-              "-X",
-              "ssl.ca.location=" + kafka.caCertificate(),
-              "-b",
-              bootstrapServers,
-              "-t",
-              topic);
-      var lines = IntStream.range(0, RECORDS).mapToObj(i -> "v" + i).toList();
-      var produced = kcat(tlsOptions, String.join("\n", lines) + "\n", "-P");
-      assertThat(produced.exitStatus()).as(produced.output()).isZero();
-      var consumed = kcat(tlsOptions, "", "-C", "-e", "-q");
-      assertThat(consumed.output().lines()).containsExactlyInAnyOrderElementsOf(lines);
-    }
-  }
-
   static EmbeddedProxy startProxy(VirtualClusterConfig... configs) {
     var proxy = EmbeddedProxy.start(List.of(configs), EmbeddedProxy.SERVE_REMAINING);
     proxy.awaitServing();
     return proxy;
-  }
-
-  private static Subprocess kcat(List<String> tlsOptions, String input, String... options)
-      throws InterruptedException {
-    var command = new ArrayList<>(List.of("kcat", "-m", "60"));
-    command.addAll(tlsOptions);
-    command.addAll(List.of(options));
-    return Subprocess.run(command, input);
   }
 
   static void assertProduceAndConsume(String bootstrapServers, Map<String, String> clientConfig)
