@@ -48,7 +48,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the commands against real brokers, as a principal with only the documented ACLs. */
 @Tag("acceptance")
@@ -68,8 +68,8 @@ class SwitchoverCommandIT {
   private record Exit(JsonNode json, String output) {}
 
   @ParameterizedTest
-  @EnumSource(names = {"V3_9", "V4_4"})
-  void shouldRefuseAbortAndCommit(KafkaVersion version) throws Exception {
+  @CsvSource({"V3_9, false", "V4_4, true"})
+  void shouldRefuseAbortAndCommit(KafkaVersion version, boolean mayReadSettings) throws Exception {
     var starting = CompletableFuture.supplyAsync(() -> start(KafkaVersion.V4_4));
     try (var source = start(version);
         var target = starting.get();
@@ -77,7 +77,7 @@ class SwitchoverCommandIT {
         var to = new JavaClients(target.bootstrapServers()).admin();
         var peers = new SwitchoverPeers(source, target, to)) {
       configure(source, target, peers);
-      grant(from, to);
+      grant(from, to, mayReadSettings);
       var clients = new JavaClients(source.bootstrapServers());
       fill(clients, from);
 
@@ -100,7 +100,10 @@ class SwitchoverCommandIT {
 
       assertThat(setting(to, STAMPED, TIMESTAMP_TYPE).value()).isEqualTo("LogAppendTime");
       assertThat(setting(to, ORDERS, MAX_BYTES).value()).isEqualTo("3000000");
-      assertThat(setting(to, ORDERS, "retention.ms").isDefault()).isTrue();
+      // The copy may inherit the target's retention only if the command can see that it suffices.
+      assertThat(setting(to, ORDERS, "retention.ms"))
+          .returns("604800000", ConfigEntry::value)
+          .returns(mayReadSettings, ConfigEntry::isDefault);
       assertThat(SwitchoverPlan.parse(peers.readControlLog().plan()).clientMap().map().topics())
           .hasEntrySatisfying(ORDERS, topic -> assertThat(topic.deltas()).startsWith(30L, 0L))
           .hasEntrySatisfying(PAYMENTS, topic -> assertThat(topic.deltas()).containsExactly(5L));
@@ -254,9 +257,19 @@ class SwitchoverCommandIT {
     }
   }
 
-  /** The target also needs every ACL that the source has for the tenant's resources. */
-  private static void grant(Admin from, Admin to) throws Exception {
+  /**
+   * The target also needs every ACL that the source has for the tenant's resources.
+   *
+   * @param mayReadSettings whether to include the optional ACLs for the settings of brokers and
+   *     groups
+   */
+  private static void grant(Admin from, Admin to, boolean mayReadSettings) throws Exception {
     var both = new ArrayList<AclBinding>();
+    if (mayReadSettings) {
+      both.addAll(
+          acls("operator", ResourceType.CLUSTER, "kafka-cluster", AclOperation.DESCRIBE_CONFIGS));
+      both.addAll(acls("operator", ResourceType.GROUP, "t.", AclOperation.DESCRIBE_CONFIGS));
+    }
     both.addAll(
         acls(
             "operator",
