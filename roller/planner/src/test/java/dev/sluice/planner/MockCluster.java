@@ -639,7 +639,7 @@ public final class MockCluster {
         node.id,
         node.roles,
         node.platformUnavailable
-            ? Observed.missing("timed out after 10s")
+            ? Observed.missing("cannot read the process status: timed out after 10s")
             : Observed.known(
                 new PlatformStatus(
                     node.processState,

@@ -143,8 +143,7 @@ public final class NodeClassifier {
       case Known<PlatformStatus>(PlatformStatus platform, _)
           when platform.isStopped() && isRepairable(node) ->
           new NodeState.NotRunning(platform.describeReason(), platform.since());
-      case Missing<PlatformStatus>(String reason) ->
-          new NodeState.Unknown("cannot read the process status: " + reason);
+      case Missing<PlatformStatus>(String reason) -> new NodeState.Unknown(reason);
       case Known<PlatformStatus>(PlatformStatus platform, _) when hasClockSkew(platform) ->
           new NodeState.Unknown(clockSkewMessage(platform));
       case Known<PlatformStatus>(PlatformStatus platform, _) when isShuttingDown(node, platform) ->
@@ -302,8 +301,7 @@ public final class NodeClassifier {
           unknownReasons.add(clockSkewMessage(platform));
         }
       }
-      case Missing<PlatformStatus>(String detail) ->
-          unknownReasons.add("cannot read the process status: " + detail);
+      case Missing<PlatformStatus>(String detail) -> unknownReasons.add(detail);
     }
     List<ConfigOperation> operations = List.of();
     switch (node.configDiff()) {

@@ -50,7 +50,9 @@ public sealed interface Observed<T> {
   default Observed<T> expireBefore(Instant cutoff) {
     return switch (this) {
       case Known<T>(_, Instant observedAt) when observedAt.isBefore(cutoff) ->
-          new Missing<>("the observation from " + observedAt + " is too old to rely on");
+          new Missing<>(
+              "the status that Sluice read at %s is too old to rely on; if this persists, check whether Kafka or the platform responds slowly"
+                  .formatted(observedAt));
       case Known<T> known -> known;
       case Missing<T> missing -> missing;
     };

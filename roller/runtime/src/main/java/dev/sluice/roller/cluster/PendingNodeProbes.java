@@ -1,6 +1,7 @@
 package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.observe.LogRecoveryStatus;
+import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.ParallelProbeRunner.PendingProbe;
@@ -25,6 +26,13 @@ record PendingNodeProbes(
   /** Waits for each probe until its deadline. Call once, after all probes have been submitted. */
   NodeProbeResults awaitAll() throws InterruptedException {
     return new NodeProbeResults(
-        node, platform.await(), recovery.await(), listenerProbe.orElseThrow().await());
+        node, awaitProcessStatus(), recovery.await(), listenerProbe.orElseThrow().await());
+  }
+
+  private Observed<PlatformStatus> awaitProcessStatus() throws InterruptedException {
+    Observed<PlatformStatus> status = platform.await();
+    return status instanceof Observed.Missing<PlatformStatus>(String reason)
+        ? Observed.missing("cannot read the process status: " + reason)
+        : status;
   }
 }

@@ -154,7 +154,7 @@ class ClusterObserverDiscoveryTest {
         TIMEOUT);
   }
 
-  record AlwaysRunningPlatform() implements Platform {
+  static class AlwaysRunningPlatform implements Platform {
     @Override
     public PlatformStatus status(RollNode node) {
       return new PlatformStatus(

@@ -7,9 +7,12 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.NodeRole;
+import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.LogRecoveryProbe;
+import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.cluster.ClusterObserverDiscoveryTest.AlwaysRunningPlatform;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
 import java.io.IOException;
@@ -40,6 +43,8 @@ class ClusterObserverTest {
   private final List<RollNode> nodes =
       new ArrayList<>(List.of(new RollNode(BROKER_ID, Set.of(NodeRole.BROKER), Optional.empty())));
 
+  private Platform platform = new AlwaysRunningPlatform();
+
   ClusterObserverTest() throws IOException {
     broker = new SyntheticClusterServer(2, 1);
   }
@@ -64,6 +69,20 @@ class ClusterObserverTest {
             ClusterObserver.describeStranger(
                 node, Map.of(1, new Node(1, "kafka-1", 9093), 11, stranger), List.of(node)))
         .isEmpty();
+  }
+
+  @Test
+  void shouldSayThatPlatformCannotReportProcessStatus() throws Exception {
+    platform =
+        new AlwaysRunningPlatform() {
+          @Override
+          public PlatformStatus status(RollNode node) {
+            throw new IllegalStateException("no route to host");
+          }
+        };
+
+    assertThat(decide().message())
+        .containsPattern("cannot read the process status: [^;]*no route to host");
   }
 
   @Test
@@ -160,7 +179,7 @@ class ClusterObserverTest {
           new ClusterObserver.Context(
               "generated",
               adminClients,
-              new ClusterObserverDiscoveryTest.AlwaysRunningPlatform(),
+              platform,
               LogRecoveryProbe.NONE,
               DesiredConfigSource.NONE,
               nodes,

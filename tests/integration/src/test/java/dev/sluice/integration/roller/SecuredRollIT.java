@@ -88,7 +88,8 @@ class SecuredRollIT {
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(3);
       assertThat(cluster.kafka().statuses()).isEqualTo(before);
       assertThat(roll.stdout())
-          .contains("cannot authenticate with the brokers", "halted: cannot authenticate");
+          .contains("cannot authenticate with the brokers", "halted: cannot authenticate")
+          .doesNotContain("process status");
     }
     assertOutagesAndUnfinishedRollAreReported(roller.brokerPassword(SecuredCluster.PASSWORD));
   }
