@@ -38,7 +38,7 @@ class RetryingClusterConnectorTest {
 
       assertThat(messages)
           .containsExactly(
-              "Waiting for the cluster: Cannot create the Kafka Admin client: No resolvable bootstrap urls given in bootstrap.servers");
+              "Waiting for the cluster: Cannot create the Kafka Admin client for the brokers: No resolvable bootstrap urls given in bootstrap.servers");
       assertThat(health.isAlive()).isTrue();
       assertThat(health.status().healthy()).isFalse();
       assertThat(health.status().message()).isEqualTo(messages.getFirst().replaceFirst("W", "w"));

@@ -53,4 +53,9 @@ public record RollNode(
   public boolean isBroker() {
     return roles.contains(NodeRole.BROKER);
   }
+
+  /** Returns the role in which the node gets requests. A combined node gets them as a broker. */
+  public NodeRole requestRole() {
+    return isBroker() ? NodeRole.BROKER : NodeRole.CONTROLLER;
+  }
 }

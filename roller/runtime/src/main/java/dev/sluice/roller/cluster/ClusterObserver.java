@@ -307,13 +307,13 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             recordingAuthenticationFailure(
                 "controllers",
                 authenticationFailure,
-                missingAcls.requiring(ALTER, membership::fetchControllers)));
+                missingAcls.requiring(ALTER, NodeRole.CONTROLLER, membership::fetchControllers)));
     var quorum = probeRunner.submit("quorum", deadlineNanos, this::fetchQuorum);
     var reassignments =
         probeRunner.submit(
             "reassignments",
             deadlineNanos,
-            missingAcls.requiring(DESCRIBE, this::fetchReassignments));
+            missingAcls.requiring(DESCRIBE, NodeRole.BROKER, this::fetchReassignments));
     List<PendingNodeProbes> pendingProbes = new ArrayList<>();
     for (RollNode node : context.nodes()) {
       pendingProbes.add(submitProbes(node, deadlineNanos));
@@ -426,7 +426,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     // bootstrap. Listing the reassignments detects a missing Describe in that case.
     return context.adminClients().controllers().isPresent()
         ? request.call()
-        : missingAcls.requiring(DESCRIBE, request).call();
+        : missingAcls.requiring(DESCRIBE, NodeRole.BROKER, request).call();
   }
 
   private Reassignments fetchReassignments() throws Exception {

@@ -83,7 +83,8 @@ public final class ClusterRollActionExecutor implements RollActionExecutor {
       return new DynamicConfigUpdater(admin.get(), nodeId, reconfigurationTimeout, keyCatalog)
           .apply(operations);
     } catch (ExecutionException e) {
-      missingAcls.onClusterRequestFailed(MissingAclCollector.ALTER_CONFIGS, e);
+      missingAcls.onClusterRequestFailed(
+          MissingAclCollector.ALTER_CONFIGS, node(nodeId).requestRole(), e);
       return Optional.of(ParallelProbeRunner.errorMessage(e));
     } catch (TimeoutException | KafkaException e) {
       return Optional.of(ParallelProbeRunner.errorMessage(e));

@@ -90,11 +90,13 @@ public final class NodeDiscovery {
     long deadlineNanos = runner.newDeadlineNanos();
     var pendingBrokers = runner.submit("brokers", deadlineNanos, this::fetchBrokers);
     var pendingControllers = runner.submit("controllers", deadlineNanos, this::fetchControllers);
+    NodeRole quorumSource =
+        adminClients.controllers().isPresent() ? NodeRole.CONTROLLER : NodeRole.BROKER;
     var pendingQuorum =
         runner.submit(
             "quorum",
             deadlineNanos,
-            missingAcls.requiring(MissingAclCollector.DESCRIBE, this::fetchQuorum));
+            missingAcls.requiring(MissingAclCollector.DESCRIBE, quorumSource, this::fetchQuorum));
     Observed<Brokers> brokers = pendingBrokers.await();
     Observed<QuorumInfo> quorum = pendingQuorum.await();
     if (quorum instanceof Known<QuorumInfo>(var info, _)) {

@@ -117,7 +117,8 @@ final class NodeListenerProbe {
     try {
       return Observed.known(NodeConfigProbe.describe(admin.get(), node.id(), timeout), observedAt);
     } catch (ExecutionException | TimeoutException e) {
-      missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE_CONFIGS, e);
+      missingAcls.onClusterRequestFailed(
+          MissingAclCollector.DESCRIBE_CONFIGS, node.requestRole(), e);
       return Observed.missing(ParallelProbeRunner.errorMessage(e));
     }
   }

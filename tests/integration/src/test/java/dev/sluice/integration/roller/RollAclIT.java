@@ -110,8 +110,9 @@ class RollAclIT {
     assertHalts(
         roller.useControllerListener(),
         "run",
-        "ACLs: Alter on Cluster; Describe on Topic %1$s; DescribeConfigs on Topic %1$s, payments."
-            .formatted(OFFSETS));
+        "ACLs: Alter on Cluster, for the connection to the controllers;"
+            + " Describe on Topic %1$s; DescribeConfigs on Topic %1$s, payments."
+                .formatted(OFFSETS));
   }
 
   private static void deny(SecuredCluster cluster, String topic, AclOperation operation)

@@ -1,5 +1,6 @@
 package dev.sluice.roller.cluster.client;
 
+import dev.sluice.planner.observe.NodeRole;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,24 +21,35 @@ public final class MissingAclCollector {
 
   private static final int MAX_NAMED_TOPICS = 5;
 
-  private final Set<String> clusterOperations = new TreeSet<>();
+  private final Set<String> clusterAcls = new TreeSet<>();
   private final Map<String, List<String>> topicsByOperation = new TreeMap<>();
 
   /** Wraps a request that needs an operation on the cluster resource. */
-  public <T> Callable<T> requiring(String operation, Callable<T> request) {
+  public <T> Callable<T> requiring(String operation, NodeRole recipient, Callable<T> request) {
     return () -> {
       try {
         return request.call();
       } catch (ExecutionException e) {
-        onClusterRequestFailed(operation, e);
+        onClusterRequestFailed(operation, recipient, e);
         throw e;
       }
     };
   }
 
-  public synchronized void onClusterRequestFailed(String operation, Exception failure) {
+  /**
+   * Records the operation if Kafka denied the request.
+   *
+   * @param recipient whether the request went to a broker or a controller, because Sluice may log
+   *     in to the two as different principals
+   */
+  public synchronized void onClusterRequestFailed(
+      String operation, NodeRole recipient, Exception failure) {
     if (failure.getCause() instanceof ClusterAuthorizationException) {
-      clusterOperations.add(operation);
+      clusterAcls.add(
+          switch (recipient) {
+            case BROKER -> operation + " on Cluster";
+            case CONTROLLER -> operation + " on Cluster, for the connection to the controllers";
+          });
     }
   }
 
@@ -50,11 +62,10 @@ public final class MissingAclCollector {
 
   /** Returns the ACLs collected since the last call, named as in {@code kafka-acls.sh}. */
   public synchronized List<String> drain() {
-    List<String> acls = new ArrayList<>();
-    clusterOperations.forEach(operation -> acls.add(operation + " on Cluster"));
+    List<String> acls = new ArrayList<>(clusterAcls);
     topicsByOperation.forEach(
         (operation, topics) -> acls.add(operation + " on Topic " + String.join(", ", topics)));
-    clusterOperations.clear();
+    clusterAcls.clear();
     topicsByOperation.clear();
     return acls;
   }

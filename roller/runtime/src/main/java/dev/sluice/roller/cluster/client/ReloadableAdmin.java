@@ -233,7 +233,8 @@ final class ReloadableAdmin {
     } catch (RuntimeException e) {
       // The cause is omitted because --debug would print it, and it can quote a password.
       throw new IOException(
-          "Cannot create the Kafka Admin client: " + ClientSettings.describeFailure(e));
+          "Cannot create the Kafka Admin client for %s: %s"
+              .formatted(target(), ClientSettings.describeFailure(e)));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.roller.cluster.partition;
 
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.MissingAclCollector;
 import dev.sluice.roller.cluster.client.ParallelProbeRunner;
@@ -141,7 +142,7 @@ final class TopicLister {
   }
 
   private void onLogDirsFailed(int brokerId, Exception failure) {
-    missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE, failure);
+    missingAcls.onClusterRequestFailed(MissingAclCollector.DESCRIBE, NodeRole.BROKER, failure);
     unverifiedBrokers.put(
         brokerId, "DescribeLogDirs failed: " + ParallelProbeRunner.errorMessage(failure));
   }

@@ -1,6 +1,7 @@
 package dev.sluice.roller.cluster.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
 import java.io.IOException;
@@ -52,6 +53,18 @@ class AdminClientsTest {
       assertThat(clients.brokers()).isSameAs(first);
       assertThat(clients.brokersRespond(TIMEOUT)).isTrue();
     }
+  }
+
+  @Test
+  void shouldSayThatUnusableSettingsAreThoseForControllers() {
+    var missingStore = Map.of("security.protocol", "SSL", "ssl.truststore.location", "missing.jks");
+
+    assertThatIOException()
+        .isThrownBy(
+            () ->
+                AdminClients.open(
+                    "127.0.0.1:1", Optional.of("127.0.0.1:1"), current, settings(missingStore)))
+        .withMessageContainingAll("for the controllers", "missing.jks");
   }
 
   @Test
