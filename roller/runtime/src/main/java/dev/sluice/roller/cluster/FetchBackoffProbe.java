@@ -31,8 +31,9 @@ public final class FetchBackoffProbe {
   private FetchBackoffProbe() {}
 
   /**
-   * Returns the advice if the plan restarts one of several brokers, and any ready broker uses the
-   * default backoff. Returns nothing if a ready broker's config cannot be read.
+   * Returns the advice if the cluster has several brokers and the plan restarts at least one. The
+   * advice names the ready brokers that use the default backoff and have no pending change to it.
+   * Returns nothing if there are no such brokers, or if a broker's config cannot be read.
    */
   public static Optional<String> advise(Admin admin, RollPlan plan) throws InterruptedException {
     var brokers = plan.nextDecision().nodes().stream().filter(NodeAssessment::isBroker).toList();
@@ -43,7 +44,7 @@ public final class FetchBackoffProbe {
     Map<Integer, Map<String, CurrentConfigEntry>> configs = new HashMap<>();
     try {
       for (var broker : brokers) {
-        if (broker.isReady()) {
+        if (broker.isReady() && !changesBackoff(broker)) {
           configs.put(broker.nodeId(), NodeConfigProbe.describe(admin, broker.nodeId(), TIMEOUT));
         }
       }
@@ -54,7 +55,7 @@ public final class FetchBackoffProbe {
     return advise(configs);
   }
 
-  /** Names the brokers on which the operator has not set the property, to whatever value. */
+  /** Names the brokers that have no explicit value for the property. */
   static Optional<String> advise(Map<Integer, Map<String, CurrentConfigEntry>> configsByBroker) {
     var ids =
         configsByBroker.entrySet().stream()
@@ -68,6 +69,10 @@ public final class FetchBackoffProbe {
     return Optional.of(
         "Each broker restart can delay sends by about a second. To shorten that, set %s=50 in the properties of %s."
             .formatted(KEY, PlannerMessageFormat.nodes(ids)));
+  }
+
+  private static boolean changesBackoff(NodeAssessment broker) {
+    return broker.configChanges().stream().anyMatch(change -> change.key().equals(KEY));
   }
 
   private static boolean isDefault(@Nullable CurrentConfigEntry entry) {

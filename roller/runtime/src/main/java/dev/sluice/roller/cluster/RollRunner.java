@@ -199,7 +199,7 @@ public final class RollRunner {
     return MetadataVersionProbe.upgradeNotice(context);
   }
 
-  /** Returns how to shorten the pauses that the plan's restarts cause, if the brokers can. */
+  /** Returns the advice to lower {@code replica.fetch.backoff.ms}, if it applies to the plan. */
   public Optional<String> fetchBackoffAdvice(RollPlan plan) throws InterruptedException {
     return FetchBackoffProbe.advise(context.adminClients().brokers(), plan);
   }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RollConfigChangeIT {
 
   private static final String RETENTION = "log.retention.ms";
-  private static final String READ_ONLY_KEY = "num.partitions";
+  private static final String READ_ONLY_KEY = "replica.fetch.backoff.ms";
 
   /** A broker rejects an update that more than doubles its four threads. */
   private static final String THREADS = "num.io.threads";
@@ -56,6 +56,9 @@ class RollConfigChangeIT {
       assertThat(configs(admin, 2)).containsEntry(RETENTION, "7200000");
 
       kafka.node(1).updateProperties(Map.of(READ_ONLY_KEY, "7"));
+      assertThat(RollTestHarness.runSluice(List.of("roll", "plan", "-c", dir + "/roll.yaml")))
+          .as("the advice omits the broker whose restart applies it")
+          .contains(READ_ONLY_KEY + "=50 in the properties of node 2.");
       harness.roll();
       assertThat(harness.startsSince(before)).isEqualTo(Map.of(1, 1));
       assertThat(configs(admin, 1)).containsEntry(READ_ONLY_KEY, "7");
