@@ -26,7 +26,7 @@ public final class LeaseTakeoverInjector implements PodRollHarness.StepListener 
   private final int occurrence;
   private final CountDownLatch lossDetected = new CountDownLatch(1);
   private int stepCount;
-  private int completedBatches;
+  private int leaseChecks;
   private int expectedRestarts = -1;
 
   LeaseTakeoverInjector(KubernetesClient admin, Step step, int occurrence) {
@@ -56,19 +56,17 @@ public final class LeaseTakeoverInjector implements PodRollHarness.StepListener 
     return new LeaseBuilder(lease).editSpec().withHolderIdentity(IDENTITY).endSpec().build();
   }
 
-  /** Returns the number of restarts that were completed or in progress at the takeover. */
-  int expectedRestarts() {
+  /** Returns the number of evictions that had passed both lease checks at the takeover. */
+  synchronized int expectedRestarts() {
     return expectedRestarts;
   }
 
   @Override
-  public void onStep(Step current) {
+  public synchronized void onStep(Step current) {
     stepCount += current == step ? 1 : 0;
-    completedBatches += current == Step.BATCH_EXECUTED ? 1 : 0;
+    leaseChecks += current == Step.LEASE_CHECKED ? 1 : 0;
     if (expectedRestarts < 0 && stepCount == occurrence) {
-      boolean passedLastCheck =
-          current == Step.LEASE_CHECKED && occurrence % LEASE_CHECKS_PER_EVICTION == 0;
-      expectedRestarts = completedBatches + (passedLastCheck ? 1 : 0);
+      expectedRestarts = leaseChecks / LEASE_CHECKS_PER_EVICTION;
       takeOverAndAwaitLoss();
     }
   }

@@ -89,9 +89,13 @@ final class PodRollHarness {
             .orElseThrow()) {
       LeaseGuard leaseGuard =
           () -> {
-            boolean held = lease.isHeld();
-            stepListener.onStep(Step.LEASE_CHECKED);
-            return held;
+            // Evictions run beside the roll loop. The lock keeps a takeover on the loop's thread
+            // from falling between this check and its report.
+            synchronized (stepListener) {
+              boolean held = lease.isHeld();
+              stepListener.onStep(Step.LEASE_CHECKED);
+              return held;
+            }
           };
       return roll(api, settings, leaseGuard, stepListener, loop);
     }
