@@ -61,8 +61,6 @@ nav:
           - Change the configuration: proxy/reload.md
           - Restart, drain and stop: proxy/drain.md
           - Upgrade: proxy/upgrade.md
-          - Move to another cluster: proxy/switchover.md
-          - Remove the obstacles to a move: proxy/switchover-obstacles.md
           - Monitor: proxy/monitoring.md
           - Troubleshoot: proxy/troubleshooting.md
       - Filters:
@@ -103,7 +101,6 @@ nav:
       - Client compatibility: reference/compatibility.md
       - Kafka APIs: reference/apis.md
       - Tenant APIs: reference/tenant-apis.md
-      - Switchover map: reference/switchover-map.md
       - Filter API guarantees: reference/filter-guarantees.md
       - Node states: reference/node-states.md
       - Bad change results: reference/bad-changes.md
@@ -113,7 +110,6 @@ nav:
       - Architecture: design/architecture.md
       - Closing connections: design/closing-connections.md
       - Roller: design/roller.md
-      - Switchover: design/switchover.md
       - Security: design/security.md
       - Performance: design/performance.md
       - Testing: design/testing.md

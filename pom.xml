@@ -25,15 +25,10 @@
     <module>proxy/example-filter</module>
     <module>proxy/runtime</module>
     <module>proxy/take-over</module>
-    <module>node-connections</module>
-    <module>switchover/protocol</module>
-    <module>switchover/proxy</module>
-    <module>switchover/command</module>
     <module>roller/runtime</module>
     <module>roller/kubernetes</module>
     <module>tools/local-cluster</module>
     <module>tools/local-cluster/kafka-3.9</module>
-    <module>tools/local-cluster/mirror-maker</module>
     <module>tools/audit</module>
     <module>app</module>
     <module>tools/cli</module>
@@ -429,26 +424,6 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>take-over</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.sluice</groupId>
-        <artifactId>node-connections</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.sluice</groupId>
-        <artifactId>switchover-protocol</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.sluice</groupId>
-        <artifactId>switchover-proxy</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.sluice</groupId>
-        <artifactId>switchover-command</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -47,18 +47,6 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>switchover-protocol</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>switchover-proxy</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>switchover-command</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
       <artifactId>planner</artifactId>
     </dependency>
     <dependency>

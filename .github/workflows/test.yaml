@@ -15,7 +15,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    # Only detects a hang. The roller and switchover shards can take over an hour on two cores.
+    # Only detects a hang. The roller and kubernetes shards can take over an hour on two cores.
     timeout-minutes: 150
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2

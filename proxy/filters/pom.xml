@@ -56,28 +56,6 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <!-- The filters of other modules are checked against Kafka's message specifications too. -->
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>fixtures</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-            <configuration>
-              <includes>
-                <include>dev/sluice/filters/message/KafkaMessageSpec*.class</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
-
   <profiles>
     <profile>
       <id>checks</id>

@@ -216,19 +216,12 @@
             <configuration>
               <includes>
                 <include>dev/sluice/proxy/ConfigOverrides*.class</include>
-                <include>dev/sluice/proxy/DefaultAwaitTimeoutExtension.class</include>
                 <include>dev/sluice/proxy/HostileInputs*.class</include>
                 <include>dev/sluice/proxy/KafkaFrames*.class</include>
-                <include>dev/sluice/proxy/LeakRecorder*.class</include>
-                <include>dev/sluice/proxy/ProxyFixture*.class</include>
-                <include>dev/sluice/proxy/ProxyLogCapture.class</include>
-                <include>dev/sluice/proxy/ProxyLogCapture$*.class</include>
                 <include>dev/sluice/proxy/ProxyOperations*.class</include>
                 <include>dev/sluice/proxy/ProxyTlsFixture*.class</include>
                 <include>dev/sluice/proxy/ReloadSteps*.class</include>
-                <include>dev/sluice/proxy/ScriptedFilter*.class</include>
                 <include>dev/sluice/proxy/StubBroker*.class</include>
-                <include>dev/sluice/proxy/TestLimits*.class</include>
                 <include>dev/sluice/proxy/TestSocket*.class</include>
                 <include>dev/sluice/proxy/VirtualClusterConfigs.class</include>
               </includes>

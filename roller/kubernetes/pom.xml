@@ -154,7 +154,6 @@
                       <includes>
                         <include>dev.sluice:planner</include>
                         <include>dev.sluice:roller</include>
-                        <include>dev.sluice:node-connections</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

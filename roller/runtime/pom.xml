@@ -28,10 +28,6 @@
       <artifactId>planner</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>node-connections</artifactId>
-    </dependency>
-    <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
     </dependency>
@@ -89,7 +85,7 @@
                 <configuration>
                   <rules>
                     <bannedDependencies>
-                      <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner and node-connections.</message>
+                      <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner.</message>
                       <excludes>
                         <exclude>dev.sluice:*</exclude>
                         <exclude>io.netty:*</exclude>
@@ -97,7 +93,6 @@
                       </excludes>
                       <includes>
                         <include>dev.sluice:planner</include>
-                        <include>dev.sluice:node-connections</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

@@ -72,21 +72,6 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>switchover-protocol</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>switchover-proxy</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>switchover-command</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
       <artifactId>local-cluster</artifactId>
       <scope>test</scope>
     </dependency>

@@ -34,18 +34,6 @@
       <artifactId>planner</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- For the state machines and ProducerTable, which need no Kafka class. -->
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>switchover-protocol</artifactId>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

@@ -34,10 +34,6 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>switchover-protocol</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
       <artifactId>protocol</artifactId>
     </dependency>
     <dependency>

@@ -74,20 +74,6 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
-      <!-- Build order only: MirrorMaker 2 has its own class path, lib/mirror. -->
-      <groupId>dev.sluice</groupId>
-      <artifactId>mirror-maker</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
       <!-- ShellTokenizer. -->
       <groupId>dev.sluice</groupId>
       <artifactId>app</artifactId>

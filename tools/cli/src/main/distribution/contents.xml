@@ -29,13 +29,6 @@
         <include>*.jar</include>
       </includes>
     </fileSet>
-    <fileSet>
-      <directory>${project.basedir}/../local-cluster/mirror-maker/target/kafka</directory>
-      <outputDirectory>lib/mirror</outputDirectory>
-      <includes>
-        <include>*.jar</include>
-      </includes>
-    </fileSet>
   </fileSets>
   <dependencySets>
     <dependencySet>

@@ -8,7 +8,6 @@ import dev.sluice.app.proxy.reload.ReloadMetrics;
 import dev.sluice.app.roller.api.RollMetrics;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.ProxyMetricDefinitions;
-import dev.sluice.switchover.proxy.SwitchoverMetrics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,7 +22,6 @@ public final class ExposedMetrics {
     return Stream.of(
             LifecycleStateMetrics.class,
             ProxyMetricDefinitions.class,
-            SwitchoverMetrics.class,
             ReloadMetrics.class,
             FailureWebhook.class,
             ProxyServer.class,

@@ -13,7 +13,6 @@ import dev.sluice.app.cli.proxy.StatusCommand;
 import dev.sluice.app.cli.proxy.StopCommand;
 import dev.sluice.app.cli.proxy.ValidateCommand;
 import dev.sluice.app.cli.roller.RollCommand;
-import dev.sluice.app.cli.switchover.SwitchoverCommand;
 import dev.sluice.app.cli.users.UsersCommand;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.CommandFailedException;
@@ -61,7 +60,6 @@ public final class CommandLineFactory {
         .addSubcommand(new RestartCommand(terminal))
         .addSubcommand(new StopCommand(terminal))
         .addSubcommand(UsersCommand.create(terminal))
-        .addSubcommand(SwitchoverCommand.create(terminal))
         .addSubcommand(RollCommand.create(terminal))
         .addSubcommand(new CompletionCommand(terminal));
     configureHelp(commandLine);

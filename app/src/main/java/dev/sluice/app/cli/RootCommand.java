@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
       "  sluice status --watch           Watch the status of a running proxy",
       "  sluice roll plan -c roll.yaml   Preview a rolling restart",
       "",
-      "Exit status: 0 success, 1 failure, 2 usage error, 3 roll or switchover halted for safety, 4 proxy stopped but force-closed connections."
+      "Exit status: 0 success, 1 failure, 2 usage error, 3 roll halted for safety, 4 proxy stopped but force-closed connections."
     })
 final class RootCommand implements Runnable {
 

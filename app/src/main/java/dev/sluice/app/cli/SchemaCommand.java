@@ -20,8 +20,7 @@ final class SchemaCommand implements Runnable {
   /** The available schemas. The constant names are the parameter's values. */
   enum Kind {
     proxy,
-    roll,
-    switchover
+    roll
   }
 
   private final Terminal terminal;
@@ -30,7 +29,7 @@ final class SchemaCommand implements Runnable {
       arity = "0..1",
       paramLabel = "KIND",
       defaultValue = "proxy",
-      description = "The schema to print: proxy, roll or switchover (default: ${DEFAULT-VALUE}).")
+      description = "The schema to print: proxy or roll (default: ${DEFAULT-VALUE}).")
   private Kind kind = Kind.proxy;
 
   SchemaCommand(Terminal terminal) {
@@ -43,7 +42,6 @@ final class SchemaCommand implements Runnable {
         switch (kind) {
           case proxy -> ConfigSchema.loadProxy();
           case roll -> ConfigSchema.loadRoll();
-          case switchover -> ConfigSchema.loadSwitchover();
         };
     terminal.out().print(schema.json());
     terminal.out().flush();

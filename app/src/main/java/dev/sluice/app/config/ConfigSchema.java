@@ -47,11 +47,6 @@ public final class ConfigSchema {
     return new ConfigSchema("roll.schema.json");
   }
 
-  /** Loads the bundled schema of the switchover configuration. */
-  public static ConfigSchema loadSwitchover() {
-    return new ConfigSchema("switchover.schema.json");
-  }
-
   /** Reads a file that is bundled next to the schemas. */
   public static String readResource(String name) {
     try (var in = ConfigSchema.class.getResourceAsStream(name)) {

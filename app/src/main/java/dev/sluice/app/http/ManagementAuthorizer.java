@@ -62,10 +62,7 @@ public final class ManagementAuthorizer {
     if (tokenFile.isPresent()) {
       LimitedConnector.exemptFromEviction(ctx);
     }
-    // A switchover repeats these requests all the time, and they change nothing by themselves.
-    if (!readOnly
-        && !ctx.path().endsWith("/switchover/sync")
-        && !ctx.path().endsWith("/switchover/copy")) {
+    if (!readOnly) {
       LOG.atInfo()
           .addKeyValue("method", ctx.method().name())
           .addKeyValue("path", ctx.path())

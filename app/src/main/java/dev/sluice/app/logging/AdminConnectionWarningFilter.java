@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 public final class AdminConnectionWarningFilter extends Filter<ILoggingEvent> {
 
   private static final Pattern PROBE_PREFIX =
-      Pattern.compile("\\[(sluice-roller]|(Producer|Consumer) clientId=sluice-canary-)");
+      Pattern.compile("\\[(sluice-roller handshake|(Producer|Consumer) clientId=sluice-canary-)");
 
   @Override
   public FilterReply decide(ILoggingEvent event) {

@@ -20,7 +20,6 @@ import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.metrics.MetricDefinition;
 import dev.sluice.proxy.metrics.MetricDefinition.Label;
 import dev.sluice.proxy.net.UnexpectedErrors;
-import dev.sluice.switchover.proxy.SwitchoverSelectors;
 import dev.sluice.takeover.TakeOverClient;
 import dev.sluice.takeover.TakeOverException;
 import dev.sluice.takeover.TakeOverServer;
@@ -105,12 +104,7 @@ public final class ProxyServer implements AutoCloseable {
     webhook.ifPresent(listeners::add);
     this.proxy =
         Proxy.start(
-            config.proxy(),
-            registry,
-            clock,
-            listeners,
-            new SwitchoverSelectors(),
-            takeOverClient.map(TakeOverClient::state));
+            config.proxy(), registry, clock, listeners, takeOverClient.map(TakeOverClient::state));
     metrics.bindTo(proxy, clock);
     this.reloader = new ConfigReloader(proxy, configFile, config, clock, connector);
     reloader.addListener(new ReloadMetrics(registry, reloader)::onReloadCompleted);

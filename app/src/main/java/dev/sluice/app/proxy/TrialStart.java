@@ -4,7 +4,6 @@ import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.upstream.BrokerHealth;
-import dev.sluice.switchover.proxy.SwitchoverSelectors;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Clock;
 import java.time.Duration;
@@ -30,7 +29,6 @@ public final class TrialStart {
             new SimpleMeterRegistry(),
             Clock.systemUTC(),
             List.of(),
-            new SwitchoverSelectors(),
             Optional.empty());
     try {
       // A reload fails for a login that the brokers reject, whereas a new process only warns.

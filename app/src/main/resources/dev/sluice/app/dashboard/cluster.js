@@ -8,7 +8,7 @@ import { renderDiagram } from "./diagram.js";
 import { findMarkers, renderHistory } from "./history.js";
 import { announce, badge, byId, element, emptyState, formatAge, muted, notice, updateChildren } from "./page.js";
 import { renderPath } from "./path.js";
-import { describeRemovedApiRequests, describeState, findProblems, renderDrain, renderProblem, renderSwitchover } from "./status.js";
+import { describeRemovedApiRequests, describeState, findProblems, renderDrain, renderProblem } from "./status.js";
 
 /** The name of the virtual cluster that is shown, and what was last seen of it. */
 let shown;
@@ -61,7 +61,6 @@ function renderHeader(cluster) {
       element("p", { class: "muted" }, `for ${formatAge(since)}${state === "failed" ? "" : ` · ${reason.message}`}`),
       renderActions(cluster),
     ),
-    cluster.switchover && renderSwitchover(cluster.switchover),
     cluster.drain && renderDrain(cluster),
     ...findProblems(cluster).map(renderProblem),
     cluster.removedApiRequests > 0 && notice(undefined, `${describeRemovedApiRequests(cluster)} The table below flags the clients that are connected. Check the log for earlier ones.`),

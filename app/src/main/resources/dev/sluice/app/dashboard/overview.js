@@ -6,7 +6,7 @@ import { renderActivity } from "./history.js";
 import { refreshNow } from "./live.js";
 import { announce, badge, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, tag, updateChildren } from "./page.js";
 import { planAndReload, showReloads } from "./reload.js";
-import { clusterLink, describeReachable, describeRemovedApiRequests, describeState, findProblems, renderDrain, renderProblem, renderSwitchover, upstreamTone } from "./status.js";
+import { clusterLink, describeReachable, describeRemovedApiRequests, describeState, findProblems, renderDrain, renderProblem, upstreamTone } from "./status.js";
 import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
 import { combine, formatLatency, formatRate, formatThroughput, sparkline } from "./traffic.js";
 
@@ -177,8 +177,7 @@ function renderFilter(filter) {
 }
 
 function renderCluster(cluster) {
-  const switchover = cluster.switchover && renderSwitchover(cluster.switchover);
-  const notices = [switchover, cluster.drain && renderDrain(cluster, MAX_BLOCKERS), ...cluster.problems.map(renderProblem)].filter(Boolean);
+  const notices = [cluster.drain && renderDrain(cluster, MAX_BLOCKERS), ...cluster.problems.map(renderProblem)].filter(Boolean);
   return element(
     "tbody",
     { "data-key": cluster.name, "data-cluster": cluster.name, "data-stale": cluster.stale },

@@ -7,8 +7,6 @@ const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 const UPSTREAM_TONES = { healthy: "good", degraded: "warning", unreachable: "error", refused: "error" };
 
-const SWITCHOVER_TONES = { pausing: "warning", paused: "warning", moved: "good" };
-
 const DRAIN_PURPOSE_LABELS = {
   manual: "Draining on request",
   reload: "Draining for a reload",
@@ -72,9 +70,6 @@ export function findProblems(cluster) {
   for (const problem of cluster.loginProblems ?? []) {
     add("warning", escapeControls(`${cluster.name} ${problem}`));
   }
-  if (cluster.switchover?.error && state !== "failed") {
-    add(cluster.switchover.serving ? "warning" : "error", cluster.switchover.error);
-  }
   if (unmappedNodeIds.length > 0) {
     add("warning", `These brokers have no port, so clients cannot use the partitions they lead: ${formatRanges(unmappedNodeIds)}. Increase nodePortCount or, if the gateway already has nodeIdRanges, add the IDs at their end.`);
   }
@@ -88,20 +83,6 @@ export function findProblems(cluster) {
 }
 
 export const renderProblem = ({ tone, message }) => notice(tone, message);
-
-/** Renders the phase of a switchover, the Kafka cluster that is served, and the progress of the copy. */
-export function renderSwitchover({ phase, serving, targetClusterId, copy }) {
-  const served = serving === "target" ? ["serving the target, ", element("code", {}, targetClusterId)] : [serving ? "serving the source" : "serving neither cluster"];
-  const copied = copy
-    ? [
-        ` Copied ${copy.message}, as of `,
-        timeElement(copy.time),
-        ". ",
-        element("progress", { max: Math.max(1, copy.totalBytes), value: copy.copiedBytes, "aria-label": "copied bytes" }),
-      ]
-    : [];
-  return notice(SWITCHOVER_TONES[phase], element("strong", {}, `Switchover ${phase}:`), " ", ...served, ".", ...copied);
-}
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */
 export function renderDrain(cluster, maxBlockers = Infinity) {

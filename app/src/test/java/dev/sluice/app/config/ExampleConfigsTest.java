@@ -42,11 +42,6 @@ class ExampleConfigsTest {
   @MethodSource("proxyExamples")
   void shouldAcceptProxyExample(Example example) throws IOException {
     Files.writeString(directory.resolve("token"), "1");
-    Files.writeString(
-        directory.resolve("orders-map.json"),
-        """
-        { "sourceClusterId": "a", "targetClusterId": "b", "epochShift": 1, "topics": {} }
-        """);
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of("1"));
 
     assertThat(loader.load(example.text(), directory).issues())

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.ExposedMetrics;
 import dev.sluice.app.ShellTokenizer;
 import dev.sluice.app.cli.CommandLineFactory;
-import dev.sluice.app.cli.switchover.SwitchoverFile;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.config.ConfigSchema;
@@ -21,7 +20,6 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -42,8 +40,7 @@ import picocli.CommandLine.MissingParameterException;
  * Checks the examples in the documentation according to the language of each code block.
  *
  * <ul>
- *   <li>{@code yaml} must be a valid proxy, roll or switchover configuration; fragments are
- *       completed first.
+ *   <li>{@code yaml} must be a valid proxy or roll configuration; fragments are completed first.
  *   <li>{@code sh}, and {@code console} lines that start with {@code $}, must use valid commands
  *       and API paths.
  *   <li>{@code java} must compile.
@@ -138,11 +135,6 @@ class GuideTest {
   }
 
   private List<ConfigIssue> issues(String text) {
-    if (text.startsWith("virtualCluster:")) {
-      var issues = new ArrayList<ConfigIssue>();
-      var _ = SwitchoverFile.parse(text, directory, _ -> Optional.of("1"), issues::add);
-      return issues;
-    }
     if (Pattern.compile("^(platform|kafka):", Pattern.MULTILINE).matcher(text).find()) {
       var loader = new RollConfigLoader(ConfigSchema.loadRoll(), _ -> Optional.of("1"));
       return loader.load(text, directory).issues();

@@ -56,15 +56,13 @@ class MetricsScrapeTest {
   private static final int IGNORED_CORRELATION_ID = 99;
 
   /**
-   * Metrics that need TLS, old clients, a switchover or a running virtual cluster. The proxy
-   * module's tests, ManagementTlsTest and UpstreamReadinessTest cover them.
+   * Metrics that need TLS, old clients or a running virtual cluster. The proxy module's tests,
+   * ManagementTlsTest and UpstreamReadinessTest cover them.
    */
   private static final Set<String> TESTED_ELSEWHERE =
       Set.of(
           "sluice_gateway_broker_port",
           "sluice_login_problems",
-          "sluice_switchover_phase",
-          "sluice_switchover_serving",
           "sluice_removed_api_requests_total",
           "sluice_upstream_broker_reachable",
           "sluice_upstream_broker_last_response_timestamp_seconds",

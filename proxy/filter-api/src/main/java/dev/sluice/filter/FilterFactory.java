@@ -32,7 +32,7 @@ public interface FilterFactory {
 
   /**
    * Returns what the filter puts in front of all topic names, group IDs and transactional IDs. A
-   * move to another Kafka cluster takes only the resources with that prefix.
+   * reload that changes a login compares permissions only on the resources with that prefix.
    */
   default String namePrefix(Settings settings) {
     return "";

@@ -21,7 +21,6 @@ import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
 import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
@@ -65,7 +64,6 @@ final class DrainingTransitions {
       case StartRequested _ -> cannot("start", state);
       case ConnectionsAllowed _ -> alreadyAllowed();
       case SwitchRequested _,
-          SwitchCancelled _,
           Quiesced _,
           DeadlinePassed _,
           Prepared _,

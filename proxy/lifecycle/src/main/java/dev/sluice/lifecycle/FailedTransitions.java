@@ -21,7 +21,6 @@ import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
 import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
@@ -53,12 +52,7 @@ final class FailedTransitions {
       case ShutdownRequested _ -> stop(state, StopReason.SHUT_DOWN, SHUTDOWN);
       case ConnectionsAllowed _ -> onConnectionsAllowed(state);
       case DrainRequested _ -> cannot("drain", state);
-      case SwitchRequested _,
-          SwitchCancelled _,
-          Prepared _,
-          PrepareFailed _,
-          Quiesced _,
-          DeadlinePassed _ ->
+      case SwitchRequested _, Prepared _, PrepareFailed _, Quiesced _, DeadlinePassed _ ->
           staleEvent();
     };
   }

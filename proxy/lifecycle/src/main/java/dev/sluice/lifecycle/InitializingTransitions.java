@@ -22,7 +22,6 @@ import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
 import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Barrier;
@@ -47,7 +46,6 @@ final class InitializingTransitions {
       case ConfigurationAccepted(int generation) -> onConfigurationAccepted(state, generation);
       case Prepared completion -> onPrepared(state, completion);
       case PrepareFailed completion -> onPrepareFailed(state, completion);
-      case SwitchCancelled(int generation) -> onSwitchCancelled(state, generation);
       case ConnectionsAllowed _ -> onConnectionsAllowed(state);
       case StartRequested _ -> cannot("start", state);
       case DrainRequested _ -> cannot("drain", state);
@@ -91,18 +89,6 @@ final class InitializingTransitions {
     return state.setup() instanceof AfterDrain(int drained)
         ? transitioned(serving, reason, admit, new LifecycleAction.ReleaseGeneration(drained))
         : transitioned(serving, reason, admit);
-  }
-
-  /** The drained generation still has all its resources, so this cannot fail. */
-  private static TransitionResult onSwitchCancelled(Initializing state, int generation) {
-    if (generation != state.generation() || !(state.setup() instanceof AfterDrain(int drained))) {
-      return staleEvent();
-    }
-    return transitioned(
-        new Serving(drained, GenerationChange.NONE),
-        reason(Code.SWITCH_CANCELLED, "Cancelled the switch to generation " + generation + "."),
-        new LifecycleAction.AdmitClients(drained),
-        new LifecycleAction.AbortSetup(generation));
   }
 
   private static TransitionResult onPrepareFailed(Initializing state, PrepareFailed event) {

@@ -20,7 +20,7 @@ public sealed interface LifecycleAction {
 
   /**
    * Makes a prepared generation the successor of the drained one. Completes with {@link
-   * LifecycleEvent.Prepared}, with attempt 1, or with {@link LifecycleEvent.SwitchCancelled}.
+   * LifecycleEvent.Prepared}, with attempt 1.
    */
   record InstallGeneration(int generation) implements LifecycleAction {}
 

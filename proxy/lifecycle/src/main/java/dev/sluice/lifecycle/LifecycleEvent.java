@@ -39,14 +39,6 @@ public sealed interface LifecycleEvent {
       int generation, SwitchMode mode, Instant deadline, boolean restart, String description)
       implements LifecycleEvent {}
 
-  /**
-   * The generation that was to follow a drain is no longer wanted, so the drained generation serves
-   * again.
-   *
-   * @param generation the generation that is not wanted
-   */
-  record SwitchCancelled(int generation) implements LifecycleEvent {}
-
   /** The operator, or a reload with an unchanged configuration, starts a failed cluster. */
   record StartRequested() implements LifecycleEvent {}
 

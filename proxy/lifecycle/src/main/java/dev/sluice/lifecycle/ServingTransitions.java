@@ -23,7 +23,6 @@ import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
 import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.DrainPurpose;
@@ -59,7 +58,7 @@ final class ServingTransitions {
           startDrain(state, new DrainPurpose.Shutdown(), deadline, SHUTDOWN);
       case StartRequested _ -> cannot("start", state);
       case ConnectionsAllowed _ -> alreadyAllowed();
-      case RetryDue _, SwitchCancelled _ -> staleEvent();
+      case RetryDue _ -> staleEvent();
     };
   }
 

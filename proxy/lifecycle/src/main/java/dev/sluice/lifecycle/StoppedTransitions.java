@@ -15,7 +15,6 @@ import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
 import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
 import dev.sluice.lifecycle.LifecycleEvent.ShutdownRequested;
 import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchCancelled;
 import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.VirtualClusterState.Stopped;
@@ -37,7 +36,6 @@ final class StoppedTransitions {
           ignored(Code.NO_CHANGE, "Already stopped.");
       case ConnectionsAllowed _,
           SwitchRequested _,
-          SwitchCancelled _,
           Prepared _,
           PrepareFailed _,
           RetryDue _,

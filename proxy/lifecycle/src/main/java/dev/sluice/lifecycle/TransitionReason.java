@@ -28,7 +28,6 @@ public record TransitionReason(Code code, String message) {
     OLD_CONNECTIONS_DRAINED,
     OLD_CONNECTIONS_FORCE_CLOSED,
     RELOAD_NEEDS_DRAIN,
-    SWITCH_CANCELLED,
 
     RETRY_REQUESTED,
     RETRY_DUE,

@@ -96,9 +96,6 @@ public final class LifecycleSamples {
         "switch requested (restart)",
         new LifecycleEvent.SwitchRequested(3, SwitchMode.IN_PLACE, DEADLINE, true, "Restarted."));
 
-    events.put("switch cancelled", new LifecycleEvent.SwitchCancelled(3));
-    events.put("switch cancelled (stale)", new LifecycleEvent.SwitchCancelled(2));
-
     events.put("start requested", new LifecycleEvent.StartRequested());
     events.put("retry due", new LifecycleEvent.RetryDue(RETRY_TIME));
     events.put("retry due (stale)", new LifecycleEvent.RetryDue(NOW));

@@ -16,7 +16,6 @@ import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.cluster.ShutdownResult;
-import dev.sluice.proxy.cluster.UpstreamSelector;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
@@ -87,7 +86,6 @@ public final class Proxy {
       MeterRegistry registry,
       Clock clock,
       List<LifecycleListener> listeners,
-      UpstreamSelector.Factory selectors,
       Optional<TakeOverControl.State> inherited) {
     var transport = Transport.detect();
     this.workerGroup =
@@ -124,7 +122,6 @@ public final class Proxy {
             listenerContext,
             listeners,
             registries,
-            selectors,
             inherited.map(TakeOverControl.State::routing),
             inherited.map(state -> Set.copyOf(state.drained())).orElse(Set.of()),
             inherited.map(TakeOverControl.State::failingClients).orElse(Map.of()),
@@ -138,21 +135,14 @@ public final class Proxy {
   }
 
   /**
-   * Starts all virtual clusters, without an {@link UpstreamSelector}, and returns without waiting
-   * for them to serve.
+   * Starts all virtual clusters, and returns without waiting for them to serve.
    *
    * @param registry the registry for the data path metrics
    * @param listener receives all lifecycle events, starting with the first
    */
   public static Proxy start(
       ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
-    return start(
-        config,
-        registry,
-        clock,
-        List.of(listener),
-        UpstreamSelector.Factory.NONE,
-        Optional.empty());
+    return start(config, registry, clock, List.of(listener), Optional.empty());
   }
 
   /**
@@ -166,9 +156,8 @@ public final class Proxy {
       MeterRegistry registry,
       Clock clock,
       List<LifecycleListener> listeners,
-      UpstreamSelector.Factory selectors,
       Optional<TakeOverControl.State> inherited) {
-    var proxy = new Proxy(config, registry, clock, listeners, selectors, inherited);
+    var proxy = new Proxy(config, registry, clock, listeners, inherited);
     var executor = proxy.controlExecutor;
     executor.execute(proxy.clusterManager::start);
     executor.scheduleAtFixedRate(
@@ -247,18 +236,6 @@ public final class Proxy {
         .map(
             cluster ->
                 controlExecutor.supply(() -> cluster.closeConnections(selector, description)));
-  }
-
-  /**
-   * Calls the selector of a virtual cluster on the control thread. Allowed in any state.
-   *
-   * @return empty if the cluster does not exist. The stage fails if the proxy has shut down.
-   */
-  public <T> Optional<CompletionStage<T>> callSelector(
-      String name, Function<UpstreamSelector, CompletionStage<T>> call) {
-    return clusterManager
-        .cluster(name)
-        .map(cluster -> controlExecutor.compose(() -> call.apply(cluster.selector())));
   }
 
   /** Returns the lifecycle snapshots of all virtual clusters. */

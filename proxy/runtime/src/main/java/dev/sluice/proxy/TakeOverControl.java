@@ -1,7 +1,6 @@
 package dev.sluice.proxy;
 
 import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.proxy.cluster.Baseline;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.ClientPrincipal;
@@ -16,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The steps of a proxy in a take-over, in which a new process replaces a running one and receives
@@ -105,12 +103,9 @@ public final class TakeOverControl {
   }
 
   private static List<String> failingClients(VirtualCluster cluster) {
-    var status = cluster.status();
-    return Stream.concat(
-            status.loginProblems().stream()
-                .flatMap(problem -> problem.clients().stream())
-                .map(ClientPrincipal::toString),
-            status.discovery().refusal().stream().map(_ -> Baseline.ALL_CLIENTS))
+    return cluster.status().loginProblems().stream()
+        .flatMap(problem -> problem.clients().stream())
+        .map(ClientPrincipal::toString)
         .toList();
   }
 

@@ -80,7 +80,6 @@ public final class ConfigOverrides {
         config.discoveryProperties(),
         config.clusterId(),
         config.source(),
-        config.selector(),
         authentication,
         logins);
   }

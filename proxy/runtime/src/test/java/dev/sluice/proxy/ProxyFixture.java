@@ -9,7 +9,6 @@ import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.cluster.ShutdownResult;
-import dev.sluice.proxy.cluster.UpstreamSelector;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.config.DrainConfig;
@@ -94,29 +93,25 @@ public final class ProxyFixture implements AutoCloseable {
   }
 
   private ProxyFixture(ProxyConfig config, LifecycleListener listener) {
-    this(config, listener, Optional.empty(), Clock.systemUTC(), UpstreamSelector.Factory.NONE);
+    this(config, listener, Optional.empty(), Clock.systemUTC());
   }
 
   private ProxyFixture(
       ProxyConfig config,
       LifecycleListener listener,
       Optional<TakeOverControl.State> inherited,
-      Clock clock,
-      UpstreamSelector.Factory selectors) {
-    this.proxy = Proxy.start(config, registry, clock, List.of(listener), selectors, inherited);
+      Clock clock) {
+    this.proxy = Proxy.start(config, registry, clock, List.of(listener), inherited);
   }
 
   /** Starts a proxy that binds its own ports, but routes as a previous process did. */
   public static ProxyFixture takingOver(
       VirtualClusterConfig cluster, List<RoutingSnapshot> routing) {
-    return takingOver(cluster, routing, Map.of(), UpstreamSelector.Factory.NONE);
+    return takingOver(cluster, routing, Map.of());
   }
 
   public static ProxyFixture takingOver(
-      VirtualClusterConfig cluster,
-      List<RoutingSnapshot> routing,
-      Map<String, String> clusterIds,
-      UpstreamSelector.Factory selectors) {
+      VirtualClusterConfig cluster, List<RoutingSnapshot> routing, Map<String, String> clusterIds) {
     var fixture =
         new ProxyFixture(
             new ProxyConfig(
@@ -125,8 +120,7 @@ public final class ProxyFixture implements AutoCloseable {
             Optional.of(
                 new TakeOverControl.State(
                     List.of(), routing, clusterIds, Map.of(), List.of(), Map.of())),
-            Clock.systemUTC(),
-            selectors);
+            Clock.systemUTC());
     var takeOver = fixture.proxy.takeOver();
     takeOver
         .whenPrepared()
@@ -200,11 +194,6 @@ public final class ProxyFixture implements AutoCloseable {
 
   /** Starts a proxy that keeps running if its virtual cluster fails. */
   public static ProxyFixture start(VirtualClusterConfig cluster, Clock clock) {
-    return start(cluster, clock, UpstreamSelector.Factory.NONE);
-  }
-
-  public static ProxyFixture start(
-      VirtualClusterConfig cluster, Clock clock, UpstreamSelector.Factory selectors) {
     var policy =
         new VirtualClusterFailurePolicy(
             VirtualClusterFailurePolicy.Serve.REMAINING, Optional.empty());
@@ -212,8 +201,7 @@ public final class ProxyFixture implements AutoCloseable {
         new ProxyConfig(TestLimits.NETWORK, policy, List.of(cluster)),
         (_, _, _) -> {},
         Optional.empty(),
-        clock,
-        selectors);
+        clock);
   }
 
   /** Starts a proxy with the given shutdown settings and waits until it is serving. */

@@ -47,7 +47,6 @@ public final class StubBroker implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile CountDownLatch probeGate = new CountDownLatch(0);
   private volatile boolean hung;
-  private volatile byte @Nullable [] unsupportedRequest;
 
   /** Advertises itself as every node, without a cluster ID. */
   public StubBroker(Script script) {
@@ -154,12 +153,6 @@ public final class StubBroker implements AutoCloseable {
     return this;
   }
 
-  /** Closes each connection that starts with this frame, as a broker that lacks its API would. */
-  public StubBroker withUnsupportedRequest(byte[] frame) {
-    unsupportedRequest = frame.clone();
-    return this;
-  }
-
   public void releaseProbes() {
     probeGate.countDown();
   }
@@ -202,7 +195,6 @@ public final class StubBroker implements AutoCloseable {
   }
 
   private void serve(TestSocket client) throws IOException, InterruptedException {
-    var unsupported = unsupportedRequest;
     if (hung) {
       client.readToEnd();
     } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::healthRequest))) {
@@ -212,15 +204,13 @@ public final class StubBroker implements AutoCloseable {
       client.awaitData(); // Kafka leaves it to the prober to close the connection.
     } else if (client.skipIfNext(bytesOf(MetadataProbeCodec::metadataRequest))) {
       discoveryScript.serve(client);
-    } else if (unsupported != null && client.skipIfNext(unsupported)) {
-      client.close();
     } else {
       connectionCount.incrementAndGet();
       script.serve(client);
     }
   }
 
-  public static byte[] bytesOf(Function<ByteBufAllocator, ByteBuf> request) {
+  private static byte[] bytesOf(Function<ByteBufAllocator, ByteBuf> request) {
     var frame = request.apply(UnpooledByteBufAllocator.DEFAULT);
     var bytes = new byte[frame.readableBytes()];
     frame.readBytes(bytes);

@@ -29,7 +29,6 @@ class AppBoundariesTest {
       resideInAnyPackage(
           "dev.sluice.proxy..",
           "dev.sluice.takeover..",
-          "dev.sluice.switchover..",
           "dev.sluice.protocol..",
           "dev.sluice.lifecycle..",
           "dev.sluice.filter..",

@@ -41,9 +41,6 @@ class ArchitectureRulesTest {
             "dev.sluice.localcluster",
             "dev.sluice.audit",
             "dev.sluice.takeover",
-            "dev.sluice.switchover.protocol",
-            "dev.sluice.switchover.proxy",
-            "dev.sluice.switchover.command",
             "dev.sluice.tools",
             "dev.sluice.bench",
             "dev.sluice.app");

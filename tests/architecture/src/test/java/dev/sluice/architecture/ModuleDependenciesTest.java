@@ -18,7 +18,6 @@ class ModuleDependenciesTest {
   private static final String PROTOCOL = "dev.sluice.protocol..";
   private static final String PROXY = "dev.sluice.proxy..";
   private static final String ROLLER = "dev.sluice.roller..";
-  private static final String CONNECTIONS = "dev.sluice.connections..";
   private static final String KUBERNETES = "dev.sluice.kubernetes..";
   private static final String FILTER_API = "dev.sluice.filter..";
   private static final String FILTERS = "dev.sluice.filters..";
@@ -26,10 +25,6 @@ class ModuleDependenciesTest {
   private static final String AUDIT = "dev.sluice.audit..";
   private static final String APP = "dev.sluice.app..";
   private static final String TAKE_OVER = "dev.sluice.takeover..";
-  private static final String SWITCHOVER = "dev.sluice.switchover..";
-  private static final String SWITCHOVER_PROTOCOL = "dev.sluice.switchover.protocol..";
-  private static final String SWITCHOVER_PROXY = "dev.sluice.switchover.proxy..";
-  private static final String SWITCHOVER_COMMAND = "dev.sluice.switchover.command..";
   private static final String TOOLS = "dev.sluice.tools..";
 
   private static final String KAFKA_CLIENTS = "org.apache.kafka.clients..";
@@ -54,14 +49,13 @@ class ModuleDependenciesTest {
       dependsOnlyOn(PROXY, PROXY, LIFECYCLE, PROTOCOL, FILTER_API);
 
   @ArchTest
-  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER_AND_CONNECTIONS =
-      dependsOnlyOn(ROLLER, ROLLER, PLANNER, CONNECTIONS);
+  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER = dependsOnlyOn(ROLLER, ROLLER, PLANNER);
 
   @ArchTest
-  static final ArchRule ONLY_CONNECTIONS_USE_KAFKAS_NETWORK_CLIENT =
+  static final ArchRule ONLY_NODE_CONNECTION_USES_KAFKAS_NETWORK_CLIENT =
       noClasses()
           .that()
-          .resideOutsideOfPackage(CONNECTIONS)
+          .doNotHaveFullyQualifiedName("dev.sluice.roller.cluster.client.NodeConnection")
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName("org.apache.kafka.clients.NetworkClient")
@@ -84,36 +78,6 @@ class ModuleDependenciesTest {
   static final ArchRule TAKE_OVER_DEPENDS_ONLY_ON_PROXY_MODULES =
       dependsOnlyOn(TAKE_OVER, TAKE_OVER, PROXY, LIFECYCLE, PROTOCOL);
 
-  @ArchTest
-  static final ArchRule PROXY_MODULES_DO_NOT_DEPEND_ON_SWITCHOVER =
-      noClasses()
-          .that()
-          .resideInAnyPackage(LIFECYCLE, PROTOCOL, PROXY, TAKE_OVER, FILTER_API, FILTERS)
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage(SWITCHOVER)
-          .because("the proxy knows a switchover only as an UpstreamSelector");
-
-  @ArchTest
-  static final ArchRule SWITCHOVER_PROTOCOL_IS_BELOW_PROXY_AND_COMMAND =
-      dependsOnlyOn(SWITCHOVER_PROTOCOL, SWITCHOVER_PROTOCOL, LIFECYCLE, FILTER_API);
-
-  @ArchTest
-  static final ArchRule SWITCHOVER_PROXY_DEPENDS_ONLY_ON_PROXY_MODULES =
-      dependsOnlyOn(
-          SWITCHOVER_PROXY,
-          SWITCHOVER_PROXY,
-          SWITCHOVER_PROTOCOL,
-          PROXY,
-          LIFECYCLE,
-          PROTOCOL,
-          FILTER_API,
-          FILTERS);
-
-  @ArchTest
-  static final ArchRule SWITCHOVER_COMMAND_DEPENDS_ONLY_ON_ITS_PROTOCOL_AND_CONNECTIONS =
-      dependsOnlyOn(SWITCHOVER_COMMAND, SWITCHOVER_COMMAND, SWITCHOVER_PROTOCOL, CONNECTIONS);
-
   @ArchTest static final ArchRule AUDIT_IS_INDEPENDENT = dependsOnlyOn(AUDIT, AUDIT);
 
   @ArchTest
@@ -130,7 +94,7 @@ class ModuleDependenciesTest {
   static final ArchRule DATA_PATH_DOES_NOT_USE_KAFKA_CLIENTS =
       noClasses()
           .that()
-          .resideInAnyPackage(PROTOCOL, PROXY, FILTER_API, FILTERS, SWITCHOVER_PROXY)
+          .resideInAnyPackage(PROTOCOL, PROXY, FILTER_API, FILTERS)
           .should()
           .dependOnClassesThat()
           .resideInAPackage(KAFKA_CLIENTS)

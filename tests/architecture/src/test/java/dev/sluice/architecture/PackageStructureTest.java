@@ -41,10 +41,7 @@ class PackageStructureTest {
 
       kubernetes: . > restart > observe coordination > client > model
 
-      switchover.protocol: map > .
-      switchover.proxy: . > log login > config > filter
-      switchover.command: . > cutover > copy > check > compare > client
-      app: . > cli > cli.switchover > cli.proxy cli.roller cli.users > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
+      app: . > cli > cli.proxy cli.roller cli.users > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
 
       audit: . > report client.jvm client.external > client > config > ledger
 

@@ -18,9 +18,7 @@ import java.util.Set;
 @AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class PureModulesTest {
 
-  private static final String[] PURE_PACKAGES = {
-    "dev.sluice.lifecycle..", "dev.sluice.planner..", "dev.sluice.switchover.protocol"
-  };
+  private static final String[] PURE_PACKAGES = {"dev.sluice.lifecycle..", "dev.sluice.planner.."};
 
   private static final Set<String> NONDETERMINISTIC_METHODS =
       Set.of("now", "currentTimeMillis", "nanoTime", "random", "randomUUID", "identityHashCode");
@@ -35,7 +33,6 @@ class PureModulesTest {
           .resideInAnyPackage(
               "dev.sluice.lifecycle..",
               "dev.sluice.planner..",
-              "dev.sluice.switchover.protocol",
               "java.lang",
               "java.lang.annotation",
               "java.lang.invoke",

@@ -26,7 +26,6 @@ class RepositoryLayoutTest {
   @ValueSource(strings = {"proxy/", "roller/"})
   void shouldKeepProductsIndependent(String product) throws Exception {
     var allowed = new ArrayList<>(select(product, "/project"));
-    allowed.addAll(select("node-connections", "/project"));
     assertThat(select(product, DEPENDENCIES + "[not(scope='test')]"))
         .as("production dependencies of %s", product)
         .isNotEmpty()
@@ -47,9 +46,7 @@ class RepositoryLayoutTest {
 
   @Test
   void shouldSimulateOnlyPureModules() throws Exception {
-    // Of the switchover it can use only what needs no Kafka class, because its POM bans those.
-    assertThat(select("tests/simulation", DEPENDENCIES))
-        .containsOnly("lifecycle", "planner", "switchover-protocol");
+    assertThat(select("tests/simulation", DEPENDENCIES)).containsOnly("lifecycle", "planner");
   }
 
   @Test

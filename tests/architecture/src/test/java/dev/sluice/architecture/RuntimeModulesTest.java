@@ -69,7 +69,7 @@ class RuntimeModulesTest {
   static final ArchRule PROXY_DOES_NOT_BLOCK =
       noClasses()
           .that()
-          .resideInAnyPackage("dev.sluice.proxy..", "dev.sluice.switchover.proxy..")
+          .resideInAPackage("dev.sluice.proxy..")
           // Its steps run on a virtual thread of their own.
           .and()
           .doNotHaveFullyQualifiedName("dev.sluice.proxy.cluster.GenerationFactory")

@@ -2,7 +2,6 @@ package dev.sluice.bench;
 
 import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
-import static dev.sluice.bench.process.ProxyVariant.MAPPED;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_LOGINS;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_SASL;
@@ -52,11 +51,10 @@ final class BenchCommand implements Callable<Integer> {
 
   /** The variants for 1,000-byte records. */
   private static final List<ProxyVariant> THROUGHPUT =
-      List.of(
-          SLUICE, TENANT, MAPPED, HAPROXY, SLUICE_TLS, BASELINE_TLS, SLUICE_SASL, SLUICE_LOGINS);
+      List.of(SLUICE, TENANT, HAPROXY, SLUICE_TLS, BASELINE_TLS, SLUICE_SASL, SLUICE_LOGINS);
 
   private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY);
-  private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT, MAPPED);
+  private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT);
 
   @Option(
       names = "--baseline",

@@ -5,7 +5,6 @@ import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.tools.audit.AuditCommand;
 import dev.sluice.tools.demo.DemoCommand;
-import dev.sluice.tools.demo.SwitchoverDemoCommand;
 import dev.sluice.tools.demo.UpCommand;
 import java.util.List;
 import picocli.CommandLine;
@@ -25,9 +24,7 @@ public final class SluiceTools {
     return CommandLineFactory.create(
         terminal,
         List.of(
-            new CommandLine(new DemoCommand(terminal, loaderFactory, SluiceTools::execute))
-                .addSubcommand(
-                    new SwitchoverDemoCommand(terminal, loaderFactory, SluiceTools::execute)),
+            new DemoCommand(terminal, loaderFactory, SluiceTools::execute),
             new UpCommand(terminal, loaderFactory),
             new AuditCommand(terminal)));
   }

@@ -38,24 +38,8 @@ public final class JavaArguments {
       LocalNodeConfig node,
       String clusterId,
       List<String> quorumOptions) {
-    var arguments =
-        new ArrayList<>(
-            serverOptions(config.heapMegabytes(), dir.logFile(), config.classpathOf(node)));
-    arguments.add(NodeMain.class.getName());
-    arguments.add(dir.propertiesFile().toString());
-    arguments.add(clusterId);
-    arguments.addAll(quorumOptions);
-    if (config.metadataVersion() != null) {
-      arguments.addAll(List.of("--release-version", config.metadataVersion()));
-    }
-    return arguments.stream().map(JavaArguments::quote).collect(Collectors.joining("\n", "", "\n"));
-  }
-
-  /** Returns the JVM options of a Kafka node or a Connect worker, ending with its class path. */
-  public static List<String> serverOptions(
-      int heapMegabytes, Path logFile, KafkaClasspath classpath) {
     List<String> arguments = new ArrayList<>();
-    arguments.add("-Xmx" + heapMegabytes + "m");
+    arguments.add("-Xmx" + config.heapMegabytes() + "m");
     arguments.addAll(
         List.of(
             "-XX:+UseSerialGC",
@@ -70,9 +54,16 @@ public final class JavaArguments {
       // Without C2, the default code cache shrinks to 48 MiB.
       arguments.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=128m"));
     }
-    arguments.add("-Dsluice.server.log=" + logFile);
-    arguments.addAll(classpathArguments(classpath));
-    return arguments;
+    arguments.add("-Dsluice.server.log=" + dir.logFile());
+    arguments.addAll(classpathArguments(config.classpathOf(node)));
+    arguments.add(NodeMain.class.getName());
+    arguments.add(dir.propertiesFile().toString());
+    arguments.add(clusterId);
+    arguments.addAll(quorumOptions);
+    if (config.metadataVersion() != null) {
+      arguments.addAll(List.of("--release-version", config.metadataVersion()));
+    }
+    return arguments.stream().map(JavaArguments::quote).collect(Collectors.joining("\n", "", "\n"));
   }
 
   /** Returns the lines of a node's argument file with other Kafka JARs. */

@@ -115,15 +115,6 @@ public final class ManagementClient implements AutoCloseable {
     return parseResponse(send(newRequest(path).POST(BodyPublishers.noBody()).build()));
   }
 
-  public JsonNode post(String path, String json) throws InterruptedException {
-    return post(path, json, REQUEST_TIMEOUT);
-  }
-
-  public JsonNode post(String path, String json, Duration timeout) throws InterruptedException {
-    return parseResponse(
-        send(newRequest(path).timeout(timeout).POST(BodyPublishers.ofString(json)).build()));
-  }
-
   /**
    * Starts an operation, and returns its result however long that takes. An error response that has
    * the {@code state} in which the operation ended is a result too.

@@ -4,17 +4,17 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
 /** Builds the paths of the proxy's management API. */
-public final class ApiPaths {
-  public static final String CLUSTERS = "/api/v1/virtual-clusters";
+final class ApiPaths {
+  static final String CLUSTERS = "/api/v1/virtual-clusters";
 
   private ApiPaths() {}
 
-  public static String cluster(String name) {
+  static String cluster(String name) {
     return CLUSTERS + "/" + encode(name);
   }
 
   /** Percent-encodes a path segment or the value of a query parameter. */
-  public static String encode(String text) {
+  static String encode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
 
-/** Formats the gateways, logins, brokers and switchover that {@code sluice status} shows. */
+/** Formats the gateways, logins and brokers that {@code sluice status} shows. */
 final class StatusDetails {
   private static final List<String> BROKER_HEADERS =
       List.of("BROKER", "ADDRESS", "REACHABLE", "LAST RESPONSE", "LAST ERROR");
@@ -54,25 +54,6 @@ final class StatusDetails {
     var lines = new ArrayList<>(List.of(""));
     lines.addAll(TableFormatter.format(rows));
     return lines;
-  }
-
-  /** Returns the progress of the switchover and its error, or nothing if there is none. */
-  static List<String> switchover(VirtualClusterJson cluster) {
-    var switchover = cluster.switchover();
-    if (switchover == null) {
-      return List.of();
-    }
-    var serving =
-        switch (Objects.toString(switchover.serving(), "")) {
-          case "source" -> "the source";
-          case "target" -> "the target (" + switchover.targetClusterId() + ")";
-          default -> "neither cluster";
-        };
-    var line =
-        "%s: switchover %s, serving %s.".formatted(cluster.name(), switchover.phase(), serving);
-    return switchover.error() == null
-        ? List.of(line)
-        : List.of(line, cluster.name() + ": " + switchover.error());
   }
 
   private static String formatTls(GatewayJson.Tls tls) {

@@ -50,7 +50,6 @@ final class StatusTable {
                         : padded));
     for (var cluster : clusters) {
       lines.addAll(blockingConnections(cluster));
-      lines.addAll(StatusDetails.switchover(cluster));
       lines.addAll(StatusWarnings.format(cluster, now));
     }
     return lines;

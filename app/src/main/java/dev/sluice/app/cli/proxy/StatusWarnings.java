@@ -44,7 +44,6 @@ final class StatusWarnings {
   static boolean isHealthy(VirtualClusterJson cluster, Instant now) {
     return cluster.state().equals("serving")
         && (cluster.upstream() == null || !cluster.upstream().status().equals("refused"))
-        && (cluster.switchover() == null || cluster.switchover().error() == null)
         && problems(cluster, now).isEmpty();
   }
 

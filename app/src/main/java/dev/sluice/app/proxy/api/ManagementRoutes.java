@@ -15,11 +15,8 @@ import dev.sluice.app.logging.LogLevelSwitch;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.lifecycle.Readiness;
-import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
-import dev.sluice.switchover.protocol.InstanceState.Serve;
-import dev.sluice.switchover.proxy.SwitchoverProgress;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.ContentType;
 import io.javalin.http.Context;
@@ -104,13 +101,9 @@ final class ManagementRoutes {
     }
   }
 
-  /**
-   * Rejects chunked and oversized bodies. A configuration, and the topics and ACLs of a login
-   * check, can be large.
-   */
+  /** Rejects chunked and oversized bodies. Only a configuration may be large. */
   private static void checkBody(Context ctx) {
-    boolean large =
-        ctx.path().equals(ReloadRoutes.RELOAD_PATH) || ctx.path().endsWith("/switchover/logins");
+    boolean large = ctx.path().equals(ReloadRoutes.RELOAD_PATH);
     int maxBytes = large ? ReloadRoutes.MAX_BODY_BYTES : MAX_BODY_BYTES;
     if (ctx.header("Transfer-Encoding") != null) {
       discardBody(ctx);
@@ -183,21 +176,6 @@ final class ManagementRoutes {
   private Map<String, String> upstreamProblem(
       VirtualClusterStatus status, boolean requiresDiscovery) {
     var name = status.lifecycle().name();
-    // After a commit, an instance that cannot serve the target queues its clients indefinitely.
-    var stuck =
-        SwitchoverProgress.of(status)
-            .filter(
-                it ->
-                    it.serving() == Serve.NOTHING
-                        && status.lifecycle().state() instanceof VirtualClusterState.Serving)
-            .flatMap(SwitchoverProgress::error);
-    if (stuck.isPresent()) {
-      return Map.of(name, "cannot follow its switchover: " + stuck.get());
-    }
-
-    if (status.discovery().refusal().isPresent()) {
-      return Map.of(name, "refuses all clients. " + status.discovery().refusal().get());
-    }
     if (requiresDiscovery && status.discovery().overlap().isPresent()) {
       return Map.of(name, "refuses all clients: the " + status.discovery().overlap().get() + ".");
     }

@@ -47,7 +47,7 @@ public record UpstreamJson(
   /** A broker answers the health probes without a login, so they alone cannot show health. */
   private static String summarize(VirtualClusterStatus status) {
     var discovery = status.discovery();
-    if (discovery.overlap().or(discovery::refusal).isPresent()) {
+    if (discovery.overlap().isPresent()) {
       return "refused";
     }
     var health = status.upstream().status();

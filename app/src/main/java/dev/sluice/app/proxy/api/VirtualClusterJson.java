@@ -18,10 +18,6 @@ import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.login.LoginProblem;
 import dev.sluice.proxy.login.LoginStatus;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
-import dev.sluice.switchover.protocol.InstanceState.Serve;
-import dev.sluice.switchover.proxy.SwitchoverProgress;
-import dev.sluice.switchover.proxy.config.MapFile;
-import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -39,14 +35,11 @@ public record VirtualClusterJson(
     List<String> bootstrapAddresses,
     List<GatewayJson> gateways,
     List<Filter> filters,
-    @Nullable String topicPrefix,
     List<String> targetBootstrapServers,
     boolean targetTls,
-    @Nullable String targetMap,
     @Nullable UpstreamJson upstream,
     @JsonInclude(Include.NON_EMPTY) List<Login> logins,
     @JsonInclude(Include.NON_EMPTY) List<String> loginProblems,
-    @Nullable SwitchoverJson switchover,
     long connections,
     long requestsInFlight,
     long removedApiRequests,
@@ -72,9 +65,6 @@ public record VirtualClusterJson(
 
     /** Without discovery credentials, an overlap of tenants shows only after the first login. */
     static Reason serving(DiscoveryStatus discovery) {
-      if (discovery.refusal().isPresent()) {
-        return new Reason("switched_over", "Refusing all clients. " + discovery.refusal().get());
-      }
       return discovery
           .overlap()
           .map(
@@ -180,14 +170,9 @@ public record VirtualClusterJson(
     var snapshot = status.lifecycle();
     var state = snapshot.state();
     boolean serving = state instanceof Serving;
-    boolean moved =
-        SwitchoverProgress.of(status).filter(it -> it.serving() == Serve.TARGET).isPresent();
-    var config =
-        moved && SwitchoverConfig.of(status.config()).target().isPresent()
-            ? SwitchoverConfig.onTarget(status.config(), Optional.empty())
-            : status.config();
+    var config = status.config();
     var gateways =
-        status.config().gateways().stream()
+        config.gateways().stream()
             .map(
                 gateway ->
                     GatewayJson.of(
@@ -209,14 +194,11 @@ public record VirtualClusterJson(
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),
         gateways,
         config.filters().stream().map(Filter::of).toList(),
-        config.topicPrefix().isEmpty() ? null : config.topicPrefix(),
         config.bootstrapServers().stream().map(Object::toString).toList(),
         config.upstreamTls().isPresent(),
-        SwitchoverConfig.of(status.config()).map().map(MapFile::id).orElse(null),
         UpstreamJson.of(status),
         status.logins().stream().map(Login::of).toList(),
         status.loginProblems().stream().map(LoginProblem::toString).toList(),
-        SwitchoverProgress.of(status).map(SwitchoverJson::of).orElse(null),
         status.connections(),
         status.requestsInFlight(),
         status.removedApiRequests(),

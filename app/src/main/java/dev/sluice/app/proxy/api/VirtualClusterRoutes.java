@@ -2,10 +2,7 @@ package dev.sluice.app.proxy.api;
 
 import static dev.sluice.app.http.HttpServers.respond;
 import static dev.sluice.app.proxy.api.ReloadRoutes.DRY_RUN;
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlags;
 import dev.sluice.lifecycle.TransitionReason;
@@ -16,20 +13,13 @@ import dev.sluice.proxy.Proxy;
 import dev.sluice.proxy.cluster.DryRunResult;
 import dev.sluice.proxy.cluster.RestartMode;
 import dev.sluice.proxy.cluster.VirtualClusterStatus;
-import dev.sluice.switchover.protocol.CopyProgress;
-import dev.sluice.switchover.protocol.LoginReport;
-import dev.sluice.switchover.proxy.SwitchoverController;
-import dev.sluice.switchover.proxy.SwitchoverProgress;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -40,9 +30,6 @@ final class VirtualClusterRoutes {
 
   /** Maximum wait for the first transition. A restart prepares a new generation before it. */
   private static final Duration TRANSITION_TIMEOUT = Duration.ofSeconds(15);
-
-  /** Maximum wait for a read of the markers, after which the last known state is returned. */
-  private static final Duration SYNC_TIMEOUT = Duration.ofSeconds(1);
 
   static final String WAIT = "wait";
   private static final String CLOSE_CONNECTIONS = "closeConnections";
@@ -72,75 +59,6 @@ final class VirtualClusterRoutes {
     routes.post(clusterPath + "/drain", this::drain);
     routes.post(clusterPath + "/start", this::start);
     routes.post(clusterPath + "/restart", this::restart);
-    routes.post(clusterPath + "/switchover/sync", this::syncSwitchover);
-    routes.post(clusterPath + "/switchover/copy", this::reportCopy);
-    routes.post(clusterPath + "/switchover/logins", this::checkTargetLogins);
-    routes.get(clusterPath + "/map", this::showMap);
-  }
-
-  private void showMap(Context ctx) {
-    var name = status(ctx).lifecycle().name();
-    var map =
-        call(name, it -> completedFuture(it.servedMap()))
-            .join()
-            .orElseThrow(
-                () -> new ProblemException(404, "Virtual cluster " + name + " serves no map."));
-    ctx.contentType("application/json").result(map.format());
-  }
-
-  private void reportCopy(Context ctx) {
-    var _ = QueryFlags.parse(ctx);
-    var name = status(ctx).lifecycle().name();
-    var progress = parseBody(ctx, CopyProgress.class, "CopyProgress");
-    var reported = call(name, it -> completedFuture(it.reportCopy(progress))).join();
-    respond(ctx, SwitchoverJson.of(reported.orElseThrow(() -> noSwitchover(name))));
-  }
-
-  private static <T> T parseBody(Context ctx, Class<T> type, String schema) {
-    T body;
-    try {
-      // Unlike body(), this has no limit of its own below that of the route.
-      body = Json.deserialize(new String(ctx.bodyInputStream().readAllBytes(), UTF_8), type);
-    } catch (IOException _) {
-      body = null;
-    }
-    if (body == null) {
-      throw new ProblemException(400, "The body must be a " + schema + "; see /openapi.json.");
-    }
-    return body;
-  }
-
-  private void checkTargetLogins(Context ctx) {
-    var _ = QueryFlags.parse(ctx);
-    var name = ctx.pathParam("name");
-    var _ = SwitchoverProgress.of(status(ctx)).orElseThrow(() -> noSwitchover(name));
-    var request = parseBody(ctx, LoginReport.Request.class, "LoginCheck");
-    respond(ctx, call(name, it -> it.checkTargetLogins(request)).join());
-  }
-
-  private <T> CompletableFuture<T> call(
-      String name, Function<SwitchoverController, CompletionStage<T>> call) {
-    return SwitchoverController.call(proxy, name, call)
-        .orElseThrow(() -> notFound(name))
-        .toCompletableFuture();
-  }
-
-  private static ProblemException noSwitchover(String name) {
-    return new ProblemException(
-        409, "Virtual cluster " + name + " has no switchover in its configuration.");
-  }
-
-  private void syncSwitchover(Context ctx) {
-    var _ = QueryFlags.parse(ctx);
-    var name = ctx.pathParam("name");
-    var progress =
-        call(name, SwitchoverController::sync)
-            .copy()
-            .completeOnTimeout(Optional.empty(), SYNC_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .join()
-            .or(() -> SwitchoverProgress.of(status(ctx)))
-            .orElseThrow(() -> noSwitchover(name));
-    respond(ctx, SwitchoverJson.of(progress));
   }
 
   private void showTraffic(Context ctx) {

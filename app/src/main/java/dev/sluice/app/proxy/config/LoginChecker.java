@@ -6,8 +6,6 @@ import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.IdentitySource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TrustConfig;
-import dev.sluice.switchover.proxy.config.SwitchoverConfig;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Checks that a virtual cluster's gateways, {@code authentication} and logins fit together. */
@@ -18,32 +16,15 @@ final class LoginChecker {
   /**
    * Reports the problems of one virtual cluster.
    *
-   * @param source its {@code targetCluster} or cluster definition
+   * @param target its {@code targetCluster} or cluster definition
    */
-  static void check(ConfigNode cluster, ConfigNode source, VirtualClusterConfig config) {
-    var to = cluster.child("switchover").child("to");
-    boolean moves = SwitchoverConfig.of(config).target().isPresent();
-    if (moves && source.has("logins") && !to.has("logins")) {
-      to.error(
-          "needs logins, because the source has them and its clients have no broker credentials");
-    } else if (cluster.has("authentication") && !(moves ? to : source).has("logins")) {
+  static void check(ConfigNode cluster, ConfigNode target, VirtualClusterConfig config) {
+    if (cluster.has("authentication") && !target.has("logins")) {
       cluster.error(
           "authentication",
-          "requires logins in %s; without them, the proxy checks no credentials"
-              .formatted(moves ? "switchover.to" : "the target cluster"));
-    } else if (cluster.has("authentication") && !source.has("logins")) {
-      cluster.warning(
-          "authentication",
-          "applies only after the switchover; until then, logins pass through to the source");
+          "requires logins in the target cluster; without them, the proxy checks no credentials");
     }
-    checkTarget(cluster, source.child("logins"), config);
-    if (moves) {
-      checkTarget(cluster, to.child("logins"), SwitchoverConfig.onTarget(config, Optional.empty()));
-    }
-  }
-
-  private static void checkTarget(
-      ConfigNode cluster, ConfigNode logins, VirtualClusterConfig config) {
+    var logins = target.child("logins");
     var types = config.mappedClients().map(ClientPrincipal::type).collect(Collectors.toSet());
     if (types.isEmpty()) {
       return;

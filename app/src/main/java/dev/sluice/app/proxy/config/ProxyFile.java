@@ -80,8 +80,7 @@ record ProxyFile(
           .get(i)
           .filters()
           .forEach(filter -> shared.filters().nodeOf(filter.name()).ifPresent(nodes::add));
-      digests.put(
-          clusters.get(i).name(), ConfigDigests.digestOf(nodes) + clusters.get(i).translationId());
+      digests.put(clusters.get(i).name(), ConfigDigests.digestOf(nodes));
     }
     return digests;
   }
@@ -99,12 +98,7 @@ record ProxyFile(
       }
       clusters.add(cluster);
     }
-    var servers =
-        clusters.stream()
-            .flatMap(VirtualClusterConfig::upstreams)
-            .flatMap(c -> c.bootstrapServers().stream())
-            .distinct()
-            .toList();
+    var servers = clusters.stream().flatMap(c -> c.bootstrapServers().stream()).distinct().toList();
     clusters.replaceAll(cluster -> shared.ports().extendDefaultPorts(cluster, servers));
     var owners = TargetLoopDetector.findPortOwners(clusters, servers);
     for (int i = 0; i < clusters.size(); i++) {

@@ -5,9 +5,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.LocalAddresses;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.util.List;
-import java.util.Optional;
 
 /** Detects target clusters that point back at a gateway of this proxy, without resolving names. */
 final class TargetLoopDetector {
@@ -32,21 +30,7 @@ final class TargetLoopDetector {
    */
   static void check(
       ConfigNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> owners) {
-    check(section, section.has("target") ? "target" : "targetCluster", cluster, owners);
-    if (SwitchoverConfig.of(cluster).target().isPresent()) {
-      check(
-          section.child("switchover"),
-          "to",
-          SwitchoverConfig.onTarget(cluster, Optional.empty()),
-          owners);
-    }
-  }
-
-  private static void check(
-      ConfigNode section,
-      String key,
-      VirtualClusterConfig cluster,
-      List<VirtualClusterConfig> owners) {
+    var key = section.has("target") ? "target" : "targetCluster";
     for (var server : cluster.bootstrapServers()) {
       for (var owner : owners) {
         for (var gateway : owner.gateways()) {

@@ -17,8 +17,7 @@ record TargetSection(
     Optional<TlsConfig> tls,
     @ConfigKey("discovery.propertiesFile") Optional<FileReference> discoveryProperties,
     List<LoginSection> logins,
-    Optional<String> clusterId,
-    Optional<FileReference> map) {
+    Optional<String> clusterId) {
 
   private static final Pattern TLS_LISTENER = Pattern.compile("(?i)(^|,)\\s*(SASL_)?SSL://");
 

@@ -6,7 +6,6 @@ import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.login.LoginRegistry;
 import dev.sluice.proxy.tls.SslContextLoader;
 import dev.sluice.proxy.tls.TlsMaterialException;
-import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,15 +42,6 @@ public final class TlsConfigValidator {
   private void check(VirtualClusterConfig cluster) {
     var name = "virtual cluster " + cluster.name();
     check(name + ", target", () -> loadTarget(cluster));
-    SwitchoverConfig.of(cluster)
-        .map()
-        .filter(map -> !map.problem().isEmpty())
-        .ifPresent(map -> errors.add(name + ": " + map.problem()));
-    if (SwitchoverConfig.of(cluster).target().isPresent()) {
-      check(
-          name + ", switchover.to",
-          () -> loadTarget(SwitchoverConfig.onTarget(cluster, Optional.empty())));
-    }
     for (var gateway : cluster.gateways()) {
       gateway
           .tls()

@@ -7,10 +7,6 @@ import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.switchover.proxy.config.BuiltInSwitchoverFilters;
-import dev.sluice.switchover.proxy.config.MapFile;
-import dev.sluice.switchover.proxy.config.SwitchoverConfig;
-import dev.sluice.switchover.proxy.config.SwitchoverFilters;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,7 +23,6 @@ record VirtualClusterSection(
     Duration reconnectWait,
     @ConfigKey("target.cluster") ConfigNode targetName,
     ConfigNode targetCluster,
-    Optional<SwitchoverSection> switchover,
     Optional<AuthenticationSection> authentication,
     List<GatewaySection> gateways,
     Optional<ConfigNode> filters,
@@ -46,14 +41,6 @@ record VirtualClusterSection(
     node.child("gateways").rejectDuplicateNames("gateway", false);
     var target = shared.targets().resolve(targetName).or(() -> TargetSection.bind(targetCluster));
     var filterConfigs = shared.filters().resolveAll(filters.orElse(shared.defaultFilters()));
-    var clusterId = target.flatMap(TargetSection::clusterId);
-    var map =
-        target
-            .flatMap(TargetSection::map)
-            .map(
-                file ->
-                    BuiltInSwitchoverFilters.load(
-                        file, clusterId, VirtualClusterConfig.prefixOf(filterConfigs)));
     var config =
         new VirtualClusterConfig(
             clusterName,
@@ -66,10 +53,8 @@ record VirtualClusterSection(
             filterConfigs,
             target.flatMap(TargetSection::tls),
             target.flatMap(TargetSection::discoveryProperties),
-            clusterId.or(
-                () -> map.flatMap(MapFile::move).map(SwitchoverFilters.Move::targetClusterId)),
+            target.flatMap(TargetSection::clusterId),
             ConfigRedactor.redact(this, filterConfigs, shared),
-            new SwitchoverConfig(switchover.flatMap(SwitchoverSection::toConfig), map).toSelector(),
             authentication.map(AuthenticationSection::toConfig),
             target.map(TargetSection::readLogins).orElse(List.of()));
     target.ifPresent(section -> LoginChecker.check(node, section.node(), config));

@@ -314,7 +314,6 @@ public final class ConfigReloader {
     // The running brokers must not get that password.
     if (findEditedFile().isPresent()) {
       proxy.configs().stream()
-          .flatMap(VirtualClusterConfig::upstreams)
           .flatMap(target -> target.discoveryProperties().stream())
           .forEach(file -> digests.remove(file.path()));
     }

@@ -69,8 +69,7 @@ final class PostedCredentialsValidator {
                 settings ->
                     new Use("only an authentication.oauth.jwksUrl and jwksCaFile", settings));
     return Stream.concat(
-        Stream.concat(usersFile.stream(), jwksUrl.stream()),
-        cluster.upstreams().flatMap(PostedCredentialsValidator::usesOfTarget));
+        Stream.concat(usersFile.stream(), jwksUrl.stream()), usesOfTarget(cluster));
   }
 
   private static Stream<Use> usesOfTarget(VirtualClusterConfig target) {

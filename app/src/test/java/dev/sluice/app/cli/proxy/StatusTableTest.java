@@ -53,17 +53,6 @@ class StatusTableTest {
   }
 
   @Test
-  void shouldShowSwitchover() throws Exception {
-    assertThat(
-            format(
-                """
-                {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z",
-                 "reason":{"message":"Accepting connections."},"switchover":{"phase":"ready",
-                 "serving":"source","error":"No port."}}"""))
-        .endsWith("orders: switchover ready, serving the source.", "orders: No port.");
-  }
-
-  @Test
   void shouldWarnAboutUnmappedBroker() throws Exception {
     assertThat(
             format(

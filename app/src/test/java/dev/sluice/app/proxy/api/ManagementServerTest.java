@@ -10,7 +10,6 @@ import dev.sluice.app.HttpFlood;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.OpenApiValidator;
 import dev.sluice.app.TestReloaders;
-import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.Filter;
@@ -33,8 +32,6 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.switchover.protocol.LoginReport;
-import dev.sluice.switchover.proxy.SwitchoverSelectors;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -52,7 +49,6 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -97,7 +93,6 @@ class ManagementServerTest {
             registry,
             Clock.systemUTC(),
             List.of(metrics),
-            new SwitchoverSelectors(),
             Optional.empty());
     metrics.bindTo(proxy, Clock.systemUTC());
     server =
@@ -580,38 +575,6 @@ class ManagementServerTest {
       assertThatThrownBy(() -> OpenApiValidator.validateBody("Proxy", changed))
           .isInstanceOf(AssertionError.class);
     }
-  }
-
-  @Test
-  void shouldRejectSyncWithoutSwitchover() throws Exception {
-    assertThat(post("/api/v1/virtual-clusters/orders/switchover/sync").statusCode()).isEqualTo(409);
-    assertThat(post("/api/v1/virtual-clusters/unknown/switchover/sync").statusCode())
-        .isEqualTo(404);
-    assertThat(post("/api/v1/virtual-clusters/orders/switchover/copy").statusCode()).isEqualTo(400);
-    assertThat(get("/api/v1/virtual-clusters/orders/map").statusCode()).isEqualTo(404);
-    assertThat(clusterStatus("orders").has("switchover")).isFalse();
-  }
-
-  @Test
-  void shouldNotRejectLoginCheckOfLargeClusterForItsSize() throws Exception {
-    var request =
-        HttpRequest.newBuilder(uri("/api/v1/virtual-clusters/orders/switchover/logins"))
-            .POST(BodyPublishers.ofString(" ".repeat(20_000)))
-            .build();
-
-    assertThat(http.send(request, BodyHandlers.ofString()).body()).contains("has no switchover");
-  }
-
-  @Test
-  void shouldDocumentEveryFieldOfSwitchover() throws Exception {
-    var apis = List.of(new SwitchoverJson.ApiUse((short) 0, (short) 9, "billing"));
-    var copy = new SwitchoverJson.Copy(1, 2, 1, 1, "1 of 2", Instant.EPOCH);
-    var switchover =
-        new SwitchoverJson("ready", "source", "new", "a1", 0, apis, true, "No port.", copy);
-    OpenApiValidator.validateBody("Switchover", Json.serialize(switchover));
-    var login = new LoginReport.Login("key", false, 2, 1);
-    OpenApiValidator.validateBody(
-        "LoginReport", Json.serialize(new LoginReport(List.of("a"), List.of("b"), List.of(login))));
   }
 
   @Test

@@ -146,8 +146,7 @@ class ConfigDigestsTest {
                     it.filters(),
                     it.upstreamTls(),
                     it.discoveryProperties(),
-                    it.clusterId(),
-                    it.selector()))
+                    it.clusterId()))
         .toList();
   }
 

@@ -40,7 +40,7 @@ class ConfigRedactorTest {
   void shouldHideSecretInEveryPosition(String secret) throws IOException {
     var redacted = redact(secret, BUILT_IN);
 
-    assertThat(redacted.findValues("bootstrapServers")).hasSize(4);
+    assertThat(redacted.findValues("bootstrapServers")).hasSize(3);
     assertThat(redacted.toString()).doesNotContain("canary");
   }
 
@@ -55,7 +55,7 @@ class ConfigRedactorTest {
     assertThat(visibleKeys(redacted))
         .containsOnly(
             """
-            name drainTimeout reconnectWait filters cluster bootstrapServers clusterId map propertiesFile
+            name drainTimeout reconnectWait filters cluster bootstrapServers clusterId propertiesFile
             maxFrameSize maxMemory maxConnections maxConnectionsPerAddress maxInFlightRequests
             bootstrapAddress bindAddress nodeStartPort nodePortCount start end
             advertisedBootstrapAddress advertisedNodeStartPort advertisedBrokerAddressPattern

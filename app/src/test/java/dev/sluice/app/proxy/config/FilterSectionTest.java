@@ -42,8 +42,7 @@ class FilterSectionTest {
     assertThat(clusters.getFirst().filters()).extracting(FilterConfig::name).containsExactly("a");
     assertThat(clusters.getFirst().filters().getFirst().timeout()).isEqualTo(Duration.ofSeconds(2));
     assertThat(clusters.getLast().filters()).extracting(FilterConfig::name).containsExactly("b");
-    assertThat(clusters.getLast().filters().getFirst().timeout())
-        .isEqualTo(FilterConfig.DEFAULT_TIMEOUT);
+    assertThat(clusters.getLast().filters().getFirst().timeout()).isEqualTo(Duration.ofSeconds(5));
   }
 
   @Test

@@ -41,8 +41,6 @@ class BypassConfigurationTest {
           """
           4 | filters: [ audit ]                                  | skip filter 'audit'
           0 | defaultFilters: [ audit ]                           | skip filter 'audit'
-          4 | switchover: { to: { bootstrapServers: "to:9092" } } | not follow the switchover
-          6 | map: orders.map                                     | targetCluster.map
           6 | logins: [ { anonymous: true, propertiesFile: a } ]  | lose their broker logins
           6 | tls: {}                                             | uses TLS
           """)

@@ -10,7 +10,6 @@ import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.TlsConfigValidator;
 import dev.sluice.proxy.login.UsersFile;
 import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.switchover.proxy.config.SwitchoverConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,18 +32,18 @@ class LoginsConfigurationTest {
             - { name: mtls, portIdentifiesNode: { bootstrapAddress: "localhost:9392" }, tls: { key: { storeFile: k.p12 }, trust: { storeFile: ca.p12 } } }
           authentication: { usersFile: users.txt, oauth: { jwksUrl: "https://idp/keys", issuer: idp, audience: kafka } }
           targetCluster:
-            bootstrapServers: source:9092
+            bootstrapServers: kafka:9092
             tls: {}
             discovery: { propertiesFile: discovery.properties }
             logins:
               - { users: [alice], tokenSubjects: [reports], propertiesFile: a.properties }
               - { certificates: ["cn=billing, o=Shop"], propertiesFile: b.properties }
-          switchover: { to: { bootstrapServers: "target:9092", logins: [{ users: [bob], propertiesFile: c.properties }] } }
+              - { users: [bob], propertiesFile: c.properties }
       """;
   private static final String SIDECAR =
       """
       clusterDefinitions:
-        - { name: kafka, bootstrapServers: "source:9092", logins: [{ anonymous: true, propertiesFile: a.properties }] }
+        - { name: kafka, bootstrapServers: "kafka:9092", logins: [{ anonymous: true, propertiesFile: a.properties }] }
       virtualClusters:
         - name: orders
           target: { cluster: kafka }
@@ -69,12 +68,8 @@ class LoginsConfigurationTest {
 
     var cluster = config.proxy().virtualClusters().getFirst();
     assertThat(cluster.mappedClients().map(Object::toString))
-        .containsExactly("user alice", "token subject reports", "certificate CN=billing,O=Shop");
-    assertThat(
-            SwitchoverConfig.onTarget(cluster, Optional.empty())
-                .mappedClients()
-                .map(Object::toString))
-        .containsExactly("user bob");
+        .containsExactly(
+            "user alice", "token subject reports", "certificate CN=billing,O=Shop", "user bob");
     assertThat(config.referencedFiles())
         .containsKeys(dir.resolve("users.txt"), Path.of("/keys/b.p12"));
     assertThat(cluster.loginFiles()).map(FileReference::path).contains(dir.resolve("c.properties"));
@@ -87,7 +82,7 @@ class LoginsConfigurationTest {
       delimiter = '|',
       textBlock =
           """
-          logins: \\[.*]         | logins: []              | ERROR   | at least one login
+          (?s)logins:.*          | logins: []              | ERROR   | at least one login
           bob                    | ''                      | ERROR   | lists no client
           authentication: .*     | authentication: {}      | ERROR   | usersFile, oauth or both
           bob                    | bob, bob                | ERROR   | user bob is listed more than once
@@ -98,17 +93,15 @@ class LoginsConfigurationTest {
           ca.p12                 | ca.p12, trustOptions: { clientAuth: REQUESTED } | ERROR | clientAuth REQUIRED
           authentication: .*     | ''                      | ERROR   | cannot identify its clients
           users: .alice.         | anonymous: true         | ERROR   | combined with other clients
-          users: .bob.           | anonymous: true         | ERROR   | combined with authentication
+          (?s)users: .alice.*bob. | anonymous: true        | ERROR   | combined with authentication
           (?s)logins:.*          | ''                      | ERROR   | requires logins in the target
-          , logins: \\[.*]       | ''                      | ERROR   | needs logins
           a.properties           | link.properties         | ERROR   | must not be discovery
           https://               | file://                 | ERROR   | http or https
           https://               | https://me:hunter2@     | ERROR   | without a user name
           https://               | https://me:hunter2 @    | ERROR   | without a user name
           https://               | http://                 | WARNING | forge tokens
-          .*alice.*              | ''                      | WARNING | refuses every client
+          .*alice.*(\\n.*)\\n.*    | $1                      | WARNING | refuses every client
           .*name: sasl.*         | ''                      | WARNING | authentication is not used
-          logins:\\n.*\\n.*      | ''                      | WARNING | logins pass through
           """)
   void shouldReportMistake(String pattern, String replacement, Severity severity, String message) {
     var result = load(CONFIG.replaceFirst(pattern, replacement), "");
@@ -139,13 +132,11 @@ class LoginsConfigurationTest {
 
   @ParameterizedTest
   @CsvSource({
-    "source:9092, 'source:9092,evil:9092', logins",
-    "target:9092, evil:9092, logins",
-    "c.properties, a.properties, logins",
+    "kafka:9092, 'kafka:9092,evil:9092', logins",
     "a.properties, other.properties, logins",
     "tls: {}, '', logins",
     "tls: {}, tls: { trust: { insecure: true } }, logins",
-    "discovery.properties, c.properties, discovery",
+    "discovery.properties, other.properties, discovery",
     "users.txt, other.txt, usersFile",
     "idp/keys, internal/keys, jwksUrl"
   })
@@ -159,7 +150,7 @@ class LoginsConfigurationTest {
   }
 
   @Test
-  void shouldValidateFilesOfEachTarget() throws IOException {
+  void shouldValidateFilesOfEachLogin() throws IOException {
     var text = CONFIG.replaceAll(".*(tls|discovery|certificates).*", "");
     assertThat(TlsConfigValidator.validate(accept(text)).toString())
         .contains("users.txt does not exist");
@@ -173,7 +164,7 @@ class LoginsConfigurationTest {
     assertThat(TlsConfigValidator.validate(accept(text)))
         .singleElement()
         .asString()
-        .contains("switchover.to", "c.properties")
+        .contains("c.properties")
         .doesNotContain("hunter2");
   }
 

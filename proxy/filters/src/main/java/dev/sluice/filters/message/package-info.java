@@ -1,4 +1,4 @@
-/** What several built-in filters need in order to modify Kafka's messages. */
+/** Modifies the arrays and topic IDs in Kafka's messages. */
 @NullMarked
 package dev.sluice.filters.message;
 

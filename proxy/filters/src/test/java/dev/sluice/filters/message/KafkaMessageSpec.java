@@ -8,9 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -77,28 +75,6 @@ public final class KafkaMessageSpec {
           return "";
         });
     return fields;
-  }
-
-  /** Returns the type of every field that is not a struct, or of its elements, by path. */
-  public Map<String, String> fieldTypes(short version) {
-    var types = new LinkedHashMap<String, String>();
-    addFieldTypes(root.path("fields"), "", version, types);
-    return types;
-  }
-
-  private void addFieldTypes(
-      JsonNode fields, String path, short version, Map<String, String> types) {
-    for (var field : fields) {
-      if (includesVersion(field.path("versions").asText(), version)) {
-        var fieldPath = path + field.path("name").asText();
-        var type = field.path("type").asText().replace("[]", "");
-        if (Character.isUpperCase(type.charAt(0))) {
-          addFieldTypes(fieldsOf(field, type), fieldPath + ".", version, types);
-        } else {
-          types.put(fieldPath, type);
-        }
-      }
-    }
   }
 
   /** Returns a message with a value in every field and one element in every array. */

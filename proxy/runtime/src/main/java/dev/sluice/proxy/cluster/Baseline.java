@@ -21,9 +21,6 @@ import java.util.Optional;
  */
 public record Baseline(Optional<VirtualClusterConfig> config, List<String> failingClients) {
 
-  /** The element of {@code failingClients} that says that the old process refuses all clients. */
-  public static final String ALL_CLIENTS = "*";
-
   /** Tolerates nothing. */
   public static final Baseline NONE = new Baseline(Optional.empty(), List.of());
 
@@ -31,13 +28,11 @@ public record Baseline(Optional<VirtualClusterConfig> config, List<String> faili
     return new Baseline(Optional.of(config), List.of());
   }
 
-  /** Returns the previous configuration of a target, if it had the same listener. */
+  /** Returns the previous configuration, if it connected to the same listener of the brokers. */
   Optional<VirtualClusterConfig> findTarget(VirtualClusterConfig next) {
-    return config.stream()
-        .flatMap(VirtualClusterConfig::upstreams)
+    return config
         .filter(it -> it.bootstrapServers().equals(next.bootstrapServers()))
-        .filter(it -> it.upstreamTlsSettings().equals(next.upstreamTlsSettings()))
-        .findFirst();
+        .filter(it -> it.upstreamTlsSettings().equals(next.upstreamTlsSettings()));
   }
 
   /** Returns the clients whose logins the brokers must accept. */
@@ -57,8 +52,7 @@ public record Baseline(Optional<VirtualClusterConfig> config, List<String> faili
 
   /** Returns whether the signing keys of the identity provider must be available. */
   boolean changesIssuer(VirtualClusterConfig next) {
-    var previous =
-        config.filter(it -> it.upstreams().anyMatch(target -> !target.logins().isEmpty()));
+    var previous = config.filter(it -> !it.logins().isEmpty());
     return !previous.flatMap(Baseline::issuerOf).equals(issuerOf(next))
         && next.mappedClients()
             .anyMatch(

@@ -11,7 +11,7 @@ import dev.sluice.proxy.upstream.SharedProbes;
  * process remembers:
  *
  * <ul>
- *   <li>each virtual cluster's Kafka cluster, and the notes of its selector, in {@code clusterIds};
+ *   <li>each virtual cluster's Kafka cluster, in {@code clusterIds};
  *   <li>its newest CRLs, in {@code crls};
  *   <li>that it is drained, in its lifecycle;
  *   <li>which port leads to which broker, in its {@code NodeAddressMapping}s and retired ports.

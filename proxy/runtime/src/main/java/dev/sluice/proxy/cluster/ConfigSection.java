@@ -30,14 +30,11 @@ public enum ConfigSection {
   DISCOVERY("discovery credentials", SwitchMode.IN_PLACE),
   LOGINS("logins", SwitchMode.IN_PLACE),
   CLIENT_CREDENTIALS("client credentials", SwitchMode.IN_PLACE),
-  UPSTREAM_SELECTION("upstream selection", SwitchMode.IN_PLACE),
   /** Everything about the gateways except their keys and whom they trust. */
   GATEWAYS("gateways", SwitchMode.HANDOVER),
   /** A client presents its certificate only in the handshake. */
   AUTHENTICATION("authentication", SwitchMode.HANDOVER),
-  /**
-   * To clients, a change of the names or of their translation looks like a different Kafka cluster.
-   */
+  /** To clients, a change of the names looks like a different Kafka cluster. */
   NAMES("topic and group names", SwitchMode.DRAIN),
   /** Stands for a difference that no other section shows. */
   OTHER("other settings", SwitchMode.IN_PLACE);
@@ -67,27 +64,19 @@ public enum ConfigSection {
       case DRAIN_TIMEOUT -> config.drain();
       case LIMITS -> config.limits();
       case CERTIFICATES -> tlsByGateway(config, TlsConfig::files);
-      case FILTERS ->
-          config.filters().stream()
-              .filter(filter -> config.selector().filter(it -> it.hasAdded(filter)).isEmpty())
-              .toList();
+      case FILTERS -> config.filters();
       case UPSTREAM_ADDRESSES -> List.of(config.bootstrapServers(), config.clusterId());
       case UPSTREAM_TLS -> config.upstreamTls();
       case DISCOVERY -> config.discoveryProperties();
       case LOGINS -> config.logins();
       case CLIENT_CREDENTIALS -> config.authentication();
-      case UPSTREAM_SELECTION -> config.selector();
       case GATEWAYS ->
           List.of(
               config.gateways().stream().map(gateway -> gateway.withTls(Optional.empty())).toList(),
               tlsByGateway(config, TlsConfig::protocolFingerprint));
       case AUTHENTICATION -> tlsByGateway(config, TlsConfig::clientAuth);
       case NAMES ->
-          List.of(
-              config.translationId(),
-              config.filters().stream()
-                  .filter(filter -> filter.factory().rewritesNames())
-                  .toList());
+          config.filters().stream().filter(filter -> filter.factory().rewritesNames()).toList();
       case OTHER -> List.of();
     };
   }

@@ -92,13 +92,11 @@ public final class CrlRegistry {
     }
   }
 
-  /** Each upstream cluster that a selector may choose has its own TLS settings. */
   private static List<String> targetKeys(VirtualClusterConfig config) {
-    var suffix = " " + config.upstreamKey();
     return Stream.concat(
             Stream.of(config.name()),
             config.gateways().stream().map(GatewayConfig::bootstrapAddress))
-        .map(key -> key + suffix)
+        .map(key -> key + " targetCluster")
         .toList();
   }
 

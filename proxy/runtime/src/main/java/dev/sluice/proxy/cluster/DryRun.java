@@ -74,18 +74,9 @@ public final class DryRun {
     var generations = cluster.generations();
     var current = generations.get(cluster.lifecycle().generation());
 
-    var chosen = cluster.selector().select(config, true);
+    var baseline = Baseline.of(current.config());
     return toStage(
-            NettyFutures.then(
-                chosen,
-                proxy.controlExecutor(),
-                it ->
-                    prepare(
-                        it,
-                        generations.resources(),
-                        Optional.of(current),
-                        Baseline.of(current.config()),
-                        replaced)))
+            prepare(config, generations.resources(), Optional.of(current), baseline, replaced))
         .handle(
             (next, failure) ->
                 failure != null
@@ -131,16 +122,11 @@ public final class DryRun {
       VirtualClusterConfig requested,
       Baseline baseline,
       Set<String> replaced,
-      VirtualClusterManager manager,
+      ClusterRegistries registries,
       ProxyContext proxy) {
-    var registries = manager.registries();
     var resources = GenerationFactory.ClusterResources.temporary(requested, registries, proxy);
     var control = proxy.controlExecutor();
-    var prepared =
-        NettyFutures.then(
-            manager.selectors().predict(requested, registries.clusterIds(), proxy),
-            control,
-            selection -> prepare(selection, resources, Optional.empty(), baseline, replaced));
+    var prepared = prepare(requested, resources, Optional.empty(), baseline, replaced);
     return toStage(
         NettyFutures.map(
             prepared,
@@ -151,37 +137,19 @@ public final class DryRun {
             }));
   }
 
-  /**
-   * Prepares a generation as if none were serving, so that it tries every login and signing key.
-   * The generation has no filters or ports, and the caller must release it.
-   */
-  public Future<Generation> rehearse(VirtualClusterConfig config) {
-    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
-    return new GenerationFactory(
-            0,
-            () -> config,
-            gateways,
-            cluster.generations().resources(),
-            Optional.empty(),
-            Optional.empty(),
-            Baseline.NONE,
-            GenerationFactory.Purpose.DRY_RUN)
-        .start();
-  }
-
   /** Prepares a generation without filters or ports, which the caller must release. */
   private static Future<Generation> prepare(
-      Selection selection,
+      VirtualClusterConfig config,
       GenerationFactory.ClusterResources resources,
       Optional<Generation> serving,
       Baseline baseline,
       Set<String> replaced) {
     var control = resources.proxy().controlExecutor();
-    var gateways = selection.config().gateways().stream().map(NodeAddressMapping::new).toList();
+    var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
     var factory =
         new GenerationFactory(
             0,
-            selection,
+            config,
             gateways,
             resources,
             serving,

@@ -24,7 +24,6 @@ import java.util.Set;
 public final class Generation {
 
   private final SharedConnectionContext context;
-  private final Selection selection;
   private final ConnectionRegistry connections;
   private final GatewayEndpoints endpoints;
   private final Set<ListenerKey> listenerKeys;
@@ -32,13 +31,11 @@ public final class Generation {
   private final List<String> warnings;
 
   Generation(
-      Selection selection,
       ConnectionRegistry connections,
       GatewayEndpoints endpoints,
       Set<ListenerKey> listenerKeys,
       List<GatewayBypass> bypasses,
       List<String> warnings) {
-    this.selection = selection;
     this.warnings = List.copyOf(warnings);
     this.context = connections.context();
     this.connections = connections;
@@ -47,15 +44,11 @@ public final class Generation {
     this.bypasses = List.copyOf(bypasses);
   }
 
-  public Selection selection() {
-    return selection;
-  }
-
-  public VirtualClusterConfig config() {
+  VirtualClusterConfig config() {
     return context.config();
   }
 
-  public UpstreamCluster upstream() {
+  UpstreamCluster upstream() {
     return context.upstream();
   }
 
@@ -63,11 +56,11 @@ public final class Generation {
     return connections;
   }
 
-  public LoginRegistry logins() {
+  LoginRegistry logins() {
     return context.logins();
   }
 
-  public TlsContexts tlsContexts() {
+  TlsContexts tlsContexts() {
     return context.tlsContexts();
   }
 
@@ -120,7 +113,7 @@ public final class Generation {
    *
    * @return the listeners that the caller must release
    */
-  public Set<ListenerKey> release() {
+  Set<ListenerKey> release() {
     connections.release();
     context.filters().close();
     context.upstream().close();

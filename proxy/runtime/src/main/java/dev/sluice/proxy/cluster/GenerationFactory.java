@@ -85,8 +85,6 @@ final class GenerationFactory {
   enum Purpose {
     /** The generation is going to serve clients. */
     SERVE,
-    /** The generation is going to serve after a {@link Selection#pause}. */
-    PAUSE,
     /** The filters and ports are omitted, so the generation must never serve. */
     DRY_RUN
   }
@@ -145,14 +143,12 @@ final class GenerationFactory {
   }
 
   private final int number;
-  private final Selection selection;
   private final VirtualClusterConfig config;
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
   private final Optional<Generation> serving;
   private final Optional<RoutingSnapshot> previous;
   private final Baseline baseline;
-  private final Purpose purpose;
   private final boolean dryRun;
   private final ProxyContext proxy;
   private final ClusterIdentity identity;
@@ -175,7 +171,7 @@ final class GenerationFactory {
    */
   GenerationFactory(
       int number,
-      Selection selection,
+      VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<Generation> serving,
@@ -184,13 +180,11 @@ final class GenerationFactory {
       Purpose purpose) {
     this.baseline = baseline;
     this.number = number;
-    this.selection = selection;
-    this.config = selection.config();
+    this.config = config;
     this.gateways = gateways;
     this.cluster = cluster;
     this.serving = serving;
     this.previous = previous;
-    this.purpose = purpose;
     this.dryRun = purpose == Purpose.DRY_RUN;
     this.proxy = cluster.proxy();
     this.identity = cluster.clusterIds().open(config);
@@ -263,14 +257,8 @@ final class GenerationFactory {
     await(this::afterEarlierTenants);
     failIfPresent(onControlThread(() -> findUpstreamError(context).or(this::claimTenant)));
 
-    begin("checking that the upstream cluster may be served");
-    var refusal = await(() -> selection.verify(upstream, serving.map(Generation::upstream)));
-    if (!mayRefuseClients()) {
-      failIfPresent(refusal);
-    }
-
     var warnings = List.<String>of();
-    if (!config.logins().isEmpty() && purpose != Purpose.PAUSE) {
+    if (!config.logins().isEmpty()) {
       begin("trying the logins, which needs every broker and the identity provider");
       verifyLogins(context);
       begin("comparing the permissions of the previous and the new logins");
@@ -286,25 +274,8 @@ final class GenerationFactory {
     // A revocation since the files were loaded has not reached this generation.
     var _ = newContexts(tls).reloadCrls();
     var _ = logins.reloadUsers();
-    identity.setClientRefusal(refusal.map(InitializationException::message));
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
-    return new Generation(selection, connections, endpoints, listenerKeys, bypasses, warnings);
-  }
-
-  /**
-   * Returns whether this generation should start although it must refuse its clients. That is so if
-   * nothing serves those clients now either. Failing instead could stop the whole process, and
-   * would keep the virtual cluster from recovering by itself.
-   */
-  private boolean mayRefuseClients() {
-    if (previous.isEmpty()) {
-      return baseline.config().equals(Optional.of(config));
-    }
-    boolean refusing =
-        serving.isPresent()
-            ? serving.get().upstream().identity().clientRefusal().isPresent()
-            : baseline.failingClients().contains(Baseline.ALL_CLIENTS);
-    return refusing && !previous.get().isTargetChanged(config);
+    return new Generation(connections, endpoints, listenerKeys, bypasses, warnings);
   }
 
   private TlsContexts newContexts(TlsContexts tls) {

@@ -6,6 +6,7 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.cluster.GenerationFactory.ClusterResources;
 import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
+import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.listener.ListenerManager;
@@ -27,8 +28,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Holds the generations of one virtual cluster, from the start of their preparation until they are
@@ -38,8 +37,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class GenerationManager {
 
-  private static final Logger LOG = LoggerFactory.getLogger(GenerationManager.class);
-
   private final ClusterResources resources;
   private final ListenerManager listenerManager;
   private final NavigableMap<Integer, Generation> active = new ConcurrentSkipListMap<>();
@@ -47,8 +44,8 @@ public final class GenerationManager {
   /** The active generations that remain only for connections that wait for their switch. */
   private final Set<Integer> retired = new TreeSet<>();
 
-  /** The selection for the generation that is being prepared, until it is known. */
-  private @Nullable Future<Selection> choosing;
+  /** The configuration of the next generation, while its files are being read. */
+  private @Nullable Future<VirtualClusterConfig> pendingConfig;
 
   /** The factory of the generation that is being prepared, if any. */
   private @Nullable GenerationFactory preparing;
@@ -88,45 +85,44 @@ public final class GenerationManager {
   /**
    * Starts preparing a generation. Only one is prepared at a time.
    *
-   * @param selection see {@code UpstreamSelector.select}
+   * @param config completes when the digests of its files are known
    * @param serving the generation that is serving meanwhile, if any
    * @param baseline used if no generation is serving; empty if only renewable files have changed
    * @param onResult receives the result, unless the preparation is cancelled
    */
   void prepare(
       int number,
-      Future<Selection> selection,
+      Future<VirtualClusterConfig> config,
       Optional<Generation> serving,
       Optional<Baseline> baseline,
       Consumer<Future<Generation>> onResult) {
     var control = resources.proxy().controlExecutor();
     Runnable proceed =
         () -> {
-          if (selection.equals(choosing)) {
-            choosing = null;
-            if (selection.isSuccess()) {
-              startFactory(number, selection.getNow(), serving, baseline, onResult);
+          if (config.equals(pendingConfig)) {
+            pendingConfig = null;
+            if (config.isSuccess()) {
+              startFactory(number, config.getNow(), serving, baseline, onResult);
             } else {
-              onResult.accept(control.newFailedFuture(selection.cause()));
+              onResult.accept(control.newFailedFuture(config.cause()));
             }
           }
         };
-    choosing = selection;
-    if (selection.isSuccess()) {
+    pendingConfig = config;
+    if (config.isSuccess()) {
       proceed.run();
     } else {
       // Deferred so that the caller can finish its transition first.
-      selection.addListener(_ -> control.execute(proceed));
+      config.addListener(_ -> control.execute(proceed));
     }
   }
 
   private void startFactory(
       int number,
-      Selection selection,
+      VirtualClusterConfig config,
       Optional<Generation> serving,
       Optional<Baseline> baseline,
       Consumer<Future<Generation>> onResult) {
-    var config = selection.config();
     var process = Optional.ofNullable(inherited);
     var previous =
         serving.map(Generation::routing).or(() -> process.flatMap(InheritedRouting::namesake));
@@ -134,24 +130,22 @@ public final class GenerationManager {
     var gateways = new ArrayList<NodeAddressMapping>();
     for (var gateway : config.gateways()) {
       var nodeIds = process.map(routing -> routing.nodeIdsByPort(gateway)).orElse(Map.of());
-      var mapping =
-          selection.keepsPorts()
-              ? new NodeAddressMapping(gateway, admittedGateways, nodeIds)
-              : new NodeAddressMapping(gateway);
+      var mapping = new NodeAddressMapping(gateway, admittedGateways, nodeIds);
       mapping.sniHosts().ifPresent(listenerManager::addKnownHosts);
       gateways.add(mapping);
     }
-    var purpose = GenerationFactory.Purpose.SERVE;
     var before =
         serving.map(it -> Baseline.of(it.config())).or(() -> baseline).orElse(Baseline.of(config));
-    if (serving.filter(it -> it.selection().isAbandoned()).isPresent()) {
-      before = Baseline.of(config); // The serving generation is no alternative.
-    } else if (selection.pause().isPresent()) {
-      purpose = GenerationFactory.Purpose.PAUSE;
-    }
     var factory =
         new GenerationFactory(
-            number, selection, gateways, resources, serving, previous, before, purpose);
+            number,
+            config,
+            gateways,
+            resources,
+            serving,
+            previous,
+            before,
+            GenerationFactory.Purpose.SERVE);
     preparing = factory;
     var result = factory.start();
 
@@ -218,27 +212,8 @@ public final class GenerationManager {
     active.values().forEach(instance -> instance.connections().enforce(policy));
   }
 
-  /**
-   * Closes the {@linkplain Selection#isAbandoned abandoned} generations, and queues new clients.
-   */
-  public void closeAbandoned() {
-    for (var generation : active.values()) {
-      if (!generation.connections().isClosed() && generation.selection().isAbandoned()) {
-        listenerManager.pauseAccepting();
-        generation.connections().close();
-      }
-    }
-  }
-
-  /** Sends new connections to a generation, unless it is abandoned. */
+  /** Sends new connections to a generation. */
   void admit(Generation generation) {
-    if (generation.selection().isAbandoned()) {
-      LOG.atWarn()
-          .addKeyValue("virtualCluster", generation.config().name())
-          .log("Not serving the Kafka cluster that the clients have left");
-      closeAbandoned();
-      return;
-    }
     inherited = null;
     generation.upstream().identity().onServing();
     resources.registries().crls().remember(generation.config(), generation.tlsContexts());
@@ -265,7 +240,7 @@ public final class GenerationManager {
   }
 
   private void cancelPreparation() {
-    choosing = null;
+    pendingConfig = null;
     var factory = preparing;
     preparing = null;
     if (factory != null) {
@@ -319,11 +294,11 @@ public final class GenerationManager {
   }
 
   /** Returns a generation that is prepared and not released. Thread-safe. */
-  public Optional<Generation> find(int generation) {
+  Optional<Generation> find(int generation) {
     return Optional.ofNullable(active.get(generation));
   }
 
-  public Generation get(int generation) {
+  Generation get(int generation) {
     return find(generation)
         .orElseThrow(
             () -> new IllegalStateException("Generation " + generation + " is not active"));
@@ -335,7 +310,7 @@ public final class GenerationManager {
   }
 
   /** Returns the number of connections of all active generations. Thread-safe. */
-  public int connectionCount() {
+  int connectionCount() {
     return active.values().stream().mapToInt(generation -> generation.connections().size()).sum();
   }
 
@@ -344,7 +319,7 @@ public final class GenerationManager {
    * connection joins the newer generation before it leaves the older one, so it is not missed
    * unless that generation was prepared after this call.
    */
-  public Stream<ClientConnection> connections() {
+  Stream<ClientConnection> connections() {
     var generations = List.copyOf(active.values());
     var connections = generations.stream().flatMap(generation -> generation.connections().stream());
     return generations.size() > 1 ? connections.distinct() : connections;
@@ -357,8 +332,7 @@ public final class GenerationManager {
         discoveryComplete,
         upstream.flatMap(UpstreamCluster::discoveryError),
         upstream.flatMap(UpstreamCluster::clusterId),
-        upstream.flatMap(it -> it.identity().overlap()),
-        upstream.flatMap(it -> it.identity().clientRefusal()));
+        upstream.flatMap(it -> it.identity().overlap()));
   }
 
   /** Returns the advertised addresses of known brokers by gateway name and ID. Thread-safe. */

@@ -22,7 +22,6 @@ import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionInfo;
-import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.connection.quiesce.Successor;
 import dev.sluice.proxy.drain.CloseOperation;
@@ -102,7 +101,6 @@ public final class VirtualCluster {
   private final GenerationManager generations;
   private final DrainManager drainManager;
   private final VirtualClusterTimers timers;
-  private final UpstreamSelector selector;
   private final List<Waiter> waiters = new ArrayList<>();
 
   private volatile Snapshot snapshot;
@@ -135,7 +133,6 @@ public final class VirtualCluster {
       ProxyContext proxy,
       ListenerRegistries listenerContext,
       ClusterRegistries registries,
-      UpstreamSelector.Factory selectors,
       LifecycleListener listener) {
     this.proxyConfig = proxyConfig;
     this.proxy = proxy;
@@ -161,7 +158,6 @@ public final class VirtualCluster {
     this.timers = new VirtualClusterTimers(proxy);
     this.latestConfig = config;
     this.snapshot = new Snapshot(initial, config, ConfigHash.of(config, proxyConfig));
-    this.selector = selectors.create(this, clusterIds, proxy);
     updateTenantReservation();
   }
 
@@ -175,14 +171,6 @@ public final class VirtualCluster {
 
   public GenerationManager generations() {
     return generations;
-  }
-
-  public UpstreamSelector selector() {
-    return selector;
-  }
-
-  public VirtualClusterMetrics metrics() {
-    return metrics;
   }
 
   /** Returns the configuration of the current generation, as it was requested. */
@@ -254,8 +242,7 @@ public final class VirtualCluster {
             .orElse(List.of()),
         generation.map(it -> it.logins().problems()).orElse(List.of()),
         startedLater,
-        generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty(),
-        selector.status(current.lifecycle));
+        generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty());
   }
 
   /**
@@ -268,7 +255,6 @@ public final class VirtualCluster {
     loginMonitor.poll(
         state() instanceof Serving(int number, _) ? generations.find(number) : Optional.empty());
     generations.find(lifecycle().generation()).ifPresent(Generation::pollBypasses);
-    selector.poll();
     updatePortMetrics();
     maybeLogBackpressure();
     logLimiter.flushSuppressed(
@@ -329,7 +315,7 @@ public final class VirtualCluster {
   void initialize(boolean later, Baseline before) {
     baseline = before;
     startedLater = later;
-    prepare(lifecycle().generation(), 1, selector.select(latestConfig, false));
+    prepare(lifecycle().generation(), 1, proxy.controlExecutor().newSucceededFuture(latestConfig));
   }
 
   /** Starts a stopped virtual cluster with the given configuration, or retries a failed one. */
@@ -350,7 +336,6 @@ public final class VirtualCluster {
     baseline = Baseline.of(config);
     latestConfig = config;
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
-    selector.onChanged();
     updateTenantReservation();
   }
 
@@ -388,7 +373,6 @@ public final class VirtualCluster {
    * @return the result of the commit, of the failed preparation or of the new start, or a rejection
    */
   public CompletionStage<TransitionResult> reconfigure(VirtualClusterConfig config) {
-
     return state() instanceof Serving
         ? replaceGeneration(config, Optional.empty())
         : CompletableFuture.completedFuture(submit(config));
@@ -428,17 +412,6 @@ public final class VirtualCluster {
     if (!(state() instanceof Serving(int current, GenerationChange.Ready(int next)))) {
       // The preparation has failed, or a shutdown has cancelled it.
       return new TransitionResult.Updated(state(), List.of(), lifecycle().reason());
-    }
-    var pause = generations.get(next).selection().pause();
-    if (pause.isPresent()) {
-      var deadline = proxy.clock().instant().plus(pause.get().drainTimeout());
-      return handle(
-          new LifecycleEvent.SwitchRequested(
-              next,
-              VirtualClusterState.SwitchMode.DRAIN,
-              deadline,
-              false,
-              pause.get().description()));
     }
     boolean close = restart.equals(Optional.of(RestartMode.CLOSE_CONNECTIONS));
     var decision = SwitchDecision.choose(generations.get(current), generations.get(next), close);
@@ -484,7 +457,6 @@ public final class VirtualCluster {
     var before = lifecycle();
     long hash = config.equals(config()) ? snapshot.configHash : ConfigHash.of(config, proxyConfig);
     snapshot = new Snapshot(update.snapshot(), config, hash);
-    selector.onChanged();
     updateTenantReservation();
     proxy.memoryManager().reconfigure(memory, config.limits().maxMemory());
     listener.onTransition(before, update.snapshot(), update.result());
@@ -559,7 +531,6 @@ public final class VirtualCluster {
     metrics.remove();
     proxy.memoryManager().deregister(memory);
     portMetrics.update(Map.of());
-    selector.close();
     loginMonitor.poll(Optional.empty());
     healthMonitor.stop();
     certificateMetrics.update(Map.of());
@@ -568,14 +539,12 @@ public final class VirtualCluster {
   private void execute(LifecycleAction action) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
-          prepare(generation, attempt, select());
+          prepare(generation, attempt, refreshFileDigests());
       // Deferred so that the remaining actions of this transition run first.
       case LifecycleAction.InstallGeneration(int generation) ->
-          proxy.controlExecutor().execute(() -> install(generation));
+          proxy.controlExecutor().execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
       case LifecycleAction.AdmitClients(int generation) -> {
         drainManager.complete();
-        // After a cancelled switch, the generation still has the listener of its drain.
-        generations.get(generation).connections().setDrainListener(null);
         admit(generations.get(generation));
       }
       case LifecycleAction.SwitchGeneration next -> switchGeneration(next);
@@ -599,65 +568,17 @@ public final class VirtualCluster {
     }
   }
 
-  private void install(int generation) {
-    if (findPause(state()).isPresent()) {
-      drainManager.complete();
-      selector.onPaused();
-    } else {
-      handle(new LifecycleEvent.Prepared(generation, 1));
-    }
-  }
-
-  /** Returns the pause for which the clients are being drained or are waiting. Thread-safe. */
-  public Optional<Selection.Pause> findPause(VirtualClusterState state) {
-    var next =
-        switch (state) {
-          case VirtualClusterState.Draining(_, DrainPurpose.Reload(int number), _) ->
-              generations.find(number);
-          case VirtualClusterState.Initializing(int number, _, Setup.AfterDrain _, _) ->
-              generations.find(number);
-          default -> Optional.<Generation>empty();
-        };
-    return next.flatMap(it -> it.selection().pause());
-  }
-
   /**
-   * Ends a pause whose drain has ended, and serves the waiting connections.
-   *
-   * @param proceed true to serve the next generation, or false to return to the drained generation
-   */
-  public void endPause(boolean proceed) {
-    int next = lifecycle().generation();
-    handle(
-        proceed ? new LifecycleEvent.Prepared(next, 1) : new LifecycleEvent.SwitchCancelled(next));
-  }
-
-  /**
-   * Closes the connections of a generation and refuses new ones, or stops doing so. The virtual
-   * cluster stays in its state, but is not ready. Idempotent.
-   *
-   * @param reason why, and what the operator can do; empty to accept clients again
-   */
-  public void refuseClients(Generation generation, Optional<String> reason) {
-    var identity = generation.upstream().identity();
-    boolean news = reason.isPresent() && identity.clientRefusal().isEmpty();
-    identity.setClientRefusal(reason);
-    if (news) {
-      onRefusing(generation, reason.get());
-    }
-  }
-
-  /**
-   * Asks the selector what the next generation serves. A start or a retry loads the key and users
+   * Returns the configuration of the next generation. A start or a retry loads the key and users
    * files as they are now, so this first records their current digests. Otherwise a file that is
    * later reverted would look unchanged, and would not be loaded.
    */
-  private Future<Selection> select() {
+  private Future<VirtualClusterConfig> refreshFileDigests() {
     var requested = latestConfig;
     if (state() instanceof Serving || requested.files().isEmpty()) {
-      return selector.select(requested, false);
+      return proxy.controlExecutor().newSucceededFuture(requested);
     }
-    return NettyFutures.then(
+    return NettyFutures.map(
         NettyFutures.runBlocking(
             "read-" + requested.name(),
             proxy.controlExecutor(),
@@ -667,11 +588,11 @@ public final class VirtualCluster {
           if (config().equals(requested)) {
             reconfigureIdle(current);
           }
-          return selector.select(current, false);
+          return current;
         });
   }
 
-  private void prepare(int generation, int attempt, Future<Selection> selection) {
+  private void prepare(int generation, int attempt, Future<VirtualClusterConfig> config) {
     var serving =
         state() instanceof Serving
             ? generations.find(lifecycle().generation())
@@ -683,22 +604,17 @@ public final class VirtualCluster {
     baseline = Baseline.of(latestConfig); // A retry changes nothing.
     generations.prepare(
         generation,
-        selection,
+        config,
         serving,
         before,
-        result -> handle(onPrepared(generation, attempt, selection, result)));
+        result -> handle(onPrepared(generation, attempt, result)));
   }
 
-  private LifecycleEvent onPrepared(
-      int generation, int attempt, Future<Selection> selection, Future<Generation> result) {
-    var cause = result.cause();
-    if (cause instanceof InitializationException e && selection.isSuccess()) {
-      var key = selection.getNow().config().upstreamKey();
-      cause = new InitializationException(e.code(), e.message().replace("targetCluster", key));
+  private LifecycleEvent onPrepared(int generation, int attempt, Future<Generation> result) {
+    if (result.isSuccess()) {
+      return new LifecycleEvent.Prepared(generation, attempt);
     }
-    return cause == null
-        ? new LifecycleEvent.Prepared(generation, attempt)
-        : prepareFailed(generation, attempt, cause);
+    return prepareFailed(generation, attempt, result.cause());
   }
 
   private LifecycleEvent prepareFailed(int generation, int attempt, Throwable cause) {
@@ -734,26 +650,8 @@ public final class VirtualCluster {
   private void admit(Generation generation) {
     generations.enforceTrust(generation);
     generations.admit(generation);
-    generation
-        .upstream()
-        .identity()
-        .clientRefusal()
-        .ifPresent(reason -> onRefusing(generation, reason));
     certificateMetrics.update(generation.tlsContexts().certificateExpiries());
     healthMonitor.start(generation.upstream());
-  }
-
-  private void onRefusing(Generation generation, String reason) {
-    LOG.atError()
-        .addKeyValue("virtualCluster", config().name())
-        .log("Refusing all clients. {}", reason);
-    // A connection of an earlier generation would join this one with its broker already verified.
-    var connections =
-        generations.connectionsUpTo(generation.connections().context().generation()).stream()
-            .flatMap(ConnectionRegistry::stream)
-            .distinct()
-            .toList();
-    var _ = CloseOperation.start(connections, config().drain(), proxy.controlExecutor());
   }
 
   private void switchGeneration(LifecycleAction.SwitchGeneration action) {
@@ -779,9 +677,7 @@ public final class VirtualCluster {
 
   private void quiesce(LifecycleAction.Quiesce quiesce) {
     listenerManager.pauseAccepting();
-    var pause = findPause(state());
-    // A pause can be cancelled, so a client that the next generation would refuse is not cut off.
-    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next) && pause.isEmpty()) {
+    if (quiesce.purpose() instanceof DrainPurpose.Reload(int next)) {
       generations.enforceTrust(generations.get(next));
     }
     drainManager.start(
@@ -792,11 +688,6 @@ public final class VirtualCluster {
         quiesce.deadline(),
         () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));
     scheduleDeadline(quiesce.deadline());
-    if (pause.isPresent()) {
-      generations
-          .connections()
-          .forEach(connection -> connection.closePromptly(pause.get().drainTimeout()));
-    }
     if (!(quiesce.purpose() instanceof DrainPurpose.Reload)) {
       drainToStop(quiesce.purpose());
     }

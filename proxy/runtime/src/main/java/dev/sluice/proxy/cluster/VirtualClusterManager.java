@@ -57,7 +57,6 @@ public final class VirtualClusterManager {
   private final ListenerRegistries listenerContext;
   private final Runnable onShutdownComplete;
   private final ClusterRegistries registries;
-  private final UpstreamSelector.Factory selectors;
   private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
   private final Map<String, VirtualClusterLifecycle> removedLifecycles = new LinkedHashMap<>();
 
@@ -94,14 +93,12 @@ public final class VirtualClusterManager {
       ListenerRegistries listenerContext,
       List<LifecycleListener> initialListeners,
       ClusterRegistries registries,
-      UpstreamSelector.Factory selectors,
       Optional<List<RoutingSnapshot>> inherited,
       Set<String> drained,
       Map<String, List<String>> failingClients,
       Runnable onShutdownComplete) {
     this.failingClients = failingClients;
     this.registries = registries;
-    this.selectors = selectors;
     this.config = config;
     this.proxy = proxy;
     this.listenerContext = listenerContext;
@@ -142,10 +139,6 @@ public final class VirtualClusterManager {
 
   public ClusterRegistries registries() {
     return registries;
-  }
-
-  public UpstreamSelector.Factory selectors() {
-    return selectors;
   }
 
   public List<LifecycleListener> listeners() {
@@ -207,14 +200,7 @@ public final class VirtualClusterManager {
   private VirtualCluster createCluster(
       VirtualClusterConfig cluster, VirtualClusterLifecycle initial) {
     return new VirtualCluster(
-        cluster,
-        initial,
-        config,
-        proxy,
-        listenerContext,
-        registries,
-        selectors,
-        this::onTransition);
+        cluster, initial, config, proxy, listenerContext, registries, this::onTransition);
   }
 
   private Barrier currentBarrier() {

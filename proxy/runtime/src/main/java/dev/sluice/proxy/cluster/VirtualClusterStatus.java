@@ -45,7 +45,6 @@ import java.util.SortedSet;
  * @param startedLater whether a reload or a command started the virtual cluster, rather than the
  *     start of the process
  * @param configHash the {@link ConfigHash} of {@code config}, or empty if it is not running
- * @param selector what the {@link UpstreamSelector} reports, if anything
  */
 public record VirtualClusterStatus(
     VirtualClusterLifecycle lifecycle,
@@ -64,5 +63,4 @@ public record VirtualClusterStatus(
     List<LoginStatus> logins,
     List<LoginProblem> loginProblems,
     boolean startedLater,
-    OptionalLong configHash,
-    Optional<UpstreamSelector.Status> selector) {}
+    OptionalLong configHash) {}

@@ -8,7 +8,6 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * Computes a number that is equal on instances that treat a virtual cluster's clients alike.
@@ -36,7 +35,7 @@ public final class ConfigHash {
             cluster.name(),
             cluster.drain(),
             cluster.limits(),
-            cluster.upstreams().map(ConfigHash::upstreamSettings).collect(Collectors.joining(", ")),
+            upstreamSettings(cluster),
             cluster.filters().stream().map(ConfigHash::settings).toList(),
             cluster.gateways().stream()
                 .sorted(Comparator.comparing(GatewayConfig::name))
@@ -67,7 +66,7 @@ public final class ConfigHash {
             cluster.upstreamTlsSettings(),
             cluster.upstreamTls().map(ConfigHash::crlSetting).orElse(""),
             cluster.discoveryProperties().isPresent(),
-            cluster.clusterId() + cluster.translationId() + loginSettings(cluster));
+            cluster.clusterId() + loginSettings(cluster));
   }
 
   private static String loginSettings(VirtualClusterConfig cluster) {

@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 public record FilterConfig(
     String name, FilterFactory factory, Settings settings, Duration timeout) {
 
-  public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
-
   /** Returns whether the other filter has the same type and settings, whatever its name. */
   public boolean isEquivalent(FilterConfig other) {
     return factory.getClass() == other.factory.getClass() && settings.equals(other.settings);

@@ -73,7 +73,7 @@ public record LoginConfig(
     return Stream.concat(Stream.of(propertiesFile), keyStore.stream()).toList();
   }
 
-  public LoginConfig withKeyStore(Function<String, UnaryOperator<FileReference>> byPart) {
+  LoginConfig withKeyStore(Function<String, UnaryOperator<FileReference>> byPart) {
     return new LoginConfig(
         clients,
         propertiesFile,

@@ -28,8 +28,6 @@ import java.util.stream.Stream;
  * @param discoveryProperties the Kafka client properties with which the proxy discovers the brokers
  * @param clusterId the ID that the upstream cluster must have; otherwise it is learned
  * @param source the configuration as the operator wrote it, without secrets
- * @param selector the settings with which an {@code UpstreamSelector} chooses another upstream
- *     cluster or adds filters, if any
  * @param authentication how SASL credentials are checked while there are {@code logins}
  * @param logins the broker credentials for each client, or none to pass logins through
  */
@@ -44,7 +42,6 @@ public record VirtualClusterConfig(
     Optional<FileReference> discoveryProperties,
     Optional<String> clusterId,
     RedactedSource source,
-    Optional<SelectorConfig> selector,
     Optional<AuthenticationConfig> authentication,
     List<LoginConfig> logins) {
 
@@ -55,7 +52,7 @@ public record VirtualClusterConfig(
     logins = List.copyOf(logins);
   }
 
-  /** Creates a configuration that passes logins through, and has no selector settings. */
+  /** Creates a configuration that passes logins through. */
   public VirtualClusterConfig(
       String name,
       DrainConfig drain,
@@ -79,7 +76,6 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         Optional.empty(),
-        Optional.empty(),
         List.of());
   }
 
@@ -96,7 +92,6 @@ public record VirtualClusterConfig(
         discoveryProperties,
         clusterId,
         source,
-        selector,
         authentication,
         logins);
   }
@@ -148,7 +143,6 @@ public record VirtualClusterConfig(
         discoveryProperties.map(byPart.apply("discovery")),
         clusterId,
         source,
-        selector.map(it -> it.withFiles(byPart)),
         authentication.map(it -> it.withFiles(byPart)),
         logins.stream().map(login -> login.withKeyStore(byPart)).toList());
   }
@@ -181,11 +175,7 @@ public record VirtualClusterConfig(
 
   /** Returns the properties files of all logins, which only a reload reads. */
   public List<FileReference> loginFiles() {
-    return upstreams()
-        .flatMap(target -> target.logins.stream())
-        .map(LoginConfig::propertiesFile)
-        .distinct()
-        .toList();
+    return logins.stream().map(LoginConfig::propertiesFile).distinct().toList();
   }
 
   /** Returns the clients that have a login. */
@@ -210,9 +200,6 @@ public record VirtualClusterConfig(
 
   /** Returns what the clients of a gateway would lose by connecting to the brokers, if anything. */
   public Optional<String> findBypassObstacle(GatewayConfig gateway) {
-    if (selector.isPresent()) {
-      return selector.map(SelectorConfig::bypassObstacle);
-    }
     if (!filters.isEmpty()) {
       return Optional.of("clients would skip filter '" + filters.getFirst().name() + "'");
     }
@@ -227,30 +214,9 @@ public record VirtualClusterConfig(
 
   /** Returns what the filters put in front of the clients' topic names. */
   public String topicPrefix() {
-    return prefixOf(filters);
-  }
-
-  /** Returns the {@link #topicPrefix} of a chain of filters. */
-  public static String prefixOf(List<FilterConfig> filters) {
     return filters.reversed().stream()
         .map(filter -> filter.factory().namePrefix(filter.settings()))
         .collect(Collectors.joining());
-  }
-
-  /** See {@link SelectorConfig#translationId}. */
-  public String translationId() {
-    return selector.map(SelectorConfig::translationId).orElse("");
-  }
-
-  /** See {@link SelectorConfig#upstreamKey}. */
-  public String upstreamKey() {
-    return selector.map(SelectorConfig::upstreamKey).orElse("targetCluster");
-  }
-
-  /** Returns one configuration for each Kafka cluster that the virtual cluster may connect to. */
-  public Stream<VirtualClusterConfig> upstreams() {
-    return Stream.concat(
-        Stream.of(this), selector.stream().flatMap(it -> it.alternatives(this).stream()));
   }
 
   /**

@@ -10,7 +10,6 @@ import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.connection.quiesce.ConnectionQuiescer;
 import dev.sluice.proxy.connection.quiesce.GenerationSwitch;
 import dev.sluice.proxy.connection.quiesce.GracefulClose;
-import dev.sluice.proxy.connection.quiesce.PromptClose;
 import dev.sluice.proxy.connection.quiesce.Successor;
 import dev.sluice.proxy.connection.setup.ConnectionLimiter;
 import dev.sluice.proxy.connection.setup.ConnectionSetup;
@@ -30,7 +29,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,8 +62,6 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
   /** Whether a drain or an operator has decided to close the connection. */
   private volatile boolean markedClosing;
-
-  private boolean closingPromptly;
 
   ClientConnection(
       ConnectionRegistry registry,
@@ -146,11 +142,6 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
         client.removedApiVersions());
   }
 
-  /** Returns whether the client has logged in, or has gone on without. Call on its event loop. */
-  public boolean hasShownIdentity() {
-    return identity().sasl().isPresent() || path.clientInfo().hasSentRegularRequest();
-  }
-
   /** Returns whether the connection is being closed or waits for its turn. */
   public boolean isClosing() {
     return markedClosing || state.isClosing();
@@ -202,19 +193,6 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   public void closeGracefully(DrainDeadline deadline) {
     markClosing();
     eventLoop().execute(() -> closeBy(deadline));
-  }
-
-  /** Closes the connection as described in {@link PromptClose}. */
-  public void closePromptly(Duration timeout) {
-    markClosing();
-    var age =
-        Duration.ofMillis(Math.max(0, state.context().proxy().clock().millis() - connectedAtMs));
-    eventLoop()
-        .execute(
-            () -> {
-              closingPromptly = true;
-              closeBy(PromptClose.deadline(path, age, timeout));
-            });
   }
 
   private void closeBy(DrainDeadline deadline) {
@@ -343,9 +321,6 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   @Override
   public void onHalfClosed() {
     registry.onHalfClosed(this);
-    if (closingPromptly) {
-      PromptClose.afterHalfClose(path).ifPresent(this::tightenDeadline);
-    }
   }
 
   @Override
@@ -367,7 +342,6 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
         DrainCounts.ofClosed(
             forced, unanswered + broker.pendingAcksZero() + broker.failedAcksZero());
     if (outcome.complete(counts)) {
-      state.metrics().recordUnansweredProduce(path.inFlight().count(ApiKeys.PRODUCE.id));
       registry.count(counts);
     }
   }

@@ -64,9 +64,7 @@ public final class ConnectionRegistry {
   private final AtomicInteger acceptsInProgress = new AtomicInteger();
 
   /** Set on the control thread. */
-  private volatile boolean closed;
-
-  private boolean released;
+  private volatile boolean released;
 
   private volatile @Nullable TrustPolicy trustPolicy;
   private volatile @Nullable DrainListener drainListener;
@@ -93,13 +91,13 @@ public final class ConnectionRegistry {
   /**
    * Accepts a new connection. Must be called on its event loop.
    *
-   * @return false if this generation is closed, or its drain accepts no connections
+   * @return false if this generation is released, or its drain accepts no connections
    */
   public boolean tryAccept(AcceptedConnection client, GatewayEndpoint endpoint) {
     acceptsInProgress.incrementAndGet();
     try {
       var listener = drainListener;
-      boolean accepted = (listener == null || listener.acceptsLateConnections()) && !closed;
+      boolean accepted = (listener == null || listener.acceptsLateConnections()) && !released;
       if (accepted) {
         register(client, endpoint);
       }
@@ -123,7 +121,7 @@ public final class ConnectionRegistry {
 
   private void onAdded(ClientConnection connection) {
     var listener = drainListener;
-    if (closed) {
+    if (released) {
       var _ = connection.forceClose();
     } else if (listener != null) {
       listener.onLateConnection(connection); // The drain's initial scan may have missed it.
@@ -259,16 +257,6 @@ public final class ConnectionRegistry {
     }
     released = true;
     reconnectListener = null;
-    close();
-  }
-
-  /** Stops accepting for good, and force-closes all connections. */
-  public void close() {
-    closed = true;
     connections.forEach(ClientConnection::forceClose);
-  }
-
-  public boolean isClosed() {
-    return closed;
   }
 }

@@ -186,14 +186,6 @@ public final class ClientProperties {
     return values;
   }
 
-  /** Returns the settings for a listener without SASL; see {@link #load}. */
-  public static ClientProperties anonymous(@Nullable SslContext upstreamTls) {
-    var origin = discovery(Path.of("targetCluster.tls"));
-    return upstreamTls == null
-        ? new ClientProperties(origin, SecurityProtocol.PLAINTEXT, Map.of())
-        : new ClientProperties(origin, SecurityProtocol.SSL, engineOf(upstreamTls));
-  }
-
   private static Map<String, Object> engineOf(SslContext tls) {
     return Map.of(
         SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG,

@@ -176,11 +176,6 @@ public final class LoginRegistry implements AutoCloseable {
     }
   }
 
-  /** Returns the users whose passwords are accepted now, if any passwords are. */
-  public Optional<UsersFile> users() {
-    return users;
-  }
-
   /**
    * Fetches the signing keys of {@code authentication.oauth}, and returns their problem, if any.
    */

@@ -13,20 +13,20 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Update it on one thread. The gauges may be read from any thread.
  */
-public final class GaugeSet {
+final class GaugeSet {
   private record Series(Gauge gauge, AtomicLong value) {}
 
   private final MeterRegistry registry;
   private final MetricDefinition metric;
   private final Map<List<String>, Series> seriesByLabels = new HashMap<>();
 
-  public GaugeSet(MeterRegistry registry, MetricDefinition metric) {
+  GaugeSet(MeterRegistry registry, MetricDefinition metric) {
     this.registry = registry;
     this.metric = metric;
   }
 
   /** Publishes the given values, by label values, and removes all other series. */
-  public void update(Map<List<String>, Long> values) {
+  void update(Map<List<String>, Long> values) {
     for (var series : seriesByLabels.entrySet()) {
       if (!values.containsKey(series.getKey())) {
         registry.remove(series.getValue().gauge());

@@ -45,8 +45,6 @@ public final class VirtualClusterMetrics {
   private final LongAdder requestsCompleted = new LongAdder();
   private final LongAdder requestBytes = new LongAdder();
   private final LongAdder responseBytes = new LongAdder();
-  private final LongAdder unansweredProduce = new LongAdder();
-  private final ApiUsage apiUsage = new ApiUsage();
   private final Counter filterRejections;
   private final AtomicReferenceArray<ApiMetrics> byApi = new AtomicReferenceArray<>(MAX_API_KEYS);
   private final Map<DisconnectCause, Counter> disconnects = new EnumMap<>(DisconnectCause.class);
@@ -155,19 +153,6 @@ public final class VirtualClusterMetrics {
   /** Records requests that completed or were lost with their connection. */
   public void recordCompleted(int count) {
     requestsCompleted.add(count);
-  }
-
-  /** Records the Produce requests that a closed connection has left without a response. */
-  public void recordUnansweredProduce(int count) {
-    unansweredProduce.add(count);
-  }
-
-  public long unansweredProduceCount() {
-    return unansweredProduce.sum();
-  }
-
-  public ApiUsage apiUsage() {
-    return apiUsage;
   }
 
   public void recordDisconnect(DisconnectCause cause) {

@@ -174,7 +174,7 @@ final class Reload {
   private Stream<String> failingLogins() {
     return results.keySet().stream()
         .flatMap(name -> clusters.cluster(name).stream())
-        .filter(cluster -> cluster.config().upstreams().anyMatch(it -> !it.logins().isEmpty()))
+        .filter(cluster -> !cluster.config().logins().isEmpty())
         .flatMap(
             cluster ->
                 cluster.status().loginProblems().stream()
@@ -199,7 +199,7 @@ final class Reload {
     if (change.kind() == Kind.REMOVED) {
       return remove(change, cluster);
     }
-    // A restart, a renewal or a pause ends first.
+    // A restart or a renewal ends first.
     return cluster.when(() -> !cluster.state().isReloading(), () -> reconfigure(change, cluster));
   }
 
@@ -319,7 +319,11 @@ final class Reload {
 
   private CompletionStage<DryRun.StartCheck> checkStart(ClusterChange change) {
     return DryRun.start(
-        plan.config(change.name()), baseline(change), change.portOwners(), clusters, proxy);
+        plan.config(change.name()),
+        baseline(change),
+        change.portOwners(),
+        clusters.registries(),
+        proxy);
   }
 
   private Baseline baseline(ClusterChange change) {

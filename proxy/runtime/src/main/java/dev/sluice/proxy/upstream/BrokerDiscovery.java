@@ -64,8 +64,7 @@ final class BrokerDiscovery {
    * @param accepted whether a broker has passed {@link ClusterIdentity#verify}
    * @param refusals why each other broker that responded has not, by its address
    */
-  public record Result(
-      Optional<String> unreachable, boolean accepted, Map<Endpoint, String> refusals) {
+  record Result(Optional<String> unreachable, boolean accepted, Map<Endpoint, String> refusals) {
     static final Result NONE =
         new Result(Optional.of("no bootstrap server has responded"), false, Map.of());
   }
@@ -128,14 +127,8 @@ final class BrokerDiscovery {
     this.identity = identity;
     this.usesSasl = credentials.isPresent() && credentials.get().usesSasl();
     var timeout = proxy.config().connectTimeout();
-    this.saslClient =
-        credentials
-            .map(c -> new SaslBrokerClient(c, timeout, BrokerClient.MAX_PROBE_RESPONSE_BYTES))
-            .orElse(null);
-    this.filterSaslClient =
-        credentials
-            .map(c -> new SaslBrokerClient(c, timeout, BrokerClient.MAX_PROBE_RESPONSE_BYTES))
-            .orElse(null);
+    this.saslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
+    this.filterSaslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
     this.firstDiscovery = proxy.controlExecutor().newPromise();
   }
 

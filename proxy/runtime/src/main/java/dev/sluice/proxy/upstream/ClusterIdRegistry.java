@@ -27,9 +27,6 @@ import java.util.stream.Stream;
 public final class ClusterIdRegistry {
   private static final int MAX_REMEMBERED = 100_000;
 
-  /** Starts the keys of the ID of the translation that clients have been served with. */
-  private static final String TRANSLATION = "translation/";
-
   /**
    * By virtual cluster name, by a gateway's {@code host:port}, and by {@link #targetKey}. The keys
    * are part of the take-over protocol.
@@ -59,49 +56,11 @@ public final class ClusterIdRegistry {
 
   /** Returns the ID of the Kafka cluster that the clients of this virtual cluster have used. */
   public synchronized Optional<String> find(VirtualClusterConfig config) {
-    return find("", config);
-  }
-
-  private Optional<String> find(String prefix, VirtualClusterConfig config) {
-    return keys(config).stream()
-        .map(key -> clusterIds.get(prefix + key))
-        .filter(Objects::nonNull)
-        .findFirst();
-  }
-
-  /**
-   * Remembers a selector's note about a virtual cluster for as long as that cluster's ID. A process
-   * that takes over inherits the note.
-   */
-  public synchronized void putNote(VirtualClusterConfig config, String name, String value) {
-    keys(config).forEach(key -> clusterIds.putLast(name + "/" + key, value));
-  }
-
-  /** Returns the value of the last {@link #putNote} with this name. */
-  public synchronized Optional<String> findNote(VirtualClusterConfig config, String name) {
-    return find(name + "/", config);
-  }
-
-  /** Stores a large value once, under a unique key that a note refers to. */
-  public synchronized void putValue(String key, String value) {
-    clusterIds.putLast("value/" + key, value);
-  }
-
-  /** Returns what {@link #putValue} has stored, or an empty string. */
-  public synchronized String findValue(String key) {
-    return clusterIds.getOrDefault("value/" + key, "");
-  }
-
-  /** Returns the last translation that the clients of this virtual cluster were served with. */
-  public synchronized Optional<String> findTranslationId(VirtualClusterConfig config) {
-    return find(TRANSLATION, config);
+    return keys(config).stream().map(clusterIds::get).filter(Objects::nonNull).findFirst();
   }
 
   /** Returns a warning if the configuration gives clients another Kafka cluster. */
   public synchronized Optional<String> changeWarning(VirtualClusterConfig config) {
-    if (config.selector().isPresent()) {
-      return Optional.empty();
-    }
     return config
         .clusterId()
         .flatMap(
@@ -134,9 +93,6 @@ public final class ClusterIdRegistry {
   synchronized void remember(VirtualClusterConfig config, String clusterId) {
     clusterIds.putLast(targetKey(config), clusterId);
     keys(config).forEach(key -> clusterIds.putLast(key, clusterId));
-    if (!config.translationId().isEmpty()) {
-      keys(config).forEach(key -> clusterIds.putLast(TRANSLATION + key, config.translationId()));
-    }
     while (clusterIds.size() > MAX_REMEMBERED) {
       clusterIds.pollFirstEntry();
     }

@@ -44,7 +44,6 @@ public final class ClusterIdentity {
   private volatile @Nullable String disagreement;
 
   private volatile @Nullable String overlap;
-  private volatile Optional<String> clientRefusal = Optional.empty();
   private boolean serving;
 
   ClusterIdentity(VirtualClusterConfig config, ClusterIdRegistry registry) {
@@ -193,15 +192,6 @@ public final class ClusterIdentity {
   /** Returns why the last {@link #claim} failed, unless the other tenant has left since. */
   public Optional<String> overlap() {
     return overlap == null ? Optional.empty() : claim();
-  }
-
-  /** Returns why the virtual cluster's selector has all clients refused, if it does. */
-  public Optional<String> clientRefusal() {
-    return clientRefusal;
-  }
-
-  public void setClientRefusal(Optional<String> reason) {
-    clientRefusal = reason;
   }
 
   /** Returns whether this identity would make a probe avoid or fail any address. */

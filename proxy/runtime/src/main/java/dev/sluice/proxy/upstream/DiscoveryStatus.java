@@ -11,11 +11,9 @@ import java.util.Optional;
  * @param clusterId the ID of the Kafka cluster that the virtual cluster belongs to, if it is known
  * @param overlap how its tenant overlaps with another one in that cluster, so that all clients are
  *     refused
- * @param refusal see {@link ClusterIdentity#clientRefusal}
  */
 public record DiscoveryStatus(
     boolean complete,
     Optional<String> error,
     Optional<String> clusterId,
-    Optional<String> overlap,
-    Optional<String> refusal) {}
+    Optional<String> overlap) {}

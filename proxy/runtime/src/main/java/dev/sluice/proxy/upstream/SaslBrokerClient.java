@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
  * Admin client, this class asks only the server that the caller has chosen, so a hung broker does
  * not delay it. The login is kept between requests.
  *
- * <p>Thread-safe. Only {@link #call} blocks.
+ * <p>Thread-safe. No method blocks its caller.
  */
-public final class SaslBrokerClient implements AutoCloseable {
+final class SaslBrokerClient implements AutoCloseable {
 
   /** Indicates that the login failed or that a broker rejected the credentials. */
   static final class CredentialsRejectedException extends IOException {
@@ -66,7 +66,6 @@ public final class SaslBrokerClient implements AutoCloseable {
 
   private final ClientProperties credentials;
   private final Duration timeout;
-  private final int maxResponseBytes;
   private volatile boolean closed;
 
   /** Holds the login. Guarded by this. */
@@ -78,8 +77,7 @@ public final class SaslBrokerClient implements AutoCloseable {
    * @param timeout the limit for waiting for earlier requests, connecting, authenticating and
    *     receiving the response
    */
-  public SaslBrokerClient(ClientProperties credentials, Duration timeout, int maxResponseBytes) {
-    this.maxResponseBytes = maxResponseBytes;
+  SaslBrokerClient(ClientProperties credentials, Duration timeout) {
     this.credentials = credentials;
     this.timeout = timeout;
   }
@@ -158,15 +156,13 @@ public final class SaslBrokerClient implements AutoCloseable {
           Selectable.USE_DEFAULT_BUFFER_SIZE,
           Selectable.USE_DEFAULT_BUFFER_SIZE);
       if (verifier != null) {
-        var metadata =
-            exchange(
-                current, CONNECTION_ID, server, MetadataProbeCodec::metadataRequest, startNanos);
+        var metadata = exchange(current, server, MetadataProbeCodec::metadataRequest, startNanos);
         var refusal = verifier.verify(MetadataProbeCodec.parse(metadata));
         if (refusal.isPresent()) {
           throw new IOException(refusal.get());
         }
       }
-      return exchange(current, CONNECTION_ID, server, request, startNanos);
+      return exchange(current, server, request, startNanos);
     } catch (CredentialsRejectedException e) {
       logOut(); // The next attempt gets a new token and reads a rotated keytab or keystore.
       throw e;
@@ -174,39 +170,6 @@ public final class SaslBrokerClient implements AutoCloseable {
       if (selector != null) {
         selector.close(CONNECTION_ID);
       }
-    }
-  }
-
-  /**
-   * Sends one request on a connection that stays open for the next. Blocks.
-   *
-   * @throws IOException with a message that contains no secret
-   */
-  public synchronized <T> T call(
-      Endpoint server,
-      InetAddress address,
-      Function<ByteBufAllocator, ByteBuf> request,
-      BrokerClient.Parser<T> parser)
-      throws IOException {
-    if (closed) {
-      throw new IOException("the client is closed");
-    }
-    var current = selector();
-    var socket = new InetSocketAddress(address, server.port());
-    var id = socket.toString();
-    try {
-      if (current.channel(id) == null) {
-        current.connect(
-            id, socket, Selectable.USE_DEFAULT_BUFFER_SIZE, Selectable.USE_DEFAULT_BUFFER_SIZE);
-      }
-      return parser.parse(exchange(current, id, server, request, System.nanoTime()));
-    } catch (CredentialsRejectedException e) {
-      logOut();
-      throw e;
-    } catch (IOException | MalformedFrameException | RuntimeException e) {
-      current.close(id);
-      UnexpectedErrors.logStackTrace(e);
-      throw new IOException(server + ": " + credentials.describe(e));
     }
   }
 
@@ -220,7 +183,7 @@ public final class SaslBrokerClient implements AutoCloseable {
   private Selector logIn() throws CredentialsRejectedException {
     try {
       return new Selector(
-          maxResponseBytes,
+          BrokerClient.MAX_PROBE_RESPONSE_BYTES,
           Selector.NO_IDLE_TIMEOUT_MS,
           new Metrics(),
           Time.SYSTEM,
@@ -237,7 +200,6 @@ public final class SaslBrokerClient implements AutoCloseable {
 
   private ByteBuf exchange(
       Selector current,
-      String id,
       Endpoint server,
       Function<ByteBufAllocator, ByteBuf> request,
       long startNanos)
@@ -247,15 +209,15 @@ public final class SaslBrokerClient implements AutoCloseable {
     frame.release();
     boolean sent = false;
     while (!closed && System.nanoTime() - startNanos < timeout.toNanos()) {
-      if (!sent && current.isChannelReady(id)) {
-        current.send(new NetworkSend(id, new ByteBufferSend(bytes)));
+      if (!sent && current.isChannelReady(CONNECTION_ID)) {
+        current.send(new NetworkSend(CONNECTION_ID, new ByteBufferSend(bytes)));
         sent = true;
       }
       current.poll(POLL_TIMEOUT_MS);
       if (!current.completedReceives().isEmpty()) {
         return Unpooled.wrappedBuffer(current.completedReceives().iterator().next().payload());
       }
-      var disconnect = current.disconnected().get(id);
+      var disconnect = current.disconnected().get(CONNECTION_ID);
       if (disconnect != null) {
         AuthenticationException cause = disconnect.exception();
         throw cause == null

@@ -85,34 +85,34 @@ public final class SharedProbes {
   public record Subscription(SharedProbes probes, long sinceNanos) {}
 
   /** One execution of a probe, which several generations may wait for. */
-  public static final class Run<T> {
+  static final class Run<T> {
 
     private final long startedNanos = System.nanoTime();
     private final T value;
     private volatile OptionalLong completedNanos = OptionalLong.empty();
 
-    public Run(T value, Future<?> completion) {
+    Run(T value, Future<?> completion) {
       this.value = value;
       completion.addListener(_ -> completedNanos = OptionalLong.of(System.nanoTime()));
     }
 
-    public T value() {
+    T value() {
       return value;
     }
 
-    public long startedNanos() {
+    long startedNanos() {
       return startedNanos;
     }
 
     /** Returns whether the interval has passed since this run completed. */
-    public boolean isOlderThan(Duration interval) {
+    boolean isOlderThan(Duration interval) {
       var completed = completedNanos;
       return completed.isPresent()
           && System.nanoTime() - completed.getAsLong() >= interval.toNanos();
     }
 
     /** Returns whether this run is recent, and was started after the given time. */
-    public boolean isNews(long sinceNanos, Duration interval) {
+    boolean isNews(long sinceNanos, Duration interval) {
       return startedNanos - sinceNanos > 0 && !isOlderThan(interval);
     }
   }

@@ -49,17 +49,10 @@ import org.jspecify.annotations.Nullable;
 /** The Kafka cluster behind one generation. Discovers its brokers and opens connections to them. */
 public final class UpstreamCluster {
 
-  /**
-   * How long clients that come from another cluster are expected on the ports of that cluster's
-   * brokers.
-   */
-  private static final Duration STALE_ROUTES_PERIOD = Duration.ofMinutes(1);
-
   /** Amazon MSK accepts 100 new IAM connections per second on a broker. */
   private static final Duration LOGIN_INTERVAL = Duration.ofMillis(20);
 
   private final Map<OptionalInt, Long> replacedLogins = new ConcurrentHashMap<>();
-  private final long createdNanos = System.nanoTime();
   private final ProxyContext proxy;
   private final List<Endpoint> bootstrapServers;
   private final BrokerAddressCache brokers;
@@ -226,7 +219,7 @@ public final class UpstreamCluster {
    * @return why the connection must not be used, or empty if it may be
    */
   public Optional<String> verify(BrokerRouteVerifier route, ClusterMetadata metadata) {
-    return identity.clientRefusal().or(() -> identity.verify(route, metadata.clusterId()));
+    return identity.verify(route, metadata.clusterId());
   }
 
   /** Returns why TLS negotiation failed in the last discovery, if it did. Thread-safe. */
@@ -242,11 +235,6 @@ public final class UpstreamCluster {
   /** Returns the discovery credentials as they were loaded. Thread-safe. */
   public Optional<ClientProperties> credentials() {
     return credentials;
-  }
-
-  /** Returns this generation's access to the probes that it shares with other generations. */
-  public SharedProbes.Subscription subscription() {
-    return shared;
   }
 
   SharedProbes sharedProbes() {
@@ -388,7 +376,7 @@ public final class UpstreamCluster {
       IntSupplier node, Optional<BrokerLogin> login, EventLoop eventLoop) {
     var via = connectorFor(login);
     int nodeId = node.getAsInt();
-    if (brokers.addresses().containsKey(nodeId) || expectsStaleRoutes()) {
+    if (brokers.addresses().containsKey(nodeId)) {
       return connectToBroker(via, nodeId, discovery.hasCredentials(), eventLoop);
     }
     return then(
@@ -452,13 +440,6 @@ public final class UpstreamCluster {
   public long nextLoginDelayNanos(OptionalInt node, long maxNanos) {
     long earlier = replacedLogins.merge(node, 1L, Long::sum) - 1;
     return earlier * LOGIN_INTERVAL.toNanos() % Math.max(1, maxNanos);
-  }
-
-  /** Looking for an unknown broker would then only prolong its clients' pause. */
-  private boolean expectsStaleRoutes() {
-    return !identity.config().translationId().isEmpty()
-        && !brokers.addresses().isEmpty()
-        && System.nanoTime() - createdNanos < STALE_ROUTES_PERIOD.toNanos();
   }
 
   /**

@@ -22,7 +22,6 @@ import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TakeOverControl;
 import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.cluster.UpstreamSelector;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.reload.ReloadReport;
@@ -339,9 +338,7 @@ class ClusterIdentityTest {
     }
     own.clusterId = "other-id";
 
-    try (var proxy =
-        ProxyFixture.takingOver(
-            config(own), state.routing(), state.clusterIds(), UpstreamSelector.Factory.NONE)) {
+    try (var proxy = ProxyFixture.takingOver(config(own), state.routing(), state.clusterIds())) {
       proxy.awaitServing(NAME);
       assertThat(isServed(port)).isFalse();
     }

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import dev.sluice.integration.fixture.ControlLogs;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.kubernetes.HelmChart;
 import dev.sluice.localcluster.ports.FreePorts;
@@ -126,12 +125,8 @@ class ConnectionFloodIT {
         find("(?m)^javaOptions: (.+)", values)
             + " -XX:+ExitOnOutOfMemoryError -XX:MaxRAM="
             + memoryLimit;
-    try (var sasl =
-            new StubBroker(listen(), HostileInputs::serveSasl, _ -> {})
-                .withUnsupportedRequest(ControlLogs.fenceLogLookup());
-        var open =
-            new StubBroker(listen(), StubBroker::echo, StubBroker::advertiseNothing)
-                .withUnsupportedRequest(ControlLogs.fenceLogLookup());
+    try (var sasl = new StubBroker(listen(), HostileInputs::serveSasl, _ -> {});
+        var open = new StubBroker(listen(), StubBroker::echo, StubBroker::advertiseNothing);
         var proxy =
             SluiceProcess.start(
                 Map.of("JAVA_OPTS", javaOptions), "proxy", "-c", writeConfig(sasl, open))) {

@@ -20,18 +20,17 @@ import java.util.stream.Stream;
  * Runs HAProxy with the published configuration. Only the addresses change, and two timeouts that a
  * busy machine could exceed.
  */
-public final class HaProxy implements AutoCloseable {
+final class HaProxy implements AutoCloseable {
 
   /** The addresses of the two instances. */
-  public static final List<String> SERVERS = List.of("127.0.0.2", "127.0.0.3");
+  static final List<String> SERVERS = List.of("127.0.0.2", "127.0.0.3");
 
   private static final Path CONFIG = Path.of("../..", "deploy", "haproxy", "haproxy.cfg");
 
   private final int statsPort = FreePorts.allocate();
   private final Process process;
 
-  public HaProxy(int firstPort, int lastPort, int managementPort, Path directory)
-      throws IOException {
+  HaProxy(int firstPort, int lastPort, int managementPort, Path directory) throws IOException {
     var config = Files.readString(CONFIG);
     var replacements =
         Map.of(
@@ -61,13 +60,13 @@ public final class HaProxy implements AutoCloseable {
             .start();
   }
 
-  public static Optional<Path> executable() {
+  static Optional<Path> executable() {
     return Subprocess.findOnPath("haproxy")
         .or(() -> Optional.of(Path.of("/usr/sbin/haproxy")).filter(Files::isExecutable));
   }
 
   /** Waits until HAProxy uses an instance and its latest health check has passed. */
-  public void awaitUp(int instance) {
+  void awaitUp(int instance) {
     awaitStatus(instance, "UP", "L7OK");
   }
 

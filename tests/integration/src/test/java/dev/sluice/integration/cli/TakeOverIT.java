@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.integration.fixture.ControlLogs;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
@@ -48,8 +47,7 @@ class TakeOverIT {
   private final Endpoint sni = new Endpoint("127.0.0.1", managementPort + 1);
   private final Endpoint bootstrap = new Endpoint("127.0.0.1", managementPort + 2);
   private final Endpoint node = new Endpoint("127.0.0.1", managementPort + 3);
-  private final StubBroker broker =
-      StubBroker.echo().withUnsupportedRequest(ControlLogs.fenceLogLookup());
+  private final StubBroker broker = StubBroker.echo();
   private final List<SluiceProcess> processes = new ArrayList<>();
   private final List<AtomicInteger> successes = new ArrayList<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.integration.fixture.ControlLogs;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestSocket;
@@ -70,15 +69,12 @@ class AwsIamLoginIT {
     var brokerName = new AtomicReference<>("b-1");
     try (var broker =
             new StubBroker(
-                    client ->
-                        serve(client, brokerName.get() + DOMAIN, client.socket().getLocalPort()),
-                    TestSocket::disconnect)
-                .withUnsupportedRequest(ControlLogs.fenceLogLookup());
+                client -> serve(client, brokerName.get() + DOMAIN, client.socket().getLocalPort()),
+                TestSocket::disconnect);
         var bootstrap =
             new StubBroker(
-                    client -> serve(client, "boot" + DOMAIN, broker.endpoint().port()),
-                    TestSocket::disconnect)
-                .withUnsupportedRequest(ControlLogs.fenceLogLookup());
+                client -> serve(client, "boot" + DOMAIN, broker.endpoint().port()),
+                TestSocket::disconnect);
         var proxy = new LoginProxy(directory, "alice")) {
       proxy.configure(
           LoginProxy.USERS_FILE,

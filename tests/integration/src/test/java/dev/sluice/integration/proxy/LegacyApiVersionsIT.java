@@ -31,6 +31,7 @@ import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -90,7 +91,7 @@ class LegacyApiVersionsIT {
             "tenant",
             factory,
             Settings.of(factory.settings(), Map.of("prefix", "a.")),
-            FilterConfig.DEFAULT_TIMEOUT);
+            Duration.ofSeconds(5));
     try (var kafka =
             LocalCluster.start(LocalClusterConfig.of(List.of(node)).withMetadataVersion("3.9"));
         var proxy =

@@ -6,6 +6,7 @@ import dev.sluice.filter.FilterFactoryContext;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import dev.sluice.proxy.config.FilterConfig;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,7 +20,7 @@ final class FailingFilterFactory implements FilterFactory {
 
   FilterConfig config() {
     var emptySettings = Settings.of(List.of(), Map.of());
-    return new FilterConfig("broken", this, emptySettings, FilterConfig.DEFAULT_TIMEOUT);
+    return new FilterConfig("broken", this, emptySettings, Duration.ofSeconds(5));
   }
 
   @Override

@@ -158,11 +158,7 @@ final class SimVirtualCluster {
     LifecycleInvariant.ONLY_PREPARED_GENERATIONS_SERVE.require(
         resources.isComplete(generation),
         () -> "generation " + generation + " was installed before it was prepared");
-    LifecycleEvent decision =
-        random.oneIn(4)
-            ? new LifecycleEvent.SwitchCancelled(generation)
-            : new Prepared(generation, 1);
-    time.schedule(random.durationMs(1, 300), () -> handle(decision));
+    time.schedule(random.durationMs(1, 300), () -> handle(new Prepared(generation, 1)));
   }
 
   private void admit(int generation) {

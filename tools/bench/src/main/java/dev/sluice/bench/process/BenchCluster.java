@@ -133,27 +133,13 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  Uuid topicId(String name) {
+  public Uuid topicId(String name) {
     return Objects.requireNonNull(topicIds.get(name));
-  }
-
-  /** Returns a topic's ID as the clients of a plaintext proxy see it. */
-  public Uuid topicId(RunningProxy proxy, String name)
-      throws ExecutionException, InterruptedException {
-    try (var client =
-        Admin.create(clientConfig(proxy.bootstrapServers(), ProxyVariant.Security.NONE))) {
-      var topics = client.describeTopics(List.of(name)).allTopicNames().get();
-      return Objects.requireNonNull(topics.get(name)).topicId();
-    }
   }
 
   /** Returns the plaintext address of the broker. */
   public String bootstrapServers() {
     return cluster.bootstrapServers();
-  }
-
-  public String clusterId() {
-    return cluster.clusterId();
   }
 
   /** Returns the directory of the configuration files, which is deleted with the cluster. */

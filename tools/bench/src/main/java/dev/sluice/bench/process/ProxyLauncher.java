@@ -4,10 +4,11 @@ import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Configures and starts proxies, each with one forwarding thread and pinned to CPU 1. */
@@ -16,8 +17,8 @@ public final class ProxyLauncher {
   private final BenchCluster cluster;
   private final Map<ProxyVariant.Program, Path> programs;
 
-  /** The results of the setups that have run, by variant name. */
-  private final Map<String, String> extraKeys = new HashMap<>();
+  /** The variants whose topics exist. */
+  private final Set<ProxyVariant> prepared = new HashSet<>();
 
   /**
    * Creates a launcher.
@@ -29,17 +30,13 @@ public final class ProxyLauncher {
     this.programs = Map.copyOf(programs);
   }
 
-  /**
-   * Creates the topics of the variants that can run on this machine, sets them up, and returns
-   * them.
-   */
+  /** Creates the topics of the variants that can run on this machine, and returns them. */
   public List<ProxyVariant> prepare(List<ProxyVariant> variants) throws Exception {
     var available =
         variants.stream().filter(variant -> programs.containsKey(variant.program())).toList();
     for (var variant : available) {
-      if (!extraKeys.containsKey(variant.name())) {
+      if (prepared.add(variant)) {
         cluster.createTopics(variant.topics(), 1);
-        extraKeys.put(variant.name(), variant.setup().run(cluster, variant));
       }
     }
     return available;
@@ -51,7 +48,7 @@ public final class ProxyLauncher {
       return startHaproxy();
     }
     int port = FreePorts.allocateRange(2);
-    var keys = Objects.requireNonNull(extraKeys.get(variant.name()));
+    var keys = variant.extraKeys();
     return startSluice(
         variant, variant.name(), port, virtualCluster("bench", port, variant.security(), keys));
   }

@@ -9,9 +9,10 @@ import java.util.stream.Stream;
  *
  * @param topicPrefix what it adds to topic names. If set, the filter {@code tenant} is defined with
  *     it.
+ * @param extraKeys further keys of its virtual cluster, as YAML without indentation
  */
 public record ProxyVariant(
-    String name, Program program, Security security, String topicPrefix, Setup setup) {
+    String name, Program program, Security security, String topicPrefix, String extraKeys) {
 
   /** What a variant runs. */
   public enum Program {
@@ -31,44 +32,26 @@ public record ProxyVariant(
     LOGINS
   }
 
-  /** Prepares the broker and the files for a variant of Sluice. */
-  public interface Setup {
-    Setup NONE = (_, _) -> "";
-
-    /**
-     * Runs once, after the variant's {@linkplain ProxyVariant#topics topics} have been created.
-     *
-     * @return further keys of its virtual cluster, as YAML without indentation
-     */
-    String run(BenchCluster cluster, ProxyVariant variant) throws Exception;
-  }
-
   public static final ProxyVariant SLUICE =
-      new ProxyVariant("sluice", Program.SLUICE, Security.NONE, "", Setup.NONE);
+      new ProxyVariant("sluice", Program.SLUICE, Security.NONE, "", "");
   public static final ProxyVariant TENANT =
       new ProxyVariant(
-          "sluice-prefix",
-          Program.SLUICE,
-          Security.NONE,
-          "tenant.",
-          (_, _) -> "filters: [ tenant ]");
-  public static final ProxyVariant MAPPED =
-      new ProxyVariant("sluice-map", Program.SLUICE, Security.NONE, "", CommittedSwitchover::setUp);
+          "sluice-prefix", Program.SLUICE, Security.NONE, "tenant.", "filters: [ tenant ]");
   public static final ProxyVariant HAPROXY =
-      new ProxyVariant("haproxy", Program.HAPROXY, Security.NONE, "", Setup.NONE);
+      new ProxyVariant("haproxy", Program.HAPROXY, Security.NONE, "", "");
   public static final ProxyVariant SLUICE_TLS =
-      new ProxyVariant("sluice-tls", Program.SLUICE, Security.TLS, "", Setup.NONE);
+      new ProxyVariant("sluice-tls", Program.SLUICE, Security.TLS, "", "");
   public static final ProxyVariant BASELINE_TLS =
-      new ProxyVariant("baseline-tls", Program.BASELINE, Security.TLS, "", Setup.NONE);
+      new ProxyVariant("baseline-tls", Program.BASELINE, Security.TLS, "", "");
   public static final ProxyVariant SLUICE_SASL =
-      new ProxyVariant("sluice-sasl", Program.SLUICE, Security.SASL, "", Setup.NONE);
+      new ProxyVariant("sluice-sasl", Program.SLUICE, Security.SASL, "", "");
   public static final ProxyVariant SLUICE_LOGINS =
       new ProxyVariant(
           "sluice-logins",
           Program.SLUICE,
           Security.LOGINS,
           "",
-          (_, _) -> "authentication: { usersFile: %s }".formatted(BenchLogin.USERS_FILE));
+          "authentication: { usersFile: %s }".formatted(BenchLogin.USERS_FILE));
 
   /** Returns the name that clients use for this variant's topic. It has one partition. */
   public String topic(Workload workload) {

@@ -2,7 +2,6 @@ package dev.sluice.bench.report;
 
 import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
-import static dev.sluice.bench.process.ProxyVariant.MAPPED;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_LOGINS;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_SASL;
@@ -75,13 +74,6 @@ public record PerformanceGoal(
               SLUICE_TLS,
               BASELINE_TLS,
               1),
-          new PerformanceGoal(
-              "CPU per GB after a switchover",
-              Workload.RECORDS_1000,
-              BenchMetric.CPU,
-              MAPPED,
-              SLUICE,
-              1.3),
           new PerformanceGoal(
               "CPU per GB with mapped logins",
               Workload.RECORDS_1000,

@@ -113,7 +113,7 @@ public record LargeResponseScenario(
 
   /** Returns the bytes that the proxy holds for clients that have read only a response's length. */
   private double stall(ProxyVariant variant, RunningProxy proxy) throws Exception {
-    var request = fetchRequest(cluster.topicId(proxy, variant.topic(WORKLOAD)));
+    var request = fetchRequest(cluster.topicId(variant.brokerTopic(WORKLOAD)));
     var sockets = new ArrayList<Socket>();
     try {
       for (int i = 0; i < CONSUMERS; i++) {

@@ -33,8 +33,7 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  sluice demo",
       "  sluice demo --keep      # keep running until Ctrl-C",
-      "  sluice demo -o json > demo.json",
-      "  sluice demo switchover  # move a virtual cluster to another Kafka cluster"
+      "  sluice demo -o json > demo.json"
     })
 public final class DemoCommand implements Callable<Integer> {
 

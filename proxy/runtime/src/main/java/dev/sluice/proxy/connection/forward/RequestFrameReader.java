@@ -250,10 +250,6 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   private void trackForwarded(ByteBuf in, int index) {
-    state
-        .metrics()
-        .apiUsage()
-        .record(headerParser.apiKey(), headerParser.apiVersion(), clientInfo.clientId());
     if (acksZero) {
       broker.onAcksZeroRead();
       return;

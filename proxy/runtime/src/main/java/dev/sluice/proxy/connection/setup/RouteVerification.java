@@ -20,9 +20,7 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Set;
 import java.util.function.Consumer;
-import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Holds requests back until the broker connection is known to lead to the virtual cluster's Kafka
@@ -35,14 +33,6 @@ final class RouteVerification {
 
   /** The default request timeout of Kafka's clients, which would wait as long for a busy broker. */
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(30);
-
-  /** The APIs that any broker answers for itself, without noticing that another was meant. */
-  private static final Set<ApiKeys> BROKER_SCOPED =
-      Set.of(
-          ApiKeys.LIST_GROUPS,
-          ApiKeys.LIST_TRANSACTIONS,
-          ApiKeys.DESCRIBE_LOG_DIRS,
-          ApiKeys.ALTER_REPLICA_LOG_DIRS);
 
   private final ConnectionState state;
   private final InFlightRequests inFlight;
@@ -73,9 +63,6 @@ final class RouteVerification {
             || cluster.allowsAnonymousMetadata()
             || clientInfo.verified().isPresent();
     var action = route.actionFor(apiKey, apiVersion, metadataAllowed, cluster.identity());
-    if (action == BrokerRouteVerifier.Action.REJECT && mayStandIn(apiKey)) {
-      action = BrokerRouteVerifier.Action.FORWARD;
-    }
     if (action != BrokerRouteVerifier.Action.FORWARD && !inFlight.isEmpty()) {
       reads.pause(PauseReason.AWAITING_RESPONSES); // Resumed after each response.
       return false;
@@ -93,18 +80,6 @@ final class RouteVerification {
                       + " is offline, does not exist, or is not exposed by any gateway");
     }
     return action == BrokerRouteVerifier.Action.FORWARD;
-  }
-
-  /**
-   * Clients that have come from another Kafka cluster may know only brokers that no longer exist.
-   * Another one then tells them that it is not the leader or coordinator, and answers their
-   * Metadata requests. Closing the connection instead could keep them from ever sending one.
-   */
-  private boolean mayStandIn(short apiKey) {
-    var context = state.context();
-    return !context.config().translationId().isEmpty()
-        && !context.upstream().brokers().addresses().containsKey(broker.resolveNodeId())
-        && !BROKER_SCOPED.contains(ApiKeys.forId(apiKey));
   }
 
   private BrokerRouteVerifier route() {

@@ -49,7 +49,6 @@ public final class ClientInfo {
   private boolean needsReroutingBeforeLogin;
   private boolean acksZeroProducer;
   private boolean fetches;
-  private boolean produces;
   private OptionalLong lastCommitAt = OptionalLong.empty();
 
   /** When the next OffsetCommit request is due if the client keeps its last interval. */
@@ -113,9 +112,7 @@ public final class ClientInfo {
   }
 
   public void onRequest(short apiKey) {
-    if (apiKey == ApiKeys.PRODUCE.id) {
-      produces = true;
-    } else if (apiKey == ApiKeys.SHARE_FETCH.id || apiKey == ApiKeys.SHARE_ACKNOWLEDGE.id) {
+    if (apiKey == ApiKeys.SHARE_FETCH.id || apiKey == ApiKeys.SHARE_ACKNOWLEDGE.id) {
       shareConsumer = true;
     } else if (ApiRegistry.isAuthentication(apiKey)) {
       sentSasl = true;
@@ -140,14 +137,6 @@ public final class ClientInfo {
   /** Thread-safe. */
   public List<RemovedApiVersion> removedApiVersions() {
     return removedApiVersions;
-  }
-
-  public boolean hasProduced() {
-    return produces;
-  }
-
-  public boolean hasFetched() {
-    return fetches;
   }
 
   public void onAcksZeroRequest() {

@@ -1,7 +1,5 @@
 package dev.sluice.proxy.connection.state;
 
-import java.util.stream.LongStream;
-
 /**
  * Tracks the requests of one client connection whose responses have not been written yet.
  *
@@ -184,14 +182,6 @@ public final class InFlightRequests {
   /** Returns the number of requests whose responses have not been written. */
   public int size() {
     return (int) (nextPosition - writtenPosition);
-  }
-
-  /** Like {@link #size}, for the requests of one API. */
-  public int count(short apiKey) {
-    return (int)
-        LongStream.range(writtenPosition, nextPosition)
-            .filter(position -> apiKey(position) == apiKey)
-            .count();
   }
 
   /** Returns whether no request is in flight. */

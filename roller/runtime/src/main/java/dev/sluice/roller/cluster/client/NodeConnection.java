@@ -1,25 +1,46 @@
 package dev.sluice.roller.cluster.client;
 
-import dev.sluice.connections.NodeConnections;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.kafka.clients.ApiVersions;
+import org.apache.kafka.clients.BootstrapConfiguration;
+import org.apache.kafka.clients.ClientUtils;
+import org.apache.kafka.clients.ManualMetadataUpdater;
+import org.apache.kafka.clients.MetadataRecoveryStrategy;
+import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.clients.NetworkClientUtils;
+import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
-import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
 
-/** A short-lived connection to one node, for the requests of one probe. Not thread-safe. */
+/**
+ * A connection to one node, with the client's security settings.
+ *
+ * <p>An Admin client cannot replace this: it chooses the broker for most requests, never contacts a
+ * fenced broker, and of the controllers only the active one. Not thread-safe.
+ */
 public final class NodeConnection {
+  private static final int CONNECTIONS_MAX_IDLE_MS = 60_000;
+  private static final int BUFFER_BYTES = 64 << 10;
+  private static final long BACKOFF_MS = 50;
 
-  private final NodeConnections connections;
+  private final NetworkClient client;
+  private final ApiVersions apiVersions;
   private final Node node;
+  private final int timeoutMs;
 
-  private NodeConnection(NodeConnections connections, Node node) {
-    this.connections = connections;
+  private NodeConnection(NetworkClient client, ApiVersions apiVersions, Node node, int timeoutMs) {
+    this.client = client;
+    this.apiVersions = apiVersions;
     this.node = node;
+    this.timeoutMs = timeoutMs;
   }
 
   /** The requests to send over one connection. */
@@ -37,31 +58,58 @@ public final class NodeConnection {
   public static <T> Optional<T> exchange(
       Node node, Map<String, Object> clientConfig, int timeoutMs, Exchange<T> exchange)
       throws IOException {
-    try (var connections = new NodeConnections("sluice-roller", clientConfig, timeoutMs)) {
-      return connections.connect(node)
-          ? Optional.of(exchange.run(new NodeConnection(connections, node)))
+    AdminClientConfig config = new AdminClientConfig(clientConfig);
+    LogContext logContext = new LogContext("[sluice-roller handshake] ");
+    ApiVersions apiVersions = new ApiVersions();
+    try (Metrics metrics = new Metrics();
+        Selector selector =
+            new Selector(
+                CONNECTIONS_MAX_IDLE_MS,
+                metrics,
+                Time.SYSTEM,
+                "handshake",
+                ClientUtils.createChannelBuilder(config, Time.SYSTEM, logContext),
+                logContext);
+        NetworkClient client =
+            new NetworkClient(
+                selector,
+                new ManualMetadataUpdater(List.of(node)),
+                "sluice-roller",
+                1,
+                BACKOFF_MS,
+                BACKOFF_MS,
+                BUFFER_BYTES,
+                BUFFER_BYTES,
+                timeoutMs,
+                timeoutMs,
+                timeoutMs,
+                Time.SYSTEM,
+                true,
+                apiVersions,
+                logContext,
+                MetadataRecoveryStrategy.NONE,
+                BootstrapConfiguration.DISABLED,
+                false)) {
+      return NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs)
+          ? Optional.of(exchange.run(new NodeConnection(client, apiVersions, node, timeoutMs)))
           : Optional.empty();
     }
   }
 
   public <R extends AbstractResponse> R send(
       AbstractRequest.Builder<?> request, Class<R> responseType) throws IOException {
-    try {
-      return connections
-          .send(List.of(new NodeConnections.Call(node, request)), responseType)
-          .getFirst();
-    } catch (NetworkException e) {
-      throw new IOException("the connection was closed or timed out", e);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the request was interrupted");
-    }
+    return responseType.cast(
+        NetworkClientUtils.sendAndReceive(
+                client,
+                client.newClientRequest(
+                    node.idString(), request, Time.SYSTEM.milliseconds(), true, timeoutMs, null),
+                Time.SYSTEM)
+            .responseBody());
   }
 
   /** Returns the highest {@code metadata.version} that the node supports, if it reports one. */
   Optional<MetadataVersion> maxMetadataVersion() {
-    return connections
-        .versionsOf(node)
+    return Optional.ofNullable(apiVersions.get(node.idString()))
         .map(versions -> versions.supportedFeatures().get(MetadataVersion.FEATURE))
         .map(range -> new MetadataVersion(range.max()));
   }

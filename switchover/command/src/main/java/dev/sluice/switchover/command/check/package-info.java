@@ -1,5 +1,0 @@
-/** Observes both clusters, and decides whether the clients may move. */
-@NullMarked
-package dev.sluice.switchover.command.check;
-
-import org.jspecify.annotations.NullMarked;
