@@ -1,6 +1,5 @@
 package dev.sluice.filters.prefix;
 
-import dev.sluice.filter.FetchResponsePatch;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
@@ -51,13 +50,7 @@ final class FetchSessionGuard {
     if (!allTopicsOwned) {
       request.setSessionEpoch(FetchMetadata.FINAL_EPOCH);
     }
-    context.patchResponse(
-        new FetchResponsePatch() {
-          @Override
-          public int sessionId(int sessionId) {
-            return guard.onResponse(requested, sessionId);
-          }
-        });
+    context.patchResponse(sessionId -> guard.onResponse(requested, sessionId));
     return new Forward(request);
   }
 

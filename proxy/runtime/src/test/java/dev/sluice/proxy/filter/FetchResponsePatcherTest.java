@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.FetchResponsePatch;
-import dev.sluice.filter.FetchResponsePatch.TopicPatch;
 import dev.sluice.filter.Settings;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.KafkaFrames;
@@ -15,64 +14,25 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
-import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
-import org.apache.kafka.common.message.FetchResponseData.LeaderIdAndEpoch;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.message.FetchResponseData.SnapshotId;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Message;
-import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares patched bytes with those that Kafka's own classes write for the patched values. */
 class FetchResponsePatcherTest {
 
-  private static final String NAME = "t".repeat(200);
-
-  /** Shifts the values of all topics except the second, by more for each partition. */
-  static final FetchResponsePatch SHIFT =
-      new FetchResponsePatch() {
-        @Override
-        public int sessionId(int sessionId) {
-          return sessionId + 1;
-        }
-
-        @Override
-        public @Nullable TopicPatch topic(Uuid id, String name) {
-          if (id.getMostSignificantBits() != 1 && !name.equals(NAME)) {
-            return null;
-          }
-          return new TopicPatch() {
-            @Override
-            public Uuid topicId(Uuid topicId) {
-              return new Uuid(1, topicId.getLeastSignificantBits() + 1);
-            }
-
-            @Override
-            public long offset(int partition, long offset) {
-              return offset + 1000L * (partition + 1);
-            }
-
-            @Override
-            public int leaderEpoch(int partition, int epoch) {
-              return epoch + 10 * (partition + 1);
-            }
-          };
-        }
-      };
+  static final FetchResponsePatch SHIFT = sessionId -> sessionId + 1;
 
   static List<Short> versions() {
     return ApiKeys.FETCH.allVersions();
@@ -80,53 +40,36 @@ class FetchResponsePatcherTest {
 
   @ParameterizedTest
   @MethodSource("versions")
-  void shouldPatchEveryFieldOnceWhereverChunksEnd(short version) throws Exception {
-    var frame = response(version, 1, 0, 30);
+  void shouldPatchSessionIdOnceWhereverChunksEnd(short version) throws Exception {
+    var frame = response(version, 1, 0);
     for (int chunkBytes = 1; chunkBytes <= frame.length; chunkBytes += 1 + chunkBytes / 40) {
-      assertThat(patch(version, frame, chunkBytes)).isEqualTo(response(version, 1, 2, 30));
+      assertThat(patch(version, frame, chunkBytes)).isEqualTo(response(version, 1, 2));
     }
   }
 
   @Test
-  void shouldPatchTheCompleteFieldsOfTruncatedBatch() throws Exception {
-    for (int bytes = 0; bytes < 20; bytes++) {
-      assertThat(patch((short) 13, response(13, 1, 0, bytes), 3))
-          .isEqualTo(response(13, 1, 2, bytes));
+  void shouldSkipTaggedFieldsOfHeader() throws Exception {
+    for (int chunkBytes = 1; chunkBytes < 30; chunkBytes++) {
+      assertThat(patch((short) 13, withHeaderTag(response(13, 1, 0)), chunkBytes))
+          .isEqualTo(withHeaderTag(response(13, 1, 2)));
     }
+  }
+
+  /** Replaces the header's empty tagged fields with tag 7, which has three bytes. */
+  private static byte[] withHeaderTag(byte[] frame) {
+    var tagged = ByteBuffer.allocate(frame.length + 5);
+    tagged.putInt(tagged.capacity() - 4).put(frame, 4, 4).put(new byte[] {1, 7, 3, 0, 0, 0});
+    return tagged.put(frame, 9, frame.length - 9).array();
   }
 
   @Test
-  void shouldRejectOldMessageFormatWhoseChecksumIsInPlaceOfTheEpoch() {
-    var records =
-        MemoryRecords.withRecords((byte) 1, Compression.NONE, new SimpleRecord(new byte[1]));
-    var topic =
-        new FetchableTopicResponse()
-            .setTopic(NAME)
-            .setPartitions(List.of(new PartitionData().setRecords(records)));
-    var frame =
-        KafkaFrames.response(
-            ApiKeys.FETCH, 4, 1, new FetchResponseData().setResponses(List.of(topic)));
-
-    assertThatThrownBy(() -> patch((short) 4, frame, 100)).hasMessageContaining("message format 2");
-  }
-
-  @ParameterizedTest
-  @ValueSource(shorts = {11, 12, 13})
-  void shouldConsumeOrRejectCorruptedResponse(short version) {
-    var valid = response(version, 1, 0, 30);
-    int rejected = 0;
-    for (int index = 8; index < valid.length; index++) {
-      for (int value : List.of(0, 0x7f, 0xff)) {
-        var frame = valid.clone();
-        frame[index] = (byte) value;
-        try {
-          assertThat(patch(version, frame, 64)).hasSameSizeAs(frame);
-        } catch (MalformedFrameException _) {
-          rejected++;
-        }
-      }
+  void shouldRejectResponseThatEndsBeforeItsSessionId() {
+    var frame = withHeaderTag(response(13, 1, 0));
+    for (int length = 8; length < 24; length++) {
+      var truncated = Arrays.copyOf(frame, length);
+      assertThatThrownBy(() -> patch((short) 13, truncated, 64))
+          .isInstanceOf(MalformedFrameException.class);
     }
-    assertThat(rejected).isPositive();
   }
 
   /** Applies {@link #SHIFT} twice, and returns each byte as it was when it was declared final. */
@@ -151,70 +94,16 @@ class FetchResponsePatcherTest {
   }
 
   /**
-   * Returns a response with every field that the version has.
+   * Returns a response with a record of 1,000 bytes.
    *
    * @param shifts how often {@link #SHIFT} has been applied
-   * @param truncatedBytes how much there is of each partition's last batch
    */
-  static byte[] response(int version, int correlationId, int shifts, int truncatedBytes) {
+  static byte[] response(int version, int correlationId, int shifts) {
+    var records = MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1, new byte[1000]));
+    var topic = new FetchableTopicResponse().setTopic("orders").setTopicId(new Uuid(1, 1));
+    topic.partitions().add(new PartitionData().setRecords(records));
     var body = new FetchResponseData().setSessionId(version >= 7 ? 5 + shifts : 0);
-    for (int index : List.of(1, 2, 1)) {
-      int topicShifts = index == 1 ? shifts : 0;
-      var topic =
-          new FetchableTopicResponse()
-              .setTopic(index == 1 ? NAME : "other")
-              .setTopicId(new Uuid(index, topicShifts));
-      topic.partitions().add(partition(version, 0, topicShifts, truncatedBytes));
-      topic
-          .partitions()
-          .add(
-              partition(version, 1, topicShifts, truncatedBytes)
-                  .setRecords(MemoryRecords.EMPTY)
-                  .setAbortedTransactions(null));
-      topic.partitions().add(partition(version, 2, topicShifts, truncatedBytes));
-      addUnknownTag(version, topic, 0);
-      body.responses().add(topic);
-    }
+    body.responses().add(topic);
     return KafkaFrames.response(ApiKeys.FETCH, version, correlationId, body);
-  }
-
-  private static PartitionData partition(int version, int index, int shifts, int truncatedBytes) {
-    long offset = 1000L * (index + 1) * shifts;
-    int epoch = 10 * (index + 1) * shifts;
-    var records = ByteBuffer.allocate(1000);
-    records.put(batch(offset + 1, epoch + 1)).put(batch(offset + 2, epoch + 2));
-    records.put(
-        batch((truncatedBytes >= 8 ? offset : 0) + 3, (truncatedBytes >= 17 ? epoch : 0) + 3)
-            .limit(truncatedBytes));
-    var aborted = new AbortedTransaction().setProducerId(4).setFirstOffset(offset + 5);
-    addUnknownTag(version, aborted, 1);
-    var partition =
-        new PartitionData()
-            .setPartitionIndex(index)
-            .setHighWatermark(offset + 6)
-            .setLastStableOffset(offset + 7)
-            .setLogStartOffset(offset + 8)
-            .setAbortedTransactions(List.of(aborted, aborted))
-            .setRecords(MemoryRecords.readableRecords(records.flip()));
-    if (version >= 12) {
-      partition
-          .setDivergingEpoch(new EpochEndOffset().setEpoch(epoch + 4).setEndOffset(offset + 9))
-          .setCurrentLeader(new LeaderIdAndEpoch().setLeaderId(1).setLeaderEpoch(epoch + 5))
-          .setSnapshotId(new SnapshotId().setEndOffset(offset + 10).setEpoch(epoch + 6));
-    }
-    addUnknownTag(version, partition, 300);
-    return partition;
-  }
-
-  private static ByteBuffer batch(long offset, int epoch) {
-    return MemoryRecords.withRecords(
-            offset, Compression.NONE, epoch, new SimpleRecord(1, new byte[9]))
-        .buffer();
-  }
-
-  private static void addUnknownTag(int version, Message message, int tag) {
-    if (version >= 12) {
-      message.unknownTaggedFields().add(new RawTaggedField(tag, new byte[13]));
-    }
   }
 }

@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.filter.FetchResponsePatch;
-import dev.sluice.filter.FetchResponsePatch.TopicPatch;
 import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.filter.ResponseFilterResult;
 import dev.sluice.proxy.KafkaFrames;
@@ -22,11 +21,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -60,9 +57,9 @@ class ResponsePatchTest {
                 });
         var proxy = ProxyFixture.serving(broker, filter);
         var client = proxy.connect().write(request(version, 1))) {
-      var frame = response(version, 1, 0, 30);
+      var frame = response(version, 1, 0);
       var received = new ByteArrayOutputStream();
-      int maxWithheldBytes = version < 13 ? 202 : 30;
+      int maxWithheldBytes = 30;
       for (int end = 0; end < frame.length; ) {
         peers.get().write(frame, end, Math.min(frame.length, end + 7));
         end = Math.min(frame.length, end + 7);
@@ -73,7 +70,7 @@ class ResponsePatchTest {
       }
       received.write(client.read(frame.length - received.size()));
 
-      assertThat(received.toByteArray()).isEqualTo(response(version, 1, 1, 30));
+      assertThat(received.toByteArray()).isEqualTo(response(version, 1, 1));
       assertThat(filter.responseIds).isEmpty();
     }
   }
@@ -97,7 +94,7 @@ class ResponsePatchTest {
         client.write(request(VERSION, id));
       }
       for (int id = 0; id < 6; id++) {
-        assertThat(client.readFrame()).isEqualTo(response(VERSION, id, 1, 30));
+        assertThat(client.readFrame()).isEqualTo(response(VERSION, id, 1));
       }
       assertThat(filter.responseIds).containsExactly(1, 3, 5);
     }
@@ -123,19 +120,16 @@ class ResponsePatchTest {
             ProxyFixture.serving(
                 broker, patching(SHIFT), reader, patching(SHIFT), patching(SHIFT));
         var client = proxy.connect().write(request(VERSION, 1))) {
-      assertThat(client.readFrame()).isEqualTo(response(VERSION, 1, 3, 30));
+      assertThat(client.readFrame()).isEqualTo(response(VERSION, 1, 3));
       assertThat(seen).containsExactly(5 + 2);
     }
   }
 
   @Test
   void shouldCloseConnectionWithoutForwardingFieldWhosePatchThrows() throws Exception {
-    var failing =
-        new FetchResponsePatch() {
-          @Override
-          public @Nullable TopicPatch topic(Uuid topicId, String name) {
-            throw new IllegalStateException("unknown topic");
-          }
+    FetchResponsePatch failing =
+        _ -> {
+          throw new IllegalStateException("unknown session");
         };
     try (var broker = new StubBroker(ResponsePatchTest::serve);
         var proxy = ProxyFixture.serving(broker, patching(failing));
@@ -206,7 +200,7 @@ class ResponsePatchTest {
 
   private static void serve(TestSocket peer) throws IOException {
     for (var next = peer.tryReadFrame(); next.isPresent(); next = peer.tryReadFrame()) {
-      peer.write(response(VERSION, KafkaFrames.correlationIdOfRequest(next.get()), 0, 30));
+      peer.write(response(VERSION, KafkaFrames.correlationIdOfRequest(next.get()), 0));
     }
   }
 }
