@@ -109,7 +109,7 @@ final class PermissionComparison {
     return NettyFutures.then(
         ResourceListing.run(upstream, login, next.config().topicPrefix(), loop),
         loop,
-        wanted -> PermissionProbe.run(upstream, Optional.of(login), wanted, loop));
+        wanted -> PermissionProbe.run(upstream, login, wanted, loop));
   }
 
   private Future<List<String>> judge(

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** An operation on a topic, a group or a transactional ID. */
+/** An operation on a topic or a group. */
 public record Permission(ResourceType type, String name, AclOperation operation) {
 
   /** Returns the permission without which a client cannot even find the resource's broker. */

@@ -19,10 +19,6 @@ import java.util.stream.Gatherers;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
-import org.apache.kafka.common.message.DescribeTransactionsRequestData;
-import org.apache.kafka.common.message.DescribeTransactionsResponseData;
-import org.apache.kafka.common.message.EndTxnRequestData;
-import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -38,9 +34,9 @@ import org.apache.kafka.common.utils.Utils;
 /**
  * Asks a broker which permissions a login has, without changing or creating anything.
  *
- * <p>Metadata reports those on topics. For groups and transactional IDs, it sends requests that
- * cannot take effect. Any broker will do, because it authorizes a request before it checks that it
- * is the coordinator. Looking for the coordinator would create its topic.
+ * <p>Metadata reports those on topics. For groups, it sends requests that cannot take effect. Any
+ * broker will do, because it authorizes a request before it checks that it is the coordinator.
+ * Looking for the coordinator would create its topic.
  */
 public final class PermissionProbe {
 
@@ -51,10 +47,7 @@ public final class PermissionProbe {
   private static final int NAMES_PER_REQUEST = 100;
 
   private static final Set<Errors> DENIED =
-      Set.of(
-          Errors.TOPIC_AUTHORIZATION_FAILED,
-          Errors.GROUP_AUTHORIZATION_FAILED,
-          Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+      Set.of(Errors.TOPIC_AUTHORIZATION_FAILED, Errors.GROUP_AUTHORIZATION_FAILED);
 
   /** The answers that a broker gives only after it has authorized the request. */
   private static final Set<Errors> AUTHORIZED =
@@ -68,9 +61,7 @@ public final class PermissionProbe {
           Errors.GROUP_ID_NOT_FOUND,
           Errors.INVALID_GROUP_ID,
           Errors.UNKNOWN_MEMBER_ID,
-          Errors.NON_EMPTY_GROUP,
-          Errors.TRANSACTIONAL_ID_NOT_FOUND,
-          Errors.INVALID_PRODUCER_ID_MAPPING);
+          Errors.NON_EMPTY_GROUP);
 
   private final Channel channel;
   private final Set<Permission> wanted;
@@ -83,8 +74,7 @@ public final class PermissionProbe {
   }
 
   /** Returns every permission on the resources that can be probed. */
-  public static Set<Permission> permissionsOn(
-      List<String> topics, List<String> groups, List<String> transactionalIds) {
+  static Set<Permission> permissionsOn(List<String> topics, List<String> groups) {
     var all = new HashSet<Permission>();
     add(
         all,
@@ -105,12 +95,6 @@ public final class PermissionProbe {
         AclOperation.DESCRIBE,
         AclOperation.READ,
         AclOperation.DELETE);
-    add(
-        all,
-        ResourceType.TRANSACTIONAL_ID,
-        transactionalIds,
-        AclOperation.DESCRIBE,
-        AclOperation.WRITE);
     return all;
   }
 
@@ -124,17 +108,12 @@ public final class PermissionProbe {
   /**
    * Returns those of the permissions that a broker confirms. Fails if an answer is neither a grant
    * nor a denial. Thread-safe.
-   *
-   * @param login empty for the principal of a connection without SASL
    */
   public static Future<Set<Permission>> run(
-      UpstreamCluster upstream,
-      Optional<BrokerLogin> login,
-      Set<Permission> wanted,
-      EventLoop loop) {
-    var connection = upstream.connect(OptionalInt.empty(), login, loop);
+      UpstreamCluster upstream, BrokerLogin login, Set<Permission> wanted, EventLoop loop) {
+    var connection = upstream.connect(OptionalInt.empty(), Optional.of(login), loop);
     return NettyFutures.then(
-        login.isPresent() ? upstream.logIn(connection, login.get(), loop) : connection,
+        upstream.logIn(connection, login, loop),
         loop,
         channel ->
             new PermissionProbe(channel, wanted).probeAll().addListener(_ -> channel.close()));
@@ -144,9 +123,6 @@ public final class PermissionProbe {
     var loop = channel.eventLoop();
     var done = describe(ResourceType.TOPIC, this::describeTopics);
     done = NettyFutures.then(done, loop, _ -> describe(ResourceType.GROUP, this::describeGroups));
-    done =
-        NettyFutures.then(
-            done, loop, _ -> describe(ResourceType.TRANSACTIONAL_ID, this::describeTransactions));
     done = NettyFutures.then(done, loop, _ -> tryOperations());
     return NettyFutures.then(
         done,
@@ -202,23 +178,7 @@ public final class PermissionProbe {
         2,
         new DescribeGroupsResponseData(),
         response ->
-            response
-                .groups()
-                .forEach(it -> onDescribed(ResourceType.GROUP, it.groupId(), it.errorCode())));
-  }
-
-  private Future<Boolean> describeTransactions(List<String> ids) {
-    return ask(
-        new DescribeTransactionsRequestData().setTransactionalIds(ids),
-        0,
-        new DescribeTransactionsResponseData(),
-        response ->
-            response
-                .transactionStates()
-                .forEach(
-                    it ->
-                        onDescribed(
-                            ResourceType.TRANSACTIONAL_ID, it.transactionalId(), it.errorCode())));
+            response.groups().forEach(it -> onGroupDescribed(it.groupId(), it.errorCode())));
   }
 
   private Future<Boolean> tryOperations() {
@@ -233,7 +193,7 @@ public final class PermissionProbe {
     return done;
   }
 
-  /** No member and no producer has these IDs, and the deletion names no partition. */
+  /** Neither request has an effect: no member has this ID, and the deletion names no partition. */
   private Future<Boolean> tryOperation(Permission permission) {
     var name = permission.name();
     return switch (permission.operation()) {
@@ -249,18 +209,12 @@ public final class PermissionProbe {
               0,
               new OffsetDeleteResponseData(),
               it -> onAnswer(permission, it.errorCode()));
-      case WRITE ->
-          ask(
-              new EndTxnRequestData().setTransactionalId(name).setProducerId(Long.MAX_VALUE),
-              1,
-              new EndTxnResponseData(),
-              it -> onAnswer(permission, it.errorCode()));
       default -> throw new IllegalArgumentException("Cannot probe " + permission);
     };
   }
 
-  private void onDescribed(ResourceType type, String name, short errorCode) {
-    onAnswer(new Permission(type, name, AclOperation.DESCRIBE), errorCode);
+  private void onGroupDescribed(String name, short errorCode) {
+    onAnswer(new Permission(ResourceType.GROUP, name, AclOperation.DESCRIBE), errorCode);
   }
 
   private void onAnswer(Permission permission, short errorCode) {

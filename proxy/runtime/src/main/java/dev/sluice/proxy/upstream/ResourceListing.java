@@ -52,7 +52,7 @@ public final class ResourceListing {
         loop,
         _ ->
             PermissionProbe.permissionsOn(
-                withPrefix(listing.topics, prefix), withPrefix(listing.groups, prefix), List.of()));
+                withPrefix(listing.topics, prefix), withPrefix(listing.groups, prefix)));
   }
 
   private static List<String> withPrefix(List<String> names, String prefix) {
