@@ -52,11 +52,7 @@ const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** Sends one batch at a time, because KafkaJS does not order concurrent sends. */
 async function produce(task) {
-  // A response has only each partition's first offset, so remember where each message went.
-  const partitions = new WeakMap();
-  const partitioner = Partitioners.DefaultPartitioner();
-  const createPartitioner = () => (input) => partitions.set(input.message, partitioner(input)).get(input.message);
-  const producer = createClient(task).producer({ createPartitioner, idempotent: "AUDIT_IDEMPOTENCE" in process.env });
+  const producer = createClient(task).producer({ createPartitioner: Partitioners.DefaultPartitioner });
   await producer.connect();
   let sequence = 0;
   let nextSendMs = performance.now();
@@ -74,9 +70,8 @@ async function produce(task) {
     }
     if (messages.length === 0) continue;
     try {
-      const results = await producer.send({ topic: task.topic, acks: -1, messages });
-      const offsets = Object.fromEntries(results.map((result) => [result.partition, Number(result.baseOffset)]));
-      messages.forEach((message, i) => emit("acked", { seq: first + i, offset: offsets[partitions.get(message)]++ }));
+      await producer.send({ topic: task.topic, acks: -1, messages });
+      for (let seq = first; seq < sequence; seq++) emit("acked", { seq });
     } catch (error) {
       emit("exception", { text: String(error) });
     }
@@ -98,7 +93,7 @@ async function consume(task) {
   await consumer.subscribe({ topic: task.topic, fromBeginning: true });
   await consumer.run({
     eachMessage: async ({ partition, message }) => {
-      emit("consumed", { partition, offset: Number(message.offset), value: message.value.toString("latin1") });
+      emit("consumed", { partition, value: message.value.toString("latin1") });
     },
   });
   await task.stopped;

@@ -2,8 +2,6 @@
 
 import asyncio
 
-import os
-
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, ConsumerRebalanceListener
 from aiokafka.errors import KafkaError
 from aiokafka.helpers import create_ssl_context
@@ -27,13 +25,13 @@ def common_config(task):
 
 
 async def produce(task):
-    producer = AIOKafkaProducer(**common_config(task), acks="all", enable_idempotence="AUDIT_IDEMPOTENCE" in os.environ)
+    producer = AIOKafkaProducer(**common_config(task), acks="all")
     await producer.start()
 
     def delivery_callback(sequence):
         def callback(future):
             if future.exception() is None:
-                emit("acked", seq=sequence, offset=future.result().offset)
+                emit("acked", seq=sequence)
             else:
                 emit("exception", text=repr(future.exception()))
 
@@ -82,7 +80,6 @@ async def consume(task):
                     emit(
                         "consumed",
                         partition=partition.partition,
-                        offset=record.offset,
                         value=record.value.decode("latin-1"),
                     )
         except KafkaError as error:

@@ -1,6 +1,5 @@
 """The audit client for confluent-kafka, which bundles librdkafka."""
 
-import os
 import time
 
 from confluent_kafka import Consumer, KafkaException, Producer, libversion
@@ -29,13 +28,12 @@ def create_topic(task):
 
 
 def produce(task):
-    producer = Producer({**common_config(task), "acks": "all", "enable.idempotence": "AUDIT_IDEMPOTENCE" in os.environ})
+    producer = Producer({**common_config(task), "acks": "all"})
 
     def delivery_callback(sequence):
-        def callback(error, message):
+        def callback(error, _):
             if error is None:
-                offset = message.offset()
-                emit("acked", seq=sequence, offset=-1 if offset is None else offset)
+                emit("acked", seq=sequence)
             else:
                 emit("exception", text=str(error))
 
@@ -74,8 +72,7 @@ def consume(task):
         if message.error():
             emit("exception", text=str(message.error()))
         else:
-            value = message.value().decode("latin-1")
-            emit("consumed", partition=message.partition(), offset=message.offset(), value=value)
+            emit("consumed", partition=message.partition(), value=message.value().decode("latin-1"))
     consumer.close()
 
 

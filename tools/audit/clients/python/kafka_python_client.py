@@ -50,7 +50,7 @@ def produce(task):
             future = producer.send(
                 task.topic, key=task.key(sequence), value=task.value(sequence)
             )
-            future.add_callback(lambda result, seq=sequence: emit("acked", seq=seq, offset=result.offset))
+            future.add_callback(lambda _, seq=sequence: emit("acked", seq=seq))
             future.add_errback(lambda error: emit("exception", text=repr(error)))
         except KafkaError as error:
             emit("exception", text=repr(error))
@@ -87,7 +87,6 @@ def consume(task):
                     emit(
                         "consumed",
                         partition=partition.partition,
-                        offset=record.offset,
                         value=record.value.decode("latin-1"),
                     )
         except KafkaError as error:

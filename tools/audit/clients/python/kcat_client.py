@@ -1,6 +1,5 @@
 """The audit client for kcat, which runs as a subprocess. Uses only the standard library."""
 
-import os
 import subprocess
 import sys
 import threading
@@ -12,8 +11,6 @@ from harness import Task, RateLimiter, RebalanceReporter, emit, librdkafka_secur
 def start_kcat(task, *arguments, **pipes):
     # Without -E, kcat exits when all its connections are down, and its later records cannot be checked.
     settings = ["-E", "-b", task.bootstrap, "-X", "client.id=" + task.client]
-    if "AUDIT_IDEMPOTENCE" in os.environ and "-P" in arguments:
-        settings += ["-X", "enable.idempotence=true"]
     for name, value in librdkafka_security_config(task.security).items():
         settings += ["-X", name + "=" + value]
     return subprocess.Popen(
@@ -49,8 +46,7 @@ def produce(task):
         completed = 0
         for line in process.stderr:
             if "delivered to partition" in line:
-                # A retry can reorder the reports, so a report's offset may be another record's.
-                emit("acked", seq=completed, offset=-1)
+                emit("acked", seq=completed)
                 completed += 1
             elif "Delivery failed" in line:
                 emit("exception", text=line.strip())
@@ -88,7 +84,7 @@ def consume(task):
         "-G", task.client,
         "-X", "auto.offset.reset=earliest",
         "-u",
-        "-f", "%p %o %s\n",
+        "-f", "%p %s\n",
         task.topic,
         stdout=subprocess.PIPE,
     )
@@ -107,8 +103,8 @@ def consume(task):
     threading.Thread(target=read_stderr, daemon=True).start()
     threading.Thread(target=terminate_on_stop, daemon=True).start()
     for line in process.stdout:
-        partition, offset, value = line.rstrip("\n").split(" ", 2)
-        emit("consumed", partition=int(partition), offset=int(offset), value=value)
+        partition, value = line.rstrip("\n").split(" ", 1)
+        emit("consumed", partition=int(partition), value=value)
     status = process.wait(15)
     return 0 if task.stopped.is_set() else status or 1
 

@@ -80,11 +80,11 @@ func produce(task *harness.Task) {
 	defer client.Close()
 	task.RunAtRate(func(sequence int64) {
 		record := &kgo.Record{Key: task.Key(sequence), Value: task.Value(sequence)}
-		client.Produce(context.Background(), record, func(acked *kgo.Record, err error) {
+		client.Produce(context.Background(), record, func(_ *kgo.Record, err error) {
 			if err != nil {
 				harness.EmitException(err)
 			} else {
-				harness.EmitAcked(sequence, acked.Offset)
+				harness.EmitAcked(sequence)
 			}
 		})
 	})
@@ -117,7 +117,7 @@ func consume(task *harness.Task) {
 				harness.EmitException(fetchErr.Err)
 			}
 		}
-		fetches.EachRecord(func(record *kgo.Record) { harness.EmitConsumed(record.Partition, record.Offset, record.Value) })
+		fetches.EachRecord(func(record *kgo.Record) { harness.EmitConsumed(record.Partition, record.Value) })
 	}
 	timeoutCtx, cancelCommit := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancelCommit()

@@ -82,8 +82,8 @@ func EmitException(err error) {
 }
 
 // EmitConsumed reports a consumed record.
-func EmitConsumed(partition int32, offset int64, value []byte) {
-	Emit("consumed", map[string]any{"partition": partition, "offset": offset, "value": string(value)})
+func EmitConsumed(partition int32, value []byte) {
+	Emit("consumed", map[string]any{"partition": partition, "value": string(value)})
 }
 
 // Run waits for the start command and runs the function for its role. The module is the client library.
@@ -175,6 +175,6 @@ func (task *Task) RunAtRate(send func(sequence int64)) {
 }
 
 // EmitAcked reports an acknowledged record.
-func EmitAcked(sequence, offset int64) {
-	Emit("acked", map[string]any{"seq": sequence, "offset": offset})
+func EmitAcked(sequence int64) {
+	Emit("acked", map[string]any{"seq": sequence})
 }

@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"os"
 	"strings"
 	"sync"
 
@@ -29,10 +28,6 @@ func newConfig(task *harness.Task) *sarama.Config {
 	config.ClientID = task.Client
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Producer.Return.Successes = true
-	if _, set := os.LookupEnv("AUDIT_IDEMPOTENCE"); set {
-		config.Producer.Idempotent = true
-		config.Net.MaxOpenRequests = 1
-	}
 	config.Consumer.Return.Errors = true
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	if security := task.Security; security != nil {
@@ -66,7 +61,7 @@ func produce(task *harness.Task) {
 	var resultReaders sync.WaitGroup
 	resultReaders.Go(func() {
 		for message := range producer.Successes() {
-			harness.EmitAcked(message.Metadata.(int64), message.Offset)
+			harness.EmitAcked(message.Metadata.(int64))
 		}
 	})
 	resultReaders.Go(func() {
@@ -100,7 +95,7 @@ func (*groupHandler) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
 func (*groupHandler) ConsumeClaim(session sarama.ConsumerGroupSession, claim sarama.ConsumerGroupClaim) error {
 	for record := range claim.Messages() {
-		harness.EmitConsumed(record.Partition, record.Offset, record.Value)
+		harness.EmitConsumed(record.Partition, record.Value)
 		session.MarkMessage(record, "")
 	}
 	return nil

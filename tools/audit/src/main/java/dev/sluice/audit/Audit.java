@@ -4,13 +4,11 @@ import dev.sluice.audit.client.ClientLogSource;
 import dev.sluice.audit.client.jvm.CommittedRecordsReader;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
-import dev.sluice.audit.config.JavaClientProfile;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.AuditReport;
 import dev.sluice.audit.ledger.ClientLogCollector;
 import dev.sluice.audit.ledger.ClientReport;
-import dev.sluice.audit.ledger.ClientReport.Role;
 import dev.sluice.audit.ledger.ConsumerLedger;
 import dev.sluice.audit.ledger.IntervalIncidents;
 import java.time.Duration;
@@ -95,21 +93,6 @@ public final class Audit implements AutoCloseable {
       }
       Thread.sleep(CONNECT_RETRY_TIME.dividedBy(2));
     }
-  }
-
-  /**
-   * Adds a consumer that the caller runs and whose records it enters in the returned ledger. It is
-   * awaited and reported like the others. Call after {@link #warmUp}.
-   *
-   * @param producer the client whose topic it reads
-   */
-  public ConsumerLedger addConsumer(String name, JavaClientProfile producer) {
-    var ledger =
-        ConsumerLedger.of(
-            name, auditClients.findProducerTopic(producer.clientName()), Role.CONSUMER, true);
-    ledger.enterPhase(AuditPhase.BASELINE);
-    auditClients.consumers().add(ledger);
-    return ledger;
   }
 
   /** Returns the selected clients that cannot run, each with the reason. */

@@ -139,7 +139,7 @@ public final class AuditClients {
     return producerTopic;
   }
 
-  ProducerLedger findProducerTopic(String name) {
+  private ProducerLedger findProducerTopic(String name) {
     return producerTopics.stream()
         .filter(topic -> topic.client().equals(name))
         .findFirst()

@@ -115,10 +115,9 @@ class FaultDetectionTest {
     var report = runAudit("java-plain", RelayFault.Reorder::new);
 
     assertThat(evaluate(report).violations())
-        .satisfiesExactly(
-            violation -> assertThat(violation).startsWith("java-plain: reordered "),
-            // Each of two swapped requests gets the other's response.
-            violation -> assertThat(violation).startsWith("java-plain: misplaced "));
+        .singleElement()
+        .asString()
+        .startsWith("java-plain: reordered ");
   }
 
   @Test

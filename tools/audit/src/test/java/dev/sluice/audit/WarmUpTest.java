@@ -59,7 +59,7 @@ class WarmUpTest {
       sequence += 2L * recordsPerSecond;
       producerTopic.produced().recordSent(sequence);
       if (recordsPerSecond <= maxRate.getAsInt()) {
-        producerTopic.recordAcknowledged(sequence, -1);
+        producerTopic.recordAcknowledged(sequence);
       }
     }
 
@@ -184,7 +184,7 @@ class WarmUpTest {
           if (events.getLast().equals("one at 200")) {
             ledger.produced().recordSent(10_000);
           } else if (events.contains("one at 200")) {
-            ledger.recordAcknowledged(10_000, -1);
+            ledger.recordAcknowledged(10_000);
           }
           return 100;
         };

@@ -13,11 +13,6 @@ public enum AuditMetric {
   REORDERED("reordered", "reord"),
   /** Received with a different payload than was sent. */
   CORRUPTED("corrupted", "corr"),
-  /**
-   * Acknowledged or delivered with an offset at which the log does not have the record. The count
-   * is a lower bound, and is attributed to the event phase.
-   */
-  MISPLACED("misplaced", "misp"),
   /** Exceptions thrown to the application or passed to a callback. */
   EXCEPTIONS("exceptions", "exc"),
   /** In-flight requests cancelled by a disconnect. */
@@ -42,7 +37,7 @@ public enum AuditMetric {
    */
   public boolean isDataMetric() {
     return switch (this) {
-      case SENT, ACKNOWLEDGED, CONSUMED, LOST, DUPLICATED, REORDERED, CORRUPTED, MISPLACED -> true;
+      case SENT, ACKNOWLEDGED, CONSUMED, LOST, DUPLICATED, REORDERED, CORRUPTED -> true;
       default -> false;
     };
   }

@@ -18,25 +18,15 @@ import java.util.Optional;
 public record AuditThresholds(
     Map<AuditMetric, Long> maxCounts, Optional<ClientPauseLimit> pause, int maxSkipped) {
 
-  /**
-   * Allows no lost, duplicated, reordered, corrupted or misplaced records and no application
-   * exceptions.
-   */
+  /** Allows no lost, duplicated, reordered or corrupted records and no application exceptions. */
   public static final AuditThresholds DEFAULT =
       new AuditThresholds(
           Map.of(
-              AuditMetric.LOST,
-              0L,
-              AuditMetric.DUPLICATED,
-              0L,
-              AuditMetric.REORDERED,
-              0L,
-              AuditMetric.CORRUPTED,
-              0L,
-              AuditMetric.MISPLACED,
-              0L,
-              AuditMetric.EXCEPTIONS,
-              0L),
+              AuditMetric.LOST, 0L,
+              AuditMetric.DUPLICATED, 0L,
+              AuditMetric.REORDERED, 0L,
+              AuditMetric.CORRUPTED, 0L,
+              AuditMetric.EXCEPTIONS, 0L),
           Optional.empty(),
           Integer.MAX_VALUE);
 

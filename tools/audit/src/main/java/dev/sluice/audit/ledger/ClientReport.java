@@ -48,9 +48,6 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
           AuditMetric.LOST,
           produced.acknowledged().countMissingFrom(verified.sequences(), from, to));
       addFaultCounts(counts, verified, phase, true);
-      counts.put(
-          AuditMetric.MISPLACED,
-          countMisplaced(produced.acknowledged(), produced.offsets(), verified, phase));
       phases.put(phase, phaseStats(counts, incidents, phase));
     }
     return new ClientReport(produced.producer(), Role.PRODUCER, phases);
@@ -73,11 +70,6 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
       counts.put(
           AuditMetric.LOST, verified.sequences().countMissingFrom(consumed.sequences(), from, to));
       addFaultCounts(counts, consumed, phase, consumption.ordered());
-      if (consumption.role() != Role.COPIER) {
-        counts.put(
-            AuditMetric.MISPLACED,
-            countMisplaced(consumed.sequences(), consumed.offsets(), verified, phase));
-      }
       phases.put(phase, phaseStats(counts, incidents, phase));
     }
     return new ClientReport(client, consumption.role(), phases);
@@ -110,19 +102,6 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
   public Duration longestPause(AuditPhase phase) {
     PhaseStats stats = phases.get(phase);
     return stats == null ? Duration.ZERO : stats.longestPause();
-  }
-
-  /** A record that the log lacks altogether is lost, not misplaced. */
-  private static long countMisplaced(
-      SequenceSet sequences,
-      OffsetFingerprints offsets,
-      ConsumedSequences verified,
-      AuditPhase phase) {
-    if (phase != AuditPhase.EVENT) {
-      return 0;
-    }
-    long absent = sequences.countMissingFrom(verified.sequences(), 0, SequenceSet.MAX_RECORDS);
-    return Math.max(0, offsets.countMissingFrom(verified.offsets()) - absent);
   }
 
   private static void addFaultCounts(

@@ -9,7 +9,6 @@ public final class ConsumedSequences {
 
   private final ProducedSequences produced;
   private final SequenceSet sequences = new SequenceSet();
-  private final OffsetFingerprints offsets = new OffsetFingerprints();
 
   private final Map<Integer, Long> highestByPartition = new HashMap<>();
 
@@ -31,7 +30,7 @@ public final class ConsumedSequences {
    *
    * @return the record's sequence number, or empty for a duplicate or a corrupted record
    */
-  public synchronized OptionalLong recordConsumed(int partition, long offset, byte[] value) {
+  public synchronized OptionalLong recordConsumed(int partition, byte[] value) {
     var sequence =
         RecordPayload.parse(value)
             .filter(payload -> payload.producer().equals(produced.producer()))
@@ -41,7 +40,6 @@ public final class ConsumedSequences {
       recordCorrupted();
       return OptionalLong.empty();
     }
-    offsets.add(sequence.get(), offset);
     return recordConsumed(partition, sequence.get())
         ? OptionalLong.of(sequence.get())
         : OptionalLong.empty();
@@ -85,10 +83,6 @@ public final class ConsumedSequences {
   public long countMissing(ConsumedSequences verified) {
     SequenceSet expected = verified.sequences();
     return expected.countMissingFrom(sequences(), 0, SequenceSet.MAX_RECORDS);
-  }
-
-  OffsetFingerprints offsets() {
-    return offsets;
   }
 
   synchronized SequenceSet sequences() {

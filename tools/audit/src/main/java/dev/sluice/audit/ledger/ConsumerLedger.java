@@ -19,11 +19,11 @@ public record ConsumerLedger(
     return new ConsumerLedger(client, source, consumption, new ClientIncidents());
   }
 
-  public void recordConsumed(int partition, long offset, byte[] value) {
+  public void recordConsumed(int partition, byte[] value) {
     long nowNanos = System.nanoTime();
     consumption
         .consumed()
-        .recordConsumed(partition, offset, value)
+        .recordConsumed(partition, value)
         .ifPresent(
             sequence -> incidents.recordLatency(source.produced().ageNanos(sequence, nowNanos)));
     incidents.recordProgress(nowNanos);

@@ -14,7 +14,6 @@ public final class ProducedSequences {
   private final Map<AuditPhase, Long> phaseStarts = new EnumMap<>(Map.of(AuditPhase.WARM_UP, 0L));
 
   private final SequenceSet acknowledged = new SequenceSet();
-  private final OffsetFingerprints offsets = new OffsetFingerprints();
   private final long[] sendNanos = new long[TIMED_RECORDS];
   private final String producer;
   private long nextSequence;
@@ -102,10 +101,6 @@ public final class ProducedSequences {
   /** Returns the number of acknowledged records missing from the verified topic contents. */
   public long countLost(ConsumedSequences verified) {
     return acknowledged().countMissingFrom(verified.sequences(), 0, SequenceSet.MAX_RECORDS);
-  }
-
-  OffsetFingerprints offsets() {
-    return offsets;
   }
 
   synchronized SequenceSet acknowledged() {

@@ -22,9 +22,7 @@ public record ProducerLedger(
     return produced.producer();
   }
 
-  /** Records an acknowledgement with the offset that it gave the record, or -1 for none. */
-  public void recordAcknowledged(long sequence, long offset) {
-    produced.offsets().add(sequence, offset);
+  public void recordAcknowledged(long sequence) {
     produced.recordAcknowledged(sequence);
     long nowNanos = System.nanoTime();
     incidents.recordProgress(nowNanos);

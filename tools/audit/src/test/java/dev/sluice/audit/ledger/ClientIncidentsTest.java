@@ -41,19 +41,19 @@ class ClientIncidentsTest {
     long sentNanos = System.nanoTime();
     for (int sequence = 1; sequence < 1_000; sequence++) {
       producer.produced().recordSent(sequence);
-      producer.recordAcknowledged(sequence, sequence);
+      producer.recordAcknowledged(sequence);
     }
     var waited = Duration.ofNanos(System.nanoTime() - sentNanos);
     var value = new RecordPayload("producer", 0).value(100);
 
-    producer.recordAcknowledged(0, 0);
-    consumer.recordConsumed(0, 0, value);
+    producer.recordAcknowledged(0);
+    consumer.recordConsumed(0, value);
 
     assertThat(producer.incidents().takeIntervalStats().maxLatency())
         .isGreaterThanOrEqualTo(waited);
     assertThat(consumer.incidents().takeIntervalStats().maxLatency())
         .isGreaterThanOrEqualTo(waited);
-    consumer.recordConsumed(0, 0, value);
+    consumer.recordConsumed(0, value);
     assertThat(consumer.incidents().takeIntervalStats().maxLatency()).as("of a duplicate").isZero();
   }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.audit.ledger.ClientReport.Consumption;
 import dev.sluice.audit.ledger.ClientReport.Role;
-import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -81,8 +80,8 @@ class ClientReportTest {
     acknowledge(0, 2);
     byte[] corrupted = new RecordPayload("p", 0).value(50);
     corrupted[30] = '!';
-    verified.recordConsumed(0, 0, corrupted);
-    verified.recordConsumed(0, 1, new RecordPayload("q", 1).value(50));
+    verified.recordConsumed(0, corrupted);
+    verified.recordConsumed(0, new RecordPayload("q", 1).value(50));
 
     assertThat(producerReport().total(AuditMetric.CORRUPTED)).isEqualTo(2);
     assertThat(producerReport().total(AuditMetric.LOST)).isEqualTo(2);
@@ -102,42 +101,6 @@ class ClientReportTest {
     assertThat(consumer.total(AuditMetric.DUPLICATED)).isEqualTo(1);
     assertThat(producerReport().total(AuditMetric.LOST)).isEqualTo(1);
     assertThat(consumed.countMissing(verified)).isEqualTo(2);
-  }
-
-  @Test
-  void shouldCountRecordsAcknowledgedAtOtherOffsetAsMisplaced() {
-    acknowledge(0, 100);
-    LongStream.range(0, 100).forEach(i -> produced.offsets().add(i, i < 30 ? i + 1 : i));
-    consume(verified, 0, 95);
-
-    assertThat(producerReport().total(AuditMetric.MISPLACED)).isEqualTo(30);
-    assertThat(producerReport().total(AuditMetric.LOST)).isEqualTo(5);
-  }
-
-  @Test
-  void shouldCountReplayAtOtherOffsetAsMisplaced() {
-    acknowledge(0, 10);
-    consume(verified, 0, 10);
-    var consumed = new ConsumedSequences(produced);
-    consume(consumed, 0, 10);
-    consumeAt(consumed, 8, 8);
-    consumeAt(consumed, 9, 1_009);
-
-    assertThat(consumerReport(consumed, true).total(AuditMetric.MISPLACED)).isEqualTo(1);
-  }
-
-  @Test
-  void shouldAcceptEitherOffsetOfDuplicatedRecord() {
-    acknowledge(0, 1);
-    produced.offsets().add(0, 8);
-    var consumed = new ConsumedSequences(produced);
-    for (var ledger : List.of(verified, consumed)) {
-      consumeAt(ledger, 0, 7);
-      consumeAt(ledger, 0, 8);
-    }
-
-    assertThat(producerReport().total(AuditMetric.MISPLACED)).isZero();
-    assertThat(consumerReport(consumed, true).total(AuditMetric.MISPLACED)).isZero();
   }
 
   @Test
@@ -191,17 +154,13 @@ class ClientReportTest {
         .hasMessageContaining("100000000");
   }
 
-  private static void consumeAt(ConsumedSequences ledger, long sequence, long offset) {
-    ledger.recordConsumed(0, offset, new RecordPayload("p", sequence).value(60));
-  }
-
   private void acknowledge(long from, long to) {
     LongStream.range(from, to).peek(produced::recordSent).forEach(produced::recordAcknowledged);
   }
 
   private static void consume(ConsumedSequences ledger, long from, long to) {
     LongStream.range(from, to)
-        .forEach(i -> ledger.recordConsumed((int) (i % 3), i, new RecordPayload("p", i).value(60)));
+        .forEach(i -> ledger.recordConsumed((int) (i % 3), new RecordPayload("p", i).value(60)));
   }
 
   private ClientReport producerReport() {

@@ -40,14 +40,6 @@ final class AuditThresholdOptions {
   private long maxCorrupted;
 
   @Option(
-      names = "--max-misplaced",
-      paramLabel = "N",
-      defaultValue = ZERO,
-      description =
-          "Maximum records per client that are at another offset in the log (default: 0).")
-  private long maxMisplaced;
-
-  @Option(
       names = "--max-exceptions",
       paramLabel = "N",
       defaultValue = ZERO,
@@ -110,7 +102,6 @@ final class AuditThresholdOptions {
             .withMaxCount(AuditMetric.DUPLICATED, maxDuplicated)
             .withMaxCount(AuditMetric.REORDERED, maxReordered)
             .withMaxCount(AuditMetric.CORRUPTED, maxCorrupted)
-            .withMaxCount(AuditMetric.MISPLACED, maxMisplaced)
             .withMaxCount(AuditMetric.EXCEPTIONS, maxExceptions);
     thresholds = withIfSet(thresholds, AuditMetric.CANCELLED, maxCancelled);
     thresholds = withIfSet(thresholds, AuditMetric.WARNINGS, maxWarnings);

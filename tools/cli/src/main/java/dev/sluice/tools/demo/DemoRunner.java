@@ -24,7 +24,6 @@ final class DemoRunner {
       List.of(
           "",
           "LOST, DUP, REORD, CORR: lost, duplicated, reordered and corrupted records.",
-          "MISP: records that a client saw at another offset than the log has.",
           "EXC: exceptions seen by the application. CANC: canceled in-flight requests.",
           "WARN, ERR: client log lines. DISC: disconnects. REBOOT: rebootstraps. REBAL: rebalances.",
           "PAUSE: longest time without a record, with the baseline in parentheses.");

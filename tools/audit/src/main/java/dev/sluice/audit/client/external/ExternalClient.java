@@ -148,10 +148,9 @@ public final class ExternalClient implements AuditedClient {
           producerTopic.produced().recordSent(sent.sequence());
       case ExternalClientEvent.Acknowledged acknowledged
           when ledger instanceof ProducerLedger producerTopic ->
-          producerTopic.recordAcknowledged(acknowledged.sequence(), acknowledged.offset());
+          producerTopic.recordAcknowledged(acknowledged.sequence());
       case ExternalClientEvent.Consumed consumed when ledger instanceof ConsumerLedger consumer ->
-          consumer.recordConsumed(
-              consumed.partition(), consumed.offset(), consumed.value().getBytes(UTF_8));
+          consumer.recordConsumed(consumed.partition(), consumed.value().getBytes(UTF_8));
       case ExternalClientEvent.Failed failed ->
           incidents().record(AuditMetric.EXCEPTIONS, failed.text());
       case ExternalClientEvent.Logged logged -> handleLog(logged);

@@ -11,11 +11,11 @@ sealed interface ExternalClientEvent {
   /** A record was passed to the producer. */
   record Sent(long sequence) implements ExternalClientEvent {}
 
-  /** A record was acknowledged. The offset is -1 if the client does not know it. */
-  record Acknowledged(long sequence, long offset) implements ExternalClientEvent {}
+  /** A record was acknowledged. */
+  record Acknowledged(long sequence) implements ExternalClientEvent {}
 
   /** A record was consumed. */
-  record Consumed(int partition, long offset, String value) implements ExternalClientEvent {}
+  record Consumed(int partition, String value) implements ExternalClientEvent {}
 
   /** An error reached the application. */
   record Failed(String text) implements ExternalClientEvent {}

@@ -87,14 +87,10 @@ public final class ExternalClientProtocol {
     return switch (event) {
       case "started" -> new ExternalClientEvent.Started();
       case "sent" -> new ExternalClientEvent.Sent(requireLong(node, "seq"));
-      case "acked" ->
-          new ExternalClientEvent.Acknowledged(
-              requireLong(node, "seq"), requireLong(node, "offset"));
+      case "acked" -> new ExternalClientEvent.Acknowledged(requireLong(node, "seq"));
       case "consumed" ->
           new ExternalClientEvent.Consumed(
-              Math.toIntExact(requireLong(node, "partition")),
-              requireLong(node, "offset"),
-              node.path("value").asText());
+              Math.toIntExact(requireLong(node, "partition")), node.path("value").asText());
       case "exception" -> new ExternalClientEvent.Failed(node.path("text").asText());
       case "log" ->
           new ExternalClientEvent.Logged(

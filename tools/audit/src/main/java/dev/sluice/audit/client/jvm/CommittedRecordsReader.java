@@ -94,9 +94,7 @@ public final class CommittedRecordsReader {
     for (var record : consumer.poll(POLL_TIMEOUT)) {
       ProducerLedger producerTopic = producerTopics.get(record.topic());
       if (producerTopic != null) {
-        producerTopic
-            .verified()
-            .recordConsumed(record.partition(), record.offset(), record.value());
+        producerTopic.verified().recordConsumed(record.partition(), record.value());
       }
     }
   }

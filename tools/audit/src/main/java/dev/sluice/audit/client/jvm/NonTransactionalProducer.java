@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
@@ -73,16 +72,15 @@ final class NonTransactionalProducer implements AuditedClient {
             producerTopic.topic(), payload.key(), payload.value(load.valueBytes()));
     producerTopic.produced().recordSent(sequence);
     try {
-      Future<?> _ =
-          producer.send(record, (metadata, failure) -> onCompletion(sequence, metadata, failure));
+      Future<?> _ = producer.send(record, (_, failure) -> onCompletion(sequence, failure));
     } catch (KafkaException e) {
       producerTopic.incidents().recordException(e);
     }
   }
 
-  private void onCompletion(long sequence, RecordMetadata metadata, @Nullable Exception failure) {
+  private void onCompletion(long sequence, @Nullable Exception failure) {
     if (failure == null) {
-      producerTopic.recordAcknowledged(sequence, metadata.offset());
+      producerTopic.recordAcknowledged(sequence);
     } else {
       producerTopic.incidents().recordException(failure);
     }

@@ -49,10 +49,7 @@ final class PollingConsumer implements AuditedClient {
   /** Records exceptions and keeps polling, as a robust application would. */
   private void poll() {
     try {
-      poller
-          .poll()
-          .forEach(
-              record -> ledger.recordConsumed(record.partition(), record.offset(), record.value()));
+      poller.poll().forEach(record -> ledger.recordConsumed(record.partition(), record.value()));
     } catch (KafkaException | IllegalStateException e) {
       ledger.incidents().recordException(e);
     }

@@ -93,7 +93,7 @@ final class TransactionalProducer implements AuditedClient {
       return;
     }
     for (long sequence = firstSequence; sequence < nextSequence; sequence++) {
-      producerTopic.recordAcknowledged(sequence, -1);
+      producerTopic.recordAcknowledged(sequence);
     }
   }
 

@@ -17,8 +17,8 @@ class ExternalClientProtocolTest {
   void shouldParseEvents() {
     assertThat(ExternalClientProtocol.parseEvent("{\"event\":\"sent\",\"seq\":7}"))
         .isEqualTo(new ExternalClientEvent.Sent(7));
-    assertThat(ExternalClientProtocol.parseEvent("{\"event\":\"acked\",\"seq\":8,\"offset\":80}"))
-        .isEqualTo(new ExternalClientEvent.Acknowledged(8, 80));
+    assertThat(ExternalClientProtocol.parseEvent("{\"event\":\"acked\",\"seq\":8}"))
+        .isEqualTo(new ExternalClientEvent.Acknowledged(8));
     assertThat(
             ExternalClientProtocol.parseEvent(
                 "{\"event\":\"log\",\"level\":\"WARN\",\"text\":\"slow\"}"))
@@ -31,8 +31,8 @@ class ExternalClientProtocolTest {
   void shouldParseConsumedRecord() {
     assertThat(
             ExternalClientProtocol.parseEvent(
-                "{\"event\":\"consumed\",\"partition\":2,\"offset\":9,\"value\":\"kafkajs 1 bb\"}"))
-        .isEqualTo(new ExternalClientEvent.Consumed(2, 9, "kafkajs 1 bb"));
+                "{\"event\":\"consumed\",\"partition\":2,\"value\":\"kafkajs 1 bb\"}"))
+        .isEqualTo(new ExternalClientEvent.Consumed(2, "kafkajs 1 bb"));
   }
 
   @ParameterizedTest

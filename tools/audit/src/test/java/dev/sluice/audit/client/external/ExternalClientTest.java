@@ -37,7 +37,7 @@ class ExternalClientTest {
         """
         read command
         echo '{"event":"sent","seq":0}'
-        echo '{"event":"acked","seq":0,"offset":5}'
+        echo '{"event":"acked","seq":0}'
         echo '{"event":"log","level":"WARN","text":"slow"}'
         read stop
         echo '{"event":"done"}'
