@@ -13,7 +13,6 @@ import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollStore;
 import dev.sluice.roller.cluster.ClusterObserver;
-import dev.sluice.roller.cluster.ColdStart;
 import dev.sluice.roller.cluster.DesiredConfigSource;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.cluster.client.AdminClients;
@@ -36,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.IntPredicate;
 import javax.management.remote.JMXServiceURL;
 import org.jspecify.annotations.Nullable;
 
@@ -81,12 +79,8 @@ final class RollComponentsFactory implements RollEnvironment.Components {
   }
 
   @Override
-  public ColdStart planColdStart(IntPredicate selected) throws IOException, InterruptedException {
-    if (config.platform() instanceof PlatformConfig.None) {
-      throw new IOException("No platform is configured.");
-    }
-    var nodes = kubernetes.isPresent() ? kubernetes.get().listNodes() : nodeResolver.offline();
-    return new ColdStart(createPlatform(), nodes, selected, config.observationTimeout());
+  public List<RollNode> listKnownNodes() throws IOException, InterruptedException {
+    return kubernetes.isPresent() ? kubernetes.get().listNodes() : nodeResolver.offline();
   }
 
   private ClusterObserver.Context createContext(AdminClients adminClients)
@@ -146,7 +140,8 @@ final class RollComponentsFactory implements RollEnvironment.Components {
         String.valueOf(ambiguous ? file : file.getFileName()), new ClientSettingsLoader(client));
   }
 
-  private Platform createPlatform() {
+  @Override
+  public Platform createPlatform() {
     return switch (config.platform()) {
       case PlatformConfig.Command(var commands) ->
           new CommandPlatform(commands, config.variables(), stateDir());

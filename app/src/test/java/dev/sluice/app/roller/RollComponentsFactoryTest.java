@@ -34,7 +34,7 @@ class RollComponentsFactoryTest {
   void shouldRejectUndefinedPlaceholderInAnyCommand(String command) {
     var factory = factory(load(command, ""));
 
-    assertThatThrownBy(() -> factory.planColdStart(_ -> true))
+    assertThatThrownBy(factory::listKnownNodes)
         .hasMessageContainingAll("node 1", "variables.print", "\\{print}");
   }
 
@@ -44,7 +44,7 @@ class RollComponentsFactoryTest {
 
     assertThat(new RollNodeResolver(new ConfiguredRollEnvironment(config).config(), "c").offline())
         .extracting(RollNode::id)
-        .containsExactly(1);
+        .containsExactly(1, 2, 3);
   }
 
   @Test

@@ -142,7 +142,7 @@ class QuorumParityTest {
   void shouldStartStoppedVotersTogetherWhenQuorumIsLost() {
     MockCluster cluster = quorum(3).allOutdated().notRunning("bad option", 2, 3).noLeader();
     RollDecision decision =
-        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.controllersIntact());
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.metadataLogExempt());
     assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(2, 3);
   }
 
@@ -151,7 +151,7 @@ class QuorumParityTest {
     MockCluster cluster =
         quorum(5).allOutdated().notRunning("bad option", 2, 3, 4, 5).activeController(1);
     RollDecision decision =
-        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.controllersIntact());
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.metadataLogExempt());
     assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(2, 3, 4, 5);
   }
 
@@ -170,7 +170,7 @@ class QuorumParityTest {
     MockCluster cluster =
         quorum(5).allOutdated().notRunning("killed", 3, 4, 5).quorumUnavailable(true);
     RollDecision decision =
-        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.controllersIntact());
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.metadataLogExempt());
     assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(3, 4, 5);
   }
 }

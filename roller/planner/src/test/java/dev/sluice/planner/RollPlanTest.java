@@ -72,7 +72,7 @@ class RollPlanTest {
     MockCluster cluster = cluster().notRunning("bad option", 0, 1, 2).quorumUnavailable(true);
 
     RollPlan plan =
-        Planner.plan(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.controllersIntact());
+        Planner.plan(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.metadataLogExempt());
 
     assertThat(((RollDecision.Execute) plan.nextDecision()).targets()).containsOnlyKeys(0, 1, 2);
     assertThat(batches(plan).getFirst()).containsExactly(0, 1, 2);

@@ -81,7 +81,7 @@ class RollerProposalParityTest {
     RollTestDriver roll =
         RollTestDriver.run(
             cluster.notRunning("bad option", 0, 2, 4),
-            TestPolicies.controllersIntact(),
+            TestPolicies.metadataLogExempt(),
             RollHistory.EMPTY,
             (liveCluster, decision) -> {
               if (decision instanceof RollDecision.Execute) {
@@ -601,13 +601,13 @@ class RollerProposalParityTest {
     MockCluster cluster =
         MockCluster.create().controllers(0, 1, 2).notReady(0, 1, 2).quorumUnavailable(true);
     RollDecision decision =
-        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.controllersIntact());
+        Planner.decide(cluster.snapshot(), RollHistory.EMPTY, TestPolicies.metadataLogExempt());
     assertThat(((RollDecision.Execute) decision).targets()).containsOnlyKeys(0);
     assertThat(
             Planner.decide(
                 cluster.agentUnavailable(2).snapshot(),
                 RollHistory.EMPTY,
-                TestPolicies.controllersIntact()))
+                TestPolicies.metadataLogExempt()))
         .isInstanceOf(RollDecision.Wait.class);
   }
 

@@ -199,7 +199,7 @@ class StorageCheckTest {
   }
 
   @Test
-  void shouldStartMajorityOfControllersOnlyIfTheirLogsAreConfirmed() {
+  void shouldStartMajorityOfControllersOnlyWithExemption() {
     var down =
         MockCluster.create()
             .controllers(1, 2, 3)
@@ -210,8 +210,8 @@ class StorageCheckTest {
     var roll = RollTestDriver.run(down);
 
     assertThat(roll.actions).isEmpty();
-    assertThat(roll.lastMessage()).contains("--controllers-intact");
-    assertThat(RollTestDriver.begin(down, TestPolicies.controllersIntact()).batches)
+    assertThat(roll.lastMessage()).contains("Start them yourself", "empty logs");
+    assertThat(RollTestDriver.begin(down, TestPolicies.metadataLogExempt()).batches)
         .containsExactly(List.of(1, 2));
   }
 

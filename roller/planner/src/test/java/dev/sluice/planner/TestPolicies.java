@@ -44,8 +44,8 @@ final class TestPolicies {
         policy.verify());
   }
 
-  /** Returns the policy of an operator who has confirmed that no controller has lost its log. */
-  static RollPolicy controllersIntact() {
+  /** Returns a policy that lets a roll start a majority of the controllers. */
+  static RollPolicy metadataLogExempt() {
     return RollPolicy.DEFAULT.withExemptions(
         IntStream.range(0, 10)
             .mapToObj(id -> new Exemption(id, SafetyRule.METADATA_LOG))

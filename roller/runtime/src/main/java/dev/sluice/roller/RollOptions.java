@@ -12,8 +12,6 @@ import java.util.Set;
  * @param maxParallel overrides the configured value
  * @param until the time after which no batch starts
  * @param noLock whether to roll without the lock in Kafka
- * @param controllersIntact whether the operator has confirmed that no controller, running or
- *     stopped, has lost its metadata log
  */
 public record RollOptions(
     Optional<String> reason,
@@ -22,7 +20,6 @@ public record RollOptions(
     Optional<Instant> until,
     Resume resume,
     boolean noLock,
-    boolean controllersIntact,
     Resolution resolution) {
   /** What to do if an unfinished roll has the same reason and nodes. */
   public enum Resume {
@@ -33,7 +30,7 @@ public record RollOptions(
     NEVER
   }
 
-  /** Creates options that ask for a retry, and confirm and waive nothing. */
+  /** Creates options that ask for a retry and waive nothing. */
   public RollOptions(
       Optional<String> reason,
       Set<Integer> nodeIds,
@@ -41,7 +38,7 @@ public record RollOptions(
       Optional<Instant> until,
       Resume resume,
       boolean noLock) {
-    this(reason, nodeIds, maxParallel, until, resume, noLock, false, Resolution.RETRY);
+    this(reason, nodeIds, maxParallel, until, resume, noLock, Resolution.RETRY);
   }
 
   public static RollOptions of(Optional<String> reason, Set<Integer> nodeIds) {
@@ -50,22 +47,15 @@ public record RollOptions(
   }
 
   public RollOptions withNoLock(boolean withoutLock) {
-    return new RollOptions(
-        reason, nodeIds, maxParallel, until, resume, withoutLock, controllersIntact, resolution);
+    return new RollOptions(reason, nodeIds, maxParallel, until, resume, withoutLock, resolution);
   }
 
   public RollOptions withResume(Resume newResume) {
-    return new RollOptions(
-        reason, nodeIds, maxParallel, until, newResume, noLock, controllersIntact, resolution);
-  }
-
-  public RollOptions withControllersIntact(boolean intact) {
-    return new RollOptions(reason, nodeIds, maxParallel, until, resume, noLock, intact, resolution);
+    return new RollOptions(reason, nodeIds, maxParallel, until, newResume, noLock, resolution);
   }
 
   public RollOptions withResolution(Resolution answer) {
-    return new RollOptions(
-        reason, nodeIds, maxParallel, until, resume, noLock, controllersIntact, answer);
+    return new RollOptions(reason, nodeIds, maxParallel, until, resume, noLock, answer);
   }
 
   public boolean noResume() {

@@ -18,6 +18,7 @@ import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandTemplate;
 import dev.sluice.roller.platform.StepCommand;
+import dev.sluice.roller.session.RollSession;
 import dev.sluice.roller.status.RollStatusTracker;
 import java.io.IOException;
 import java.time.Duration;
@@ -98,8 +99,10 @@ final class RollExecCommand implements Callable<Integer> {
     }
     var options = toOptions(Optional.empty());
     try (var session =
-        ConfiguredRollEnvironment.openSession(
-            config.withRestartCommand(new StepCommand(new CommandTemplate(command), timeout)))) {
+        RollSession.openForRoll(
+            new ConfiguredRollEnvironment(
+                config.withRestartCommand(
+                    new StepCommand(new CommandTemplate(command), timeout))))) {
       session.runner().verifyPlatform(options);
       return runWhenLocked(
           session.runner(),

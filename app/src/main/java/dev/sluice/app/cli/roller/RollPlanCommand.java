@@ -12,10 +12,8 @@ import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
-import dev.sluice.roller.session.ClusterStarter;
+import dev.sluice.roller.session.RollSession;
 import java.io.IOException;
-import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -63,32 +61,9 @@ final class RollPlanCommand implements Callable<Integer> {
   /** Prints the plan and returns the exit status. */
   static int plan(RollConfig config, RollOptions options, OutputOption output, Terminal terminal)
       throws IOException, InterruptedException {
-    var starter =
-        new ClusterStarter(
-            new ConfiguredRollEnvironment(config),
-            options,
-            (output.format() == OutputOption.Format.table ? terminal.out() : terminal.err())
-                ::println,
-            batches -> printColdStart(batches, output, terminal));
-    try (var session = starter.openReadOnly().orElse(null)) {
-      return session == null
-          ? ExitStatus.HALTED_FOR_SAFETY
-          : printPlan(session.runner(), options, output, terminal);
+    try (var session = RollSession.openForRoll(new ConfiguredRollEnvironment(config))) {
+      return printPlan(session.runner(), options, output, terminal);
     }
-  }
-
-  private static void printColdStart(
-      List<List<Integer>> batches, OutputOption output, Terminal terminal) {
-    var message =
-        RollTable.formatColdStart(batches)
-            + ". The rest of the roll can be planned only after they have started.";
-    terminal
-        .out()
-        .println(
-            output.format() == OutputOption.Format.table
-                ? message
-                : output.serialize(
-                    Json.toTree(RollPlanJson.ofColdStart(batches, message, Instant.now()))));
   }
 
   /** Uses standard error if standard output is machine-readable. */

@@ -18,12 +18,11 @@ import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.cluster.RollRunner;
-import dev.sluice.roller.session.ClusterStarter;
+import dev.sluice.roller.session.RollSession;
 import dev.sluice.roller.status.RollStatusTracker;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.LocalTime;
@@ -79,12 +78,6 @@ final class RollRunCommand implements Callable<Integer> {
   private boolean yes;
 
   @Option(
-      names = "--controllers-intact",
-      description =
-          "Confirm that no controller has lost its metadata log. Required to start the controllers of a cluster that is down.")
-  private boolean controllersIntact;
-
-  @Option(
       names = "--until",
       paramLabel = "HH:MM",
       description =
@@ -112,13 +105,11 @@ final class RollRunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var options =
-        execution
-            .toOptions(
-                requestOptions.reason(),
-                requestOptions.nodeIds(),
-                requestOptions.maxParallel(),
-                Optional.ofNullable(until).map(this::nextOccurrence))
-            .withControllersIntact(controllersIntact);
+        execution.toOptions(
+            requestOptions.reason(),
+            requestOptions.nodeIds(),
+            requestOptions.maxParallel(),
+            Optional.ofNullable(until).map(this::nextOccurrence));
     var config = requestOptions.loadConfig(terminal);
     if (config.platform() instanceof RollConfig.PlatformConfig.None) {
       throw new ParameterException(
@@ -132,20 +123,12 @@ final class RollRunCommand implements Callable<Integer> {
     if (dryRun) {
       return RollPlanCommand.plan(config, options, execution.output(), terminal);
     }
-    var starter =
-        new ClusterStarter(
-            new ConfiguredRollEnvironment(config),
-            options,
-            terminal.err()::println,
-            this::confirmStart);
-    try (var session = starter.open()) {
-      return run(session.runner(), starter);
+    try (var session = RollSession.openForRoll(new ConfiguredRollEnvironment(config))) {
+      return run(session.runner(), options);
     }
   }
 
-  private int run(RollRunner runner, ClusterStarter starter)
-      throws IOException, InterruptedException {
-    var options = starter.options();
+  private int run(RollRunner runner, RollOptions options) throws IOException, InterruptedException {
     terminal
         .err()
         .println(
@@ -156,15 +139,12 @@ final class RollRunCommand implements Callable<Integer> {
                 + options.reason().map(" (%s)"::formatted).orElse(""));
     runner.verifyPlatform(options);
     var earlier = runner.unfinishedRoll();
-    if (starter.hasRecordedRequest()) {
-      earlier = Optional.empty();
-    }
     var resumed = earlier.filter(roll -> options.resumes(roll.request()));
     if (options.noResume()) {
       earlier.flatMap(RollNotices::abandoning).ifPresent(terminal.err()::println);
     }
     if (!yes && ConfirmationPrompt.isAvailable()) {
-      confirm(runner, options, starter.hasStartedNodes());
+      confirm(runner, options);
     }
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -185,7 +165,6 @@ final class RollRunCommand implements Callable<Integer> {
               (_, _, loop) -> onRollStarted(resumed, loop));
       boolean unchanged =
           outcome instanceof RollOutcome.Finished
-              && !starter.hasStartedNodes()
               && tracker.status().stream()
                   .allMatch(current -> current.report().batches().isEmpty());
       var notice = resumed.map(RollNotices::reportScope);
@@ -197,29 +176,13 @@ final class RollRunCommand implements Callable<Integer> {
       if (status == ExitStatus.SUCCESS) {
         RollPlanCommand.printMetadataVersionNotice(runner, execution.output(), terminal);
       }
-      Optional<String> omission =
-          outcome instanceof RollOutcome.Finished ? starter.findOmission() : Optional.empty();
-      omission.ifPresent(terminal.err()::println);
-      return omission.isPresent() ? ExitStatus.HALTED_FOR_SAFETY : status;
+      return status;
     } finally {
       server.ifPresent(RollStatusServer::close);
     }
   }
 
-  private void confirmStart(List<List<Integer>> batches) {
-    terminal.err().println(RollTable.formatColdStart(batches));
-    try {
-      if (!yes
-          && ConfirmationPrompt.isAvailable()
-          && !ConfirmationPrompt.ask("Start these nodes?", System.in, terminal.err())) {
-        throw new CommandFailedException("The start was not confirmed. Nothing was changed.");
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private void confirm(RollRunner runner, RollOptions options, boolean nodesStarted)
+  private void confirm(RollRunner runner, RollOptions options)
       throws IOException, InterruptedException {
     var refusal = runner.unfinishedRoll().flatMap(roll -> runner.findRefusal(roll, options));
     if (refusal.isPresent()) {
@@ -227,8 +190,7 @@ final class RollRunCommand implements Callable<Integer> {
     }
     RollTable.format(runner.plan(options), runner.nodes()).forEach(terminal.err()::println);
     if (!ConfirmationPrompt.ask("Start the roll?", System.in, terminal.err())) {
-      throw new CommandFailedException(
-          "The roll was not confirmed." + (nodesStarted ? "" : " Nothing was changed."));
+      throw new CommandFailedException("The roll was not confirmed. Nothing was changed.");
     }
   }
 

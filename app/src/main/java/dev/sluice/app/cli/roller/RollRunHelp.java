@@ -37,7 +37,6 @@ final class RollRunHelp {
               "--forbid-outages",
               "--allow-destructive-config",
               "--overwrite-dynamic-config",
-              "--controllers-intact",
               "--no-lock"),
           Group.of("Resuming", "--resume", "--no-resume", "--waive", "--state-dir"),
           Group.of(

@@ -92,11 +92,6 @@ public final class RollTable {
     return action.split(": | \\(", 2)[0];
   }
 
-  static String formatColdStart(List<List<Integer>> batches) {
-    return "No broker responds. Stopped nodes to start: "
-        + batches.stream().map(List::toString).collect(Collectors.joining(", then "));
-  }
-
   static String formatUnfinished(RollRequest request, RollOptions options) {
     return truncateTimestamps(
         "The roll of %s requested at %s (%s) is unfinished. %s"

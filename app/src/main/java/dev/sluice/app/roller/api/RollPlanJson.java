@@ -5,13 +5,10 @@ import dev.sluice.app.http.Json;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.RollPlan;
-import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,24 +94,5 @@ public record RollPlanJson(
             .toList(),
         UnverifiedChecks.describe(decision.nodes()),
         unfinishedRoll.orElse(null));
-  }
-
-  /** Returns the plan for a cluster that is down, which has no node states. */
-  public static RollPlanJson ofColdStart(List<List<Integer>> batches, String message, Instant at) {
-    var steps = new ArrayList<Step>();
-    for (var batch : batches) {
-      var targets = new LinkedHashMap<Integer, String>();
-      batch.forEach(nodeId -> targets.put(nodeId, "start"));
-      steps.add(new Step(Json.label(RollStage.NOT_RUNNING), targets, List.of(), List.of()));
-    }
-    return new RollPlanJson(
-        new RollState.Rolling(batches.getFirst()).label(),
-        at.toString(),
-        message,
-        List.of(),
-        new Schedule(steps, List.of()),
-        List.of(),
-        List.of(),
-        null);
   }
 }

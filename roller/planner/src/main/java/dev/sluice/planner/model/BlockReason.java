@@ -112,7 +112,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is one of a majority of controllers that are down, and starting them erases the metadata if they have lost their logs. Check their volumes, and then start them yourself (on Kubernetes, delete their pods), or pass --controllers-intact to 'roll run'";
+      return "is one of a majority of controllers that are down. Start them yourself (on Kubernetes, delete their pods). Controllers with empty logs can erase the metadata, so start the intact ones first, and then any empty ones one at a time";
     }
   }
 

@@ -10,10 +10,8 @@ import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
-import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
@@ -35,7 +33,6 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -503,12 +500,6 @@ public final class RollRunner {
     context.nodes().stream()
         .filter(node -> !request.includes(node.id()))
         .forEach(node -> skipped.add(node.id()));
-    var exemptions = new HashSet<>(policy.exemptions());
-    if (options.controllersIntact()) {
-      context
-          .nodes()
-          .forEach(node -> exemptions.add(new Exemption(node.id(), SafetyRule.METADATA_LOG)));
-    }
-    return policy.withSkippedNodes(skipped).withExemptions(exemptions);
+    return policy.withSkippedNodes(skipped);
   }
 }

@@ -1,11 +1,12 @@
 package dev.sluice.roller.session;
 
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollStore;
-import dev.sluice.roller.cluster.ColdStart;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.cluster.client.AdminClients;
 import java.io.IOException;
-import java.util.function.IntPredicate;
+import java.util.List;
 
 /** Creates the clients and the platform that the operator has configured. */
 public interface RollEnvironment {
@@ -35,7 +36,9 @@ public interface RollEnvironment {
 
     RollRunner createRunner(AdminClients adminClients) throws IOException, InterruptedException;
 
-    /** Determines the nodes to start without contacting Kafka. */
-    ColdStart planColdStart(IntPredicate selected) throws IOException, InterruptedException;
+    Platform createPlatform();
+
+    /** Returns the nodes that are known without contacting Kafka. */
+    List<RollNode> listKnownNodes() throws IOException, InterruptedException;
   }
 }

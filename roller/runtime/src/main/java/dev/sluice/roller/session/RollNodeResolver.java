@@ -64,14 +64,15 @@ public final class RollNodeResolver {
     return applyConfig(discovered);
   }
 
-  /** Returns the manageable nodes that are known without asking Kafka. */
+  /**
+   * Returns the nodes that are known without asking Kafka, including those whose host is unknown.
+   *
+   * @throws IOException if the platform's commands do not fit the nodes
+   */
   public List<RollNode> offline() throws IOException {
-    var nodes = applyConfig(DiscoveredNodes.offline(config.nodes(), savedNodes())).nodes();
-    if (nodes.isEmpty()) {
-      throw new IOException(
-          "If the cluster is down, list its nodes with their roles and hosts under 'nodes' to start it.");
-    }
-    return nodes;
+    var known = DiscoveredNodes.offline(config.nodes(), savedNodes());
+    var _ = applyConfig(known);
+    return known.nodes();
   }
 
   void forget(Set<Integer> nodeIds, AdminClients adminClients)

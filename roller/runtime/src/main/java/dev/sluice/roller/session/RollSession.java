@@ -40,12 +40,6 @@ public final class RollSession implements AutoCloseable {
    */
   public static RollSession open(RollEnvironment environment)
       throws IOException, InterruptedException {
-    return open(environment, Optional.empty());
-  }
-
-  /** Opens a session that needs no response from Kafka if the cluster ID is known. */
-  static RollSession open(RollEnvironment environment, Optional<String> knownClusterId)
-      throws IOException, InterruptedException {
     var config = environment.config();
     var fallback = findFallback(environment);
     var servers =
@@ -60,10 +54,7 @@ public final class RollSession implements AutoCloseable {
     try {
       platform = Optional.of(environment.openPlatform());
       adminClients.checkSecurityProtocols();
-      var clusterId =
-          knownClusterId.isPresent()
-              ? knownClusterId.get()
-              : adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
+      var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
       checkClusterId(clusterId);
       if (fallback.isPresent() && !fallback.get().clusterId().equals(clusterId)) {
         throw new IOException(
@@ -96,6 +87,46 @@ public final class RollSession implements AutoCloseable {
       adminClients.close();
       platform.ifPresent(RollEnvironment.PlatformConnection::close);
       throw e;
+    }
+  }
+
+  /**
+   * Connects like {@link #open}, for a command that plans or runs a roll.
+   *
+   * @throws IOException that names the nodes to start if the cluster is down
+   */
+  public static RollSession openForRoll(RollEnvironment environment)
+      throws IOException, InterruptedException {
+    RollSession session;
+    try {
+      session = open(environment);
+    } catch (ClusterUnreachableException e) {
+      throw new IOException(explainOutage(environment, String.valueOf(e.getMessage())), e);
+    }
+    try {
+      // A roll waits for each broker that it starts. If all are stopped, the first may need the
+      // others to become ready.
+      if (!session.adminClients.brokersRespond(CLUSTER_ID_TIMEOUT)) {
+        var report = OutageReport.read(environment, Optional.of(session.runner.clusterId()));
+        if (report.brokersStoppedOutsideRoll()) {
+          throw new IOException(report.explain("No broker responds."));
+        }
+      }
+      return session;
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      session.close();
+      throw e;
+    }
+  }
+
+  private static String explainOutage(RollEnvironment environment, String error)
+      throws InterruptedException {
+    var config = environment.config();
+    try {
+      var inventory = NodeInventory.find(config.stateDir(), config.bootstrapServers());
+      return OutageReport.read(environment, inventory.map(NodeInventory::clusterId)).explain(error);
+    } catch (IOException e) {
+      return error + "\nCannot tell which nodes are stopped: " + e.getMessage();
     }
   }
 

@@ -72,21 +72,7 @@ class NodeDiscoveryIT {
       assertThat(roll(kafka, withoutNodes, "partial", 3, "run"))
           .contains("node 4 cannot be restarted: Kafka reports no valid host");
 
-      // The first cold start knows the nodes from the file, and the second from the inventory.
-      int starts = 1;
-      for (var platform : List.of(withNodes, withoutNodes)) {
-        kafka.nodes().stream().filter(LocalNode::isAlive).forEach(LocalNode::kill);
-        assertThat(roll(kafka, platform, "state", 1, "run", "--reason=outage"))
-            .contains("--controllers-intact");
-        assertThat(harness.downNodeIds()).hasSize(4);
-        assertThat(
-                roll(kafka, platform, "state", 0, "run", "--reason=outage", "--controllers-intact"))
-            .containsSubsequence("Starting controllers [1, 2, 3]", "Starting brokers [4]")
-            .doesNotContain("could not be established", "Resuming");
-        assertThat(harness.startCounts().values()).containsOnly(++starts);
-        assertThat(harness.downNodeIds()).isEmpty();
-      }
-
+      verifyStoppedCluster(harness, withNodes, withoutNodes);
       verifyStoppedBootstrapServer(kafka, withoutNodes);
 
       assertThat(roll(kafka, "", "state", 1, "forget", "--node", "4"))
@@ -101,6 +87,59 @@ class NodeDiscoveryIT {
           .untilAsserted(() -> roll(kafka, "", "state", 0, "forget", "--node", "4"));
       assertThat(roll(kafka, "", "state", 0, "plan")).doesNotContainPattern("(?m)^4 ");
     }
+  }
+
+  /**
+   * In the first outage, Sluice knows the nodes from the file, and in the second from the
+   * inventory.
+   */
+  private void verifyStoppedCluster(RollTestHarness harness, String withNodes, String withoutNodes)
+      throws Exception {
+    var kafka = harness.kafka();
+    var hookPasses = dir.resolve("hook-passes");
+    var hook =
+        "hooks: { afterReady: { command: [test, -e, '%s'] } }\n    restart:".formatted(hookPasses);
+    String[] run = {"run", "--reason=outage", "--node=4"};
+
+    killAllAndAssertRefusal(harness, withNodes, run);
+    for (int id : List.of(1, 2, 3)) {
+      kafka.node(id).start();
+    }
+    try (var admin = admin(kafka)) {
+      await()
+          .atMost(ROLL_TIMEOUT)
+          .ignoreExceptions()
+          .until(() -> admin.describeCluster().nodes().get().size() == 2);
+    }
+    // The roll starts node 4 of the running cluster, and the hook then leaves the roll unfinished.
+    assertThat(roll(kafka, withNodes.replace("restart:", hook), "state", 3, run))
+        .contains("the afterReady hook of node 4");
+    assertThat(harness.downNodeIds()).isEmpty();
+
+    var platform = withoutNodes.replace("restart:", hook);
+    var journal = dir.resolve("state/" + kafka.clusterId() + "/journal.jsonl");
+    var entries = Files.readString(journal);
+    Files.createFile(hookPasses);
+    killAllAndAssertRefusal(harness, platform, run);
+    assertThat(journal).hasContent(entries);
+
+    for (var node : kafka.nodes()) {
+      node.start();
+    }
+    kafka.awaitReady(LocalCluster.START_TIMEOUT);
+    assertThat(roll(kafka, platform, "state", 0, run)).contains("Resuming");
+    assertThat(harness.startCounts().values()).containsOnly(3);
+  }
+
+  private void killAllAndAssertRefusal(RollTestHarness harness, String platform, String... command)
+      throws Exception {
+    harness.kafka().nodes().stream().filter(LocalNode::isAlive).forEach(LocalNode::kill);
+    var starts = harness.startCounts();
+
+    assertThat(roll(harness.kafka(), platform, "state", 1, command))
+        .containsSubsequence(
+            "Nothing was changed", "controllers: nodes 1, 2, 3", "brokers: node 4", "empty logs");
+    assertThat(harness.startsSince(starts)).isEmpty();
   }
 
   /** A failed hook leaves the only bootstrap server stopped. */

@@ -219,19 +219,36 @@ class RollFailureIT {
     assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(downNodeId, 2));
   }
 
-  /** One controller would restore the majority here, but a larger quorum may need several. */
   @Test
-  void shouldStartDownControllersTogetherWhenQuorumIsLost() throws Exception {
+  void shouldContinueAfterOperatorHasRestoredLostQuorum() throws Exception {
     harness = harness.withLock(); // It cannot be taken until the quorum is back.
     kafka.node(102).kill();
     kafka.node(103).kill();
-    try (var roll =
-        harness.startRoll("--controllers-intact", "--reason=a test", "--node=102,103")) {
+    try (var roll = harness.startRoll("--reason=a test", "--node=103")) {
+      awaitOutput(roll, "Start them yourself.*empty logs");
+      assertThat(harness.startsSince(initialStarts)).isEmpty();
+
+      // This restores the majority, so the roll can start the other controller.
+      kafka.node(102).start();
+
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
       assertThat(RollTestHarness.batches(RollTestHarness.result(roll)))
-          .containsExactly(List.of(102, 103));
+          .containsExactly(List.of(103));
     }
     assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(102, 1, 103, 1));
+  }
+
+  @Test
+  void shouldNameBrokersToStartIfOnlyControllersRespond() throws Exception {
+    List.of(1, 2, 3).forEach(id -> kafka.node(id).kill());
+
+    try (var roll = harness.startRoll("--reason=a test")) {
+      assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(1);
+      assertThat(roll.output())
+          .contains("No broker responds", "brokers: nodes 1, 2, 3")
+          .doesNotContain("empty logs");
+    }
+    assertThat(harness.startsSince(initialStarts)).isEmpty();
   }
 
   @Test
