@@ -4,12 +4,20 @@ import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import java.time.DayOfWeek;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -122,6 +130,74 @@ class CorrectionTest {
 
     assertThat(roll.finish().isDone()).isTrue();
     assertThat(roll.restartOrder()).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void shouldRepairCrashedNodeButChangeNoOtherAfterWindowHasClosed() {
+    var windowed = rollInWindow();
+    cluster.staysDown(1);
+    windowed.step();
+    cluster.unresponsive(1).shrinkIsr("a", 1);
+    assertThat(windowed.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+
+    cluster.advanceTime(Duration.ofMinutes(90)).desiredRevision("3");
+
+    assertThat(windowed.step()).isInstanceOf(RollDecision.Execute.class);
+    cluster.started(1).expandIsr("a", 1);
+    assertThat(windowed.runFor(Duration.ofMinutes(5)).waitReason())
+        .isInstanceOf(WaitReason.OutOfWindow.class);
+    assertThat(windowed.restartOrder()).containsExactly(1, 1);
+  }
+
+  @Test
+  void shouldUndoFailedUpdateAfterWindowHasClosed() {
+    var windowed = rollInWindow();
+    cluster
+        .upToDate(1, 2, 3)
+        .desiredFile("bad")
+        .pendingUpdates(1, new ConfigOperation.Set("a", ConfigUpdateMode.PER_BROKER, "1", false));
+    windowed.step();
+    cluster.brokenListeners(1, "CLIENT");
+    assertThat(windowed.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+
+    cluster
+        .advanceTime(Duration.ofMinutes(90))
+        .desiredFile("good")
+        .pendingUpdates(1, new ConfigOperation.Delete("a", ConfigUpdateMode.PER_BROKER));
+    windowed.step();
+
+    assertThat(windowed.reconfigurations).containsExactly(List.of(1), List.of(1));
+  }
+
+  @Test
+  void shouldRepairNodeThatCrashesAfterPassingItsChecksAndAfterWindowHasClosed() {
+    var windowed = rollInWindow();
+    cluster.advanceTime(Duration.ofHours(1).minusSeconds(1));
+    assertThat(windowed.runFor(Duration.ofMinutes(30)).waitReason())
+        .isInstanceOf(WaitReason.OutOfWindow.class);
+
+    cluster.notRunning("crashed", 1).shrinkIsr("a", 1).desiredRevision("1");
+    windowed.step();
+
+    assertThat(windowed.restartOrder()).containsExactly(1, 1);
+  }
+
+  @Test
+  void shouldWaitForWindowToStartNodeThatRollNeverChanged() {
+    cluster.advanceTime(Duration.ofMinutes(90)).notRunning("stopped", 1).shrinkIsr("a", 1);
+
+    assertThat(rollInWindow().runFor(Duration.ofMinutes(1)).actions).isEmpty();
+  }
+
+  /** The window opens when the mock's clock starts, and lasts one hour. */
+  private RollTestDriver rollInWindow() {
+    var window =
+        new MaintenanceWindow(
+            Set.of(DayOfWeek.SUNDAY), LocalTime.MIDNIGHT, Duration.ofHours(1), ZoneOffset.UTC);
+    return new RollTestDriver(
+        cluster,
+        TestPolicies.withMaintenanceWindows(RollPolicy.DEFAULT, List.of(window)),
+        roll.history);
   }
 
   private void crashFirstNode() {

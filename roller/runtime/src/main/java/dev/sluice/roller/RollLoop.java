@@ -118,7 +118,7 @@ public final class RollLoop {
         save(history, decision.time());
       }
       Instant now = decision.time();
-      boolean forward = history.direction().isForward();
+      boolean scheduled = followsSchedule(decision, history);
       switch (decision) {
         case RollDecision.Done done -> {
           return complete(new RollOutcome.Finished(done), decision.time());
@@ -132,11 +132,11 @@ public final class RollLoop {
                   config.remedies().describeAll(halt.reason())),
               decision.time());
         }
-        case RollDecision.Wait hold when canStop(hold) && shouldStop(now, forward) -> {
+        case RollDecision.Wait hold when canStop(hold) && shouldStop(now, scheduled) -> {
           return complete(stopped(history), decision.time());
         }
         case RollDecision.Wait _ -> awaitNextPoll(startNanos);
-        case RollDecision.Execute _ when shouldStop(now, forward) -> {
+        case RollDecision.Execute _ when shouldStop(now, scheduled) -> {
           save(history, decision.time());
           return complete(stopped(history), decision.time());
         }
@@ -203,16 +203,16 @@ public final class RollLoop {
     // The observation can take long enough for a stop request or a deadline to intervene.
     Instant now = fresh.now();
 
-    if (fresh.obstacles().concurrentRoll().isPresent()
-        || !MaintenanceWindow.permits(
-            history.direction().adjust(policy).maintenanceWindows(), now)) {
+    boolean scheduled = followsSchedule(batch, history);
+    boolean outOfWindow = scheduled && !MaintenanceWindow.permits(policy.maintenanceWindows(), now);
+    if (fresh.obstacles().concurrentRoll().isPresent() || outOfWindow) {
       return false;
     }
     List<BlockedNode> blockedNodes = Planner.recheck(batch, fresh, history, policy);
     if (!blockedNodes.isEmpty()) {
       listener.onBatchDropped(batch, blockedNodes);
     }
-    return blockedNodes.isEmpty() && !shouldStop(now, history.direction().isForward());
+    return blockedNodes.isEmpty() && !shouldStop(now, scheduled);
   }
 
   private RollHistory executeBatch(RollDecision.Execute batch, RollHistory before)
@@ -312,12 +312,21 @@ public final class RollLoop {
     };
   }
 
-  /** A rollback is part of the batch that failed, so the deadline does not apply to it. */
-  private boolean shouldStop(Instant now, boolean forward) {
+  /**
+   * A rollback or a repair is part of the batch that failed, so no window or deadline delays it.
+   */
+  private static boolean followsSchedule(RollDecision decision, RollHistory history) {
+    boolean repair = decision instanceof RollDecision.Execute batch && batch.isRepair();
+    return history.direction().isForward() && !repair;
+  }
+
+  private boolean shouldStop(Instant now, boolean deadlineApplies) {
     if (stopLatch.getCount() == 0) {
       return true;
     }
-    if (config.deadline().isPresent() && forward && !now.isBefore(config.deadline().get())) {
+    if (config.deadline().isPresent()
+        && deadlineApplies
+        && !now.isBefore(config.deadline().get())) {
       stopReason = "reached the deadline " + config.deadline().get();
       return true;
     }

@@ -295,6 +295,33 @@ class RollLoopTest {
   }
 
   @Test
+  void shouldOnlyRepairAfterWindowAndDeadline() throws Exception {
+    cluster.beforeExecute = () -> cluster.failingNode = Optional.of(2);
+    assertThat(roll()).isInstanceOf(RollOutcome.Halted.class);
+    cluster.beforeExecute = () -> cluster.failingNode = Optional.empty();
+    var closed =
+        new MaintenanceWindow(
+            EnumSet.of(DayOfWeek.SUNDAY), LocalTime.NOON, Duration.ofHours(1), ZoneOffset.UTC);
+
+    try (var journal = FileJournal.open(file())) {
+      new RollLoop(
+              cluster,
+              cluster,
+              journal,
+              listener,
+              FAST_POLLING.withDeadline(Optional.of(cluster.now)))
+          .run(
+              journal.replay().historyFor(true, Resolution.RETRY, Set.of()),
+              withMaintenanceWindows(RollPolicy.DEFAULT, List.of(closed)));
+    }
+
+    assertThat(cluster.actions).containsExactly("restart 2", "restart 2");
+    assertThat(cluster.now)
+        .as("before the next window")
+        .isBefore(closed.nextOpening(cluster.request.requestedAt()));
+  }
+
+  @Test
   void shouldRestartOnceWhenNodeClocksAreBehind() throws Exception {
     cluster.clockLag = Duration.ofMinutes(10);
 

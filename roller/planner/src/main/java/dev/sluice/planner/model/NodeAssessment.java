@@ -101,6 +101,14 @@ public record NodeAssessment(
     return change instanceof NodeChange.AwaitingRepair;
   }
 
+  /** Returns whether the roll has changed the node, and the node has since failed or gone down. */
+  boolean isBrokenByRoll() {
+    boolean failed =
+        failedCheck.isPresent() || change.pending().flatMap(Change::failure).isPresent();
+    boolean changed = hasPassed() || change.unaccepted().isPresent();
+    return needsRepair() || failed || (changed && isConfirmedDown());
+  }
+
   /** Returns whether the node serves clients or votes. */
   public boolean isActive() {
     return state.isServing() && !fenced;

@@ -105,6 +105,22 @@ public sealed interface RollDecision {
           blocked);
     }
 
+    /**
+     * Returns whether the batch helps to repair a node that the roll broke, and touches no healthy
+     * node. That includes starting other nodes that are down, because the repair may need them.
+     */
+    public boolean isRepair() {
+      boolean repairDue = false;
+      for (NodeAssessment node : nodes) {
+        if (node.isBrokenByRoll()) {
+          repairDue |= node.selected() && !(node.requiredAction() instanceof RequiredAction.None);
+        } else if (targets.containsKey(node.nodeId()) && !node.isConfirmedDown()) {
+          return false;
+        }
+      }
+      return repairDue;
+    }
+
     public List<Outage> outages() {
       return warnings.stream()
           .flatMap(

@@ -763,7 +763,8 @@ public final class NextStepPlanner {
 
   private RollDecision applyMaintenanceWindows(RollDecision action) {
     List<MaintenanceWindow> windows = policy.maintenanceWindows();
-    if (MaintenanceWindow.permits(windows, snapshot.now())) {
+    boolean repair = action instanceof RollDecision.Execute batch && batch.isRepair();
+    if (repair || MaintenanceWindow.permits(windows, snapshot.now())) {
       return action;
     }
     Instant opening =
