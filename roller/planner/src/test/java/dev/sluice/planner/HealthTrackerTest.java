@@ -103,6 +103,34 @@ class HealthTrackerTest {
   }
 
   @Test
+  void shouldNameNodesThatWereDownDuringOutage() {
+    var roll = RollTestDriver.begin(cluster.outdated(1), RollPolicy.DEFAULT);
+    cluster.exited(1).exited(2).isr("a", 3);
+    roll.step();
+    cluster.started(1).started(2).isr("a", 1, 2, 3);
+
+    assertThat(roll.finish().lastMessage())
+        .contains("below min.insync.replicas", "(not serving: nodes 1, 2)");
+  }
+
+  @Test
+  void shouldNameNodesThatHadLeftIsrButStillResponded() {
+    var roll = restartNode1(RollPolicy.DEFAULT, () -> cluster.isr("b", 2));
+
+    assertThat(roll.lastMessage()).contains("(out of sync: nodes 3, 4)");
+  }
+
+  @Test
+  void shouldNameControllersThatWereDownWhenQuorumWasLost() {
+    var roll = RollTestDriver.begin(cluster.outdated(1), RollPolicy.DEFAULT);
+    cluster.exited(8).exited(9).noLeader();
+    roll.step();
+    cluster.started(8).started(9).activeController(7);
+
+    assertThat(roll.finish().lastMessage()).contains("had no leader", "(not serving: nodes 8, 9)");
+  }
+
+  @Test
   void shouldHaltAfterPartitionWasOffline() {
     assertIncident(restartNode1(RollPolicy.DEFAULT, () -> cluster.isr("b")), Incident.Type.OFFLINE);
   }

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -175,7 +176,9 @@ public final class HealthTracker {
     if (hasLostQuorum(latest)) {
       incidents.add(
           incident(
-              Incident.Type.QUORUM_LOST, restarting, "the metadata quorum had no leader" + when));
+              Incident.Type.QUORUM_LOST,
+              restarting,
+              "the metadata quorum had no leader" + when + describeMissingNodes()));
     }
     partitions.ifPresent(
         table -> {
@@ -191,13 +194,16 @@ public final class HealthTracker {
                 incident(
                     Incident.Type.OFFLINE,
                     restarting,
-                    offline.describe() + " went offline" + when));
+                    offline.describe() + " went offline" + when + describeMissingNodes()));
           } else if (!underMinIsr.isEmpty()) {
             incidents.add(
                 incident(
                     Incident.Type.UNDER_MIN_ISR,
                     restarting,
-                    underMinIsr.describe() + " dropped below min.insync.replicas" + when));
+                    underMinIsr.describe()
+                        + " dropped below min.insync.replicas"
+                        + when
+                        + describeMissingNodes()));
           }
         });
     return incidents;
@@ -231,6 +237,31 @@ public final class HealthTracker {
                             ClientChecks.describe(canary, node.nodeId()),
                             PlannerMessageFormat.duration(policy.timeouts().checkTimeout()),
                             when)));
+  }
+
+  /**
+   * Names the nodes that an outage may be due to, because they are often back when the roll halts.
+   * A broker that is shutting down leaves the ISR while it still responds.
+   */
+  private String describeMissingNodes() {
+    PartitionTable table = partitions.orElse(PartitionTable.EMPTY);
+    List<Integer> notServing = new ArrayList<>();
+    List<Integer> outOfSync = new ArrayList<>();
+    for (NodeAssessment node : nodes) {
+      if (!isActive(node)) {
+        notServing.add(node.nodeId());
+      } else if (table.outOfSyncCount(node.nodeId()) > 0) {
+        outOfSync.add(node.nodeId());
+      }
+    }
+    var text = new StringJoiner("; ", " (", ")").setEmptyValue("");
+    if (!notServing.isEmpty()) {
+      text.add("not serving: " + PlannerMessageFormat.nodes(notServing));
+    }
+    if (!outOfSync.isEmpty()) {
+      text.add("out of sync: " + PlannerMessageFormat.nodes(outOfSync));
+    }
+    return text.toString();
   }
 
   private Incident incident(Incident.Type type, List<Integer> nodeIds, String message) {
