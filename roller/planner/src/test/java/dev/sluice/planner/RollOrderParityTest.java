@@ -145,8 +145,7 @@ class RollOrderParityTest {
     RollTestDriver roll = RollTestDriver.run(cluster.platformUnavailable(1));
     assertThat(roll.restartOrder()).doesNotContain(1).contains(0, 3, 4);
     assertThat(roll.lastMessage())
-        .contains(
-            "node 1 could not be checked for pending changes: cannot read the process status");
+        .contains("node 1 is in an unknown state: cannot read the process status");
   }
 
   /**
@@ -261,7 +260,8 @@ class RollOrderParityTest {
     assertThat(roll.haltReason()).isInstanceOf(HaltReason.BlockedTimeout.class);
     assertThat(roll.lastMessage())
         .contains(
-            "node 1 is needed to maintain min ISR for orders-0 (ISR {1}, replicas {1, 9}, min ISR 1; node 9 is not managed by this roller)");
+            "node 1 is needed to maintain min ISR for orders-0 (ISR {1}, replicas {1, 9}, min ISR 1)",
+            "node 9 is not managed by this roller");
     assertThat(
             RollTestDriver.run(cluster, RollPolicy.DEFAULT, roll.history, (_, _) -> {})
                 .restartOrder())

@@ -185,7 +185,7 @@ class RollPlanTest {
         .containsExactlyInAnyOrder(
             "node 1 is excluded from the roll",
             "node 2 is recovering: 4 logs and 40 segments left",
-            "node 0 is needed to maintain min ISR for a-0 (ISR {0, 1}, replicas {0, 1, 9}, min ISR 2; node 9 is not managed by this roller)");
+            "node 0 is needed to maintain min ISR for a-0 (ISR {0, 1}, replicas {0, 1, 9}, min ISR 2); node 9 is not managed by this roller");
   }
 
   @Test

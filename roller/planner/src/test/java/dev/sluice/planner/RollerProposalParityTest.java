@@ -386,7 +386,7 @@ class RollerProposalParityTest {
     assertThat(roll.batches.getFirst()).containsExactly(5, 8);
     assertThat(roll.lastMessage())
         .contains("node 3 is needed to maintain min ISR for thin-0")
-        .contains("node 4 is needed");
+        .contains("likewise node 4");
   }
 
   /**

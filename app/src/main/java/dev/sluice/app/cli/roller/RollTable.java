@@ -152,7 +152,8 @@ public final class RollTable {
                 PlannerMessageFormat.count(count, "partition"),
                 count > examples.size() ? ", including" : "");
     return Stream.concat(
-        Stream.of(heading), examples.stream().map(partition -> "    " + partition.message()));
+        Stream.of(heading),
+        PartitionIsrStatus.describeAll(examples).stream().map(line -> "    " + line));
   }
 
   /** Formats the config changes and drift of all nodes, and says what was not compared. */

@@ -87,7 +87,9 @@ public record NodeJson(
     }
 
     private static List<String> messages(List<PartitionIsrStatus> partitions) {
-      return partitions.stream().map(PartitionIsrStatus::message).toList();
+      return partitions.stream()
+          .map(partition -> String.join("; ", PartitionIsrStatus.describeAll(List.of(partition))))
+          .toList();
     }
   }
 

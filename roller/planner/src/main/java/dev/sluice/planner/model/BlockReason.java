@@ -14,6 +14,13 @@ public sealed interface BlockReason {
   String message();
 
   /**
+   * Returns a sample of the partitions that block the action; empty if the cause is no partition.
+   */
+  default List<PartitionIsrStatus> examples() {
+    return List.of();
+  }
+
+  /**
    * The restart would leave partitions with too few in-sync replicas.
    *
    * @param examples a sample of the partitions

@@ -1,11 +1,10 @@
 package dev.sluice.planner.model;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * The ISR status of a partition that blocks a restart.
@@ -30,22 +29,33 @@ public record PartitionIsrStatus(
     unavailableReplicas = Collections.unmodifiableSortedMap(new TreeMap<>(unavailableReplicas));
   }
 
-  /** Describes the partition, its ISR and its unavailable replicas. */
+  /** Describes the partition and its ISR. */
   public String message() {
-    return "%s-%d (ISR %s, replicas %s, min ISR %d%s%s)"
+    return "%s-%d (ISR %s, replicas %s, min ISR %d%s)"
         .formatted(
             topic,
             partition,
             PlannerMessageFormat.set(isr),
             PlannerMessageFormat.set(replicas),
             minIsr,
-            minIsrMargin == 0 ? "" : " plus a margin of " + minIsrMargin,
-            unavailableReplicas.isEmpty() ? "" : "; " + formatUnavailable(unavailableReplicas));
+            minIsrMargin == 0 ? "" : " plus a margin of " + minIsrMargin);
   }
 
-  private static String formatUnavailable(Map<Integer, String> unavailableReplicas) {
-    return unavailableReplicas.entrySet().stream()
-        .map(entry -> "node " + entry.getKey() + " is " + entry.getValue())
-        .collect(Collectors.joining("; "));
+  /** Returns one clause for each node that any of the partitions cannot rely on, by node ID. */
+  static SortedMap<Integer, String> describeUnavailable(List<PartitionIsrStatus> partitions) {
+    SortedMap<Integer, String> clauses = new TreeMap<>();
+    for (PartitionIsrStatus partition : partitions) {
+      partition.unavailableReplicas.forEach(
+          (id, state) -> clauses.put(id, "node " + id + " is " + state));
+    }
+    return clauses;
+  }
+
+  /** Returns a line for each partition, followed by a line for each unavailable node. */
+  public static List<String> describeAll(List<PartitionIsrStatus> partitions) {
+    List<String> lines = new ArrayList<>();
+    partitions.forEach(partition -> lines.add(partition.message()));
+    lines.addAll(describeUnavailable(partitions).values());
+    return lines;
   }
 }

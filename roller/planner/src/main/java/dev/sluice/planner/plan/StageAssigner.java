@@ -132,6 +132,8 @@ final class StageAssigner {
     }
     switch (node.requiredAction()) {
       case RequiredAction.Restart _ -> assignRestart(node);
+      case RequiredAction.Undetermined _ when node.state() instanceof NodeState.Unknown ->
+          block(node, stateBlockReason(node));
       case RequiredAction.Undetermined(String reason) ->
           block(node, new BlockReason.RequiredActionUnknown(reason));
       case RequiredAction.Reconfigure _ when !reconfigurable -> assignReconfiguration(node);
