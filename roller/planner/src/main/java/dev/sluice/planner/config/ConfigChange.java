@@ -68,8 +68,8 @@ public record ConfigChange(
     /** Restarts the node to load the value. */
     RESTART,
     /**
-     * Restarts the node because it does not report the value and its file is newer than its
-     * process.
+     * Restarts the node because it does not report the value, and either its file is newer than its
+     * process or a hash that covers the value has changed.
      */
     MAYBE_CHANGED,
     /** Does nothing because the value cannot be compared, so the roll cannot succeed. */

@@ -181,7 +181,8 @@ final class ConfigDiffCalculator {
     var names = ConfigSynonyms.of(key).stream().filter(name -> !desired.ignores(name)).toList();
     if (names.stream().anyMatch(name -> editedKeys.contains(name) || isAddedOrRemoved(name))) {
       restartKeys.add(key);
-      return Optional.of(Action.RESTART);
+      boolean certain = isAddedOrRemoved(key) || !sharesDigest(key);
+      return Optional.of(certain ? Action.RESTART : Action.MAYBE_CHANGED);
     }
     if (Collections.disjoint(names, desired.values().keySet())) {
       return Optional.empty();
@@ -194,6 +195,12 @@ final class ConfigDiffCalculator {
         yield Optional.of(Action.MAYBE_CHANGED);
       }
     };
+  }
+
+  private boolean sharesDigest(String key) {
+    return fileChanges instanceof ConfigFileChanges.Exact(_, var fingerprint)
+        && fingerprint.isPresent()
+        && fingerprint.get().sharesDigest(key);
   }
 
   private boolean isAddedOrRemoved(String key) {

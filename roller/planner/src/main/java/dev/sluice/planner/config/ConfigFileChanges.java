@@ -21,7 +21,8 @@ public sealed interface ConfigFileChanges {
   record Modified() implements ConfigFileChanges {}
 
   /**
-   * Exactly these keys were added, edited or removed.
+   * No other keys were added, edited or removed. Keys that share a hash are all listed if one of
+   * them changed.
    *
    * @param fingerprint the values of the running process, to be saved for later rolls
    */

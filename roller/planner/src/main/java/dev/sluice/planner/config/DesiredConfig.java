@@ -102,7 +102,7 @@ public record DesiredConfig(
             || (PER_NODE_KEYS.contains(key) && Collections.disjoint(ID_KEYS, values.keySet())));
   }
 
-  boolean ignores(String key) {
+  public boolean ignores(String key) {
     return ignoredKeys.stream()
         .anyMatch(pattern -> pattern.endsWith(".") ? key.startsWith(pattern) : key.equals(pattern));
   }

@@ -5,6 +5,8 @@ import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigFileChanges;
 import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.CurrentConfig;
+import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.config.NodeConfigFingerprint;
@@ -27,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.UnaryOperator;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
@@ -134,17 +137,24 @@ final class NodeConfigComparer {
         || process.since().equals(PlatformStatus.UNKNOWN_SINCE)) {
       return new ConfigFileChanges.Undetermined();
     }
-    Map<String, String> digests = new TreeMap<>();
-    desired
-        .valuesToFingerprint(current)
-        .forEach((key, value) -> digests.put(key, digest(key, value.strip())));
+    var saved = Optional.ofNullable(history.managedConfigs().fingerprints().get(nodeId));
+    // A saved hash is comparable only with a hash of the same keys, so its group is kept.
+    Map<String, String> savedGroups =
+        saved
+            .filter(fingerprint -> fingerprint.processStartedAt().equals(process.since()))
+            .map(NodeConfigFingerprint::digests)
+            .orElse(Map.of());
+    Map<String, String> digests =
+        digests(
+            desired.valuesToFingerprint(current),
+            key -> savedGroups.getOrDefault(key, groupOf(key, desired, current)));
     // On a node whose clock is ahead, an old process would seem to have loaded a newer file.
     Duration nodeClockLead =
         Collections.max(
             List.of(Duration.ZERO, Duration.between(process.localSince(), process.since())));
     return ConfigFileChanges.detect(
         new NodeConfigFingerprint(process.since(), digests),
-        Optional.ofNullable(history.managedConfigs().fingerprints().get(nodeId)),
+        saved,
         // No restart could catch up with a time in the future.
         desired
             .modifiedAt()
@@ -153,25 +163,62 @@ final class NodeConfigComparer {
         history.restartedAt(nodeId, process.since()));
   }
 
-  /** Hashes each secret slowly first, so that the result helps no guess at a secret. */
+  /** Secrets share a hash only if editing any of them has the same effect on the roll. */
+  private static String groupOf(String key, DesiredConfig desired, CurrentConfig current) {
+    if (desired.ignores(key)) {
+      return "ignored";
+    }
+    CurrentConfigEntry entry = current.entries().get(key);
+    boolean overridden =
+        entry != null
+            && (entry.source() == Source.DYNAMIC_BROKER
+                || entry.source() == Source.DYNAMIC_CLUSTER);
+    return overridden ? "overridden" : "loaded";
+  }
+
+  /** Hashes the secrets slowly first, so that the result helps no guess at a secret. */
   private String digest(DesiredConfig desired) {
-    var digests = new StringBuilder();
-    desired.values().forEach((key, value) -> digests.append(digest(key, value.strip())));
-    return pbkdf2(clusterId + digests, clusterId, 1);
+    Map<String, String> digests = digests(desired.values(), _ -> "all");
+    return pbkdf2(clusterId + String.join("", digests.values()), clusterId, 1);
   }
 
   /**
-   * Salts with the key and the cluster ID, which is random, so that a value shared by all nodes is
+   * Returns a hash for each key. The secrets of a group share one slow hash, so the time does not
+   * grow with their number, while a guess at any of them still costs a whole slow hash.
+   *
+   * @param groupOfSecret returns the name of a key's group
+   */
+  private Map<String, String> digests(
+      Map<String, String> values, UnaryOperator<String> groupOfSecret) {
+    Map<String, String> digests = new TreeMap<>();
+    Map<String, Map<String, String>> groups = new TreeMap<>();
+    for (var entry : values.entrySet()) {
+      String key = entry.getKey();
+      String value = entry.getValue().strip();
+      if (catalog.mayBeSecret(key)) {
+        groups.computeIfAbsent(groupOfSecret.apply(key), _ -> new TreeMap<>()).put(key, value);
+      } else {
+        digests.put(key, hash(Map.of(key, value), 1));
+      }
+    }
+    for (Map<String, String> secrets : groups.values()) {
+      String shared = hash(secrets, SECRET_ITERATIONS);
+      secrets.keySet().forEach(key -> digests.put(key, shared));
+    }
+    return digests;
+  }
+
+  /**
+   * Salts with the keys and the cluster ID, which is random, so that values shared by all nodes are
    * hashed once.
    */
-  private String digest(String key, String value) {
+  private String hash(Map<String, String> values, int iterations) {
     if (DIGESTS.size() >= MAX_CACHED_DIGESTS) {
       DIGESTS.clear();
     }
-    String salt = clusterId + "/" + key;
-    return DIGESTS.computeIfAbsent(
-        List.of(salt, value),
-        _ -> pbkdf2(value, salt, catalog.mayBeSecret(key) ? SECRET_ITERATIONS : 1));
+    String salt = clusterId + "/" + String.join(",", values.keySet());
+    String text = String.join("\0", values.values());
+    return DIGESTS.computeIfAbsent(List.of(salt, text), _ -> pbkdf2(text, salt, iterations));
   }
 
   private static String pbkdf2(String value, String salt, int iterations) {

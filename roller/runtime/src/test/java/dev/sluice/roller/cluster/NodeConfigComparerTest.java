@@ -27,15 +27,19 @@ import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.store.JournalCodec;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
 import org.junit.jupiter.api.Test;
 
 class NodeConfigComparerTest {
@@ -183,6 +187,66 @@ class NodeConfigComparerTest {
     assertThat(compare().operations()).isEmpty();
     assertThat(compare().restartKeys())
         .containsExactly("ssl.keystore.location", "ssl.keystore.password");
+  }
+
+  @Test
+  void shouldSaveOneSlowHashForAllSecrets() throws Exception {
+    addSecrets("plugin.a", "plugin.b", "ssl.key.password");
+    var spec =
+        new PBEKeySpec(
+            String.join("\0", file.values()).toCharArray(),
+            ("cluster/" + String.join(",", file.keySet())).getBytes(StandardCharsets.UTF_8),
+            210_000,
+            96);
+    byte[] hash =
+        SecretKeyFactory.getInstance("PBKDF2WithHmacSHA512").generateSecret(spec).getEncoded();
+
+    assertThat(compare().fingerprint().orElseThrow().digests().values())
+        .containsOnly(Base64.getEncoder().encodeToString(hash));
+  }
+
+  @Test
+  void shouldNameAddedSecretButNotClaimToKnowWhichWasEdited() {
+    addSecrets("plugin.a");
+    finishRoll();
+    file.put("plugin.b", "new");
+    assertThat(compare().restartKeys()).containsExactly("plugin.b");
+
+    file.remove("plugin.b");
+    file.put("plugin.a", "edited");
+
+    assertThat(compare().restartKeys()).containsExactly("plugin.a", USERS);
+    assertThat(actions()).containsOnly(Action.MAYBE_CHANGED);
+  }
+
+  @Test
+  void shouldNotRestartForEditOfIgnoredOrOverriddenSecret() {
+    addSecrets("plugin.a", "plugin.b");
+    ignored = Set.of("plugin.a");
+    entries.put("plugin.b", new CurrentConfigEntry(null, Map.of(Source.DYNAMIC_BROKER, ""), true));
+    finishRoll();
+
+    file.put("plugin.a", "edited");
+    assertThat(actions()).containsExactly(Action.DRIFT);
+    file.put("plugin.b", "edited");
+    assertThat(actions()).containsExactly(Action.CONFLICT);
+  }
+
+  @Test
+  void shouldNotRestartWhenUnchangedSecretBecomesIgnored() {
+    addSecrets("plugin.a");
+    finishRoll();
+
+    ignored = Set.of("plugin.a");
+
+    assertThat(actions()).isEmpty();
+  }
+
+  private void addSecrets(String... keys) {
+    for (String key : keys) {
+      file.put(key, "secret");
+      entries.put(key, HIDDEN);
+    }
   }
 
   private void requestRestart() {
