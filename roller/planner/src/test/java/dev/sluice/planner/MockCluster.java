@@ -252,12 +252,12 @@ public final class MockCluster {
 
   /** Sets {@code controller.quorum.voters} in the properties file of every node. */
   MockCluster desiredVoters(Integer... ids) {
-    startupConfig = new StartupConfig(Optional.of(Set.of(ids)), List.of(), "");
+    startupConfig = new StartupConfig(Optional.of(Set.of(ids)), List.of(), List.of(), "");
     return this;
   }
 
   MockCluster desiredFile(String digest) {
-    startupConfig = new StartupConfig(Optional.empty(), List.of(), digest);
+    startupConfig = new StartupConfig(Optional.empty(), List.of(), List.of(), digest);
     return this;
   }
 

@@ -54,8 +54,7 @@ class RollbackTest {
   private static final String MIN_ISR = "min.insync.replicas";
   private static final ConfigKeyCatalog KEYS =
       ConfigKeyCatalog.parse(
-          List.of(
-              SIZE + "\tCLUSTER_WIDE\tNUMBER\t1000\tb", MIN_ISR + "\tCLUSTER_WIDE\tNUMBER\t1\tb"));
+          List.of(SIZE + "\tCLUSTER_WIDE\tLONG\t1000\tb", MIN_ISR + "\tCLUSTER_WIDE\tLONG\t1\tb"));
   private static final List<String> FAILED_RESTART =
       List.of("BEFORE_STOP 1", "STOP 1", "WHILE_STOPPED 1", "START 1");
   private static final int MAX_DECISIONS = 2_000;

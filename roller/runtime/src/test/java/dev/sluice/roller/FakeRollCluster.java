@@ -46,6 +46,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   final List<String> actions = new ArrayList<>();
   final SortedMap<Integer, Instant> startTimes = new TreeMap<>();
   public final RollRequest request;
+  public StartupConfig startupConfig = StartupConfig.UNCHANGED;
   Instant now = Instant.parse("2026-01-01T00:00:00Z");
   Optional<Integer> failingNode = Optional.empty();
 
@@ -123,7 +124,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
         Observed.known(!up, now),
         Observed.known(ConfigDiff.NONE, now),
         new ServerInfo(Optional.empty(), Observed.known(List.of(), now)),
-        StartupConfig.UNCHANGED);
+        startupConfig);
   }
 
   private QuorumStatus quorum() {

@@ -104,7 +104,7 @@ class KafkaConfigCatalogTest {
     String valueType =
         switch (key.type()) {
           case BOOLEAN -> "BOOLEAN";
-          case INT, SHORT, LONG, DOUBLE -> "NUMBER";
+          case INT, SHORT, LONG, DOUBLE -> key.type().name();
           case LIST -> "LIST";
           case PASSWORD -> "SECRET";
           case STRING, CLASS -> "TEXT";

@@ -1,6 +1,8 @@
 package dev.sluice.planner.config;
 
 import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +28,10 @@ public record ConfigKeyInfo(
   /** Determines how values are parsed for comparison. */
   public enum ValueType {
     BOOLEAN,
-    NUMBER,
+    SHORT,
+    INT,
+    LONG,
+    DOUBLE,
     LIST,
     TEXT,
     /** A sensitive value. Kafka does not return it, and it is never printed. */
@@ -44,10 +49,37 @@ public record ConfigKeyInfo(
       }
       return switch (this) {
         case BOOLEAN -> left.equalsIgnoreCase(right);
-        case NUMBER -> numbersEqual(left, right);
+        case SHORT, INT, LONG, DOUBLE -> numbersEqual(left, right);
         case LIST -> withoutSpaces(left).equals(withoutSpaces(right));
         case TEXT, SECRET -> false;
       };
+    }
+
+    /** Returns what Kafka expects instead of the value, or empty if Kafka can parse the value. */
+    Optional<String> findExpectation(String value) {
+      return switch (this) {
+        case BOOLEAN -> expectBoolean(value);
+        case SHORT -> expectNumber(value, Short::valueOf, "a 16-bit integer");
+        case INT -> expectNumber(value, Integer::valueOf, "a 32-bit integer");
+        case LONG -> expectNumber(value, Long::valueOf, "a 64-bit integer");
+        case DOUBLE -> expectNumber(value, Double::valueOf, "a number");
+        case LIST, TEXT, SECRET -> Optional.empty();
+      };
+    }
+
+    private static Optional<String> expectBoolean(String value) {
+      boolean valid = value.equalsIgnoreCase("true") || value.equalsIgnoreCase("false");
+      return valid ? Optional.empty() : Optional.of("true or false");
+    }
+
+    private static Optional<String> expectNumber(
+        String value, Function<String, Number> parser, String type) {
+      try {
+        var _ = parser.apply(value);
+        return Optional.empty();
+      } catch (NumberFormatException _) {
+        return Optional.of(type + " without a unit");
+      }
     }
 
     private static boolean numbersEqual(String left, String right) {

@@ -1,7 +1,9 @@
 package dev.sluice.planner.config;
 
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -80,6 +82,20 @@ public record DesiredConfig(
     return managedValue("min.insync.replicas")
         .filter(value -> value.matches("\\d{1,9}"))
         .map(Integer::valueOf);
+  }
+
+  /** Names each key whose value Kafka could not parse, with the type that Kafka expects. */
+  public List<String> findTypeErrors(ConfigKeyCatalog catalog) {
+    List<String> errors = new ArrayList<>();
+    for (String key : values.keySet()) {
+      Optional<ConfigKeyInfo> info = catalog.find(key);
+      Optional<String> value = managedValue(key);
+      if (info.isPresent() && value.isPresent()) {
+        Optional<String> expected = info.get().valueType().findExpectation(value.get());
+        expected.ifPresent(type -> errors.add(key + " must be " + type));
+      }
+    }
+    return errors;
   }
 
   private Optional<String> managedValue(String key) {

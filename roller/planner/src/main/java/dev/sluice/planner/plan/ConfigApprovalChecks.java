@@ -5,6 +5,7 @@ import dev.sluice.planner.config.ConfigChange.Action;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.journal.RollDirection;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.Remedy;
@@ -18,15 +19,21 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Rejects config changes that go beyond what the operator asked for. */
+/** Rejects config changes that are invalid, or that go beyond what the operator asked for. */
 final class ConfigApprovalChecks {
 
   private final List<NodeAssessment> nodes;
   private final List<NodeAssessment> selected;
   private final ClusterSnapshot snapshot;
   private final RollPolicy policy;
+  private final RollDirection direction;
 
-  ConfigApprovalChecks(List<NodeAssessment> nodes, ClusterSnapshot snapshot, RollPolicy policy) {
+  ConfigApprovalChecks(
+      List<NodeAssessment> nodes,
+      ClusterSnapshot snapshot,
+      RollPolicy policy,
+      RollDirection direction) {
+    this.direction = direction;
     this.snapshot = snapshot;
     this.nodes = nodes;
     this.selected =
@@ -36,7 +43,8 @@ final class ConfigApprovalChecks {
 
   /** Returns the reason why no action may be taken, if there is one. */
   Optional<HaltReason> beforeAction() {
-    return clusterWideChange()
+    return invalidValue()
+        .or(this::clusterWideChange)
         .or(() -> destructiveChange(selected))
         .or(this::uncheckedStart)
         .or(this::restartDropsDynamicConfigs)
@@ -56,6 +64,21 @@ final class ConfigApprovalChecks {
                     + " Change the dynamic config with kafka-configs, or pass --overwrite-dynamic-config "
                     + keys
                     + " (not possible for secrets, plugin configs and placeholders; add those to configuration.ignored)."));
+  }
+
+  private Optional<String> invalidValue() {
+    if (!direction.isForward()) {
+      return Optional.empty(); // A rollback does not apply the desired configuration.
+    }
+    for (NodeAssessment node : selected) {
+      List<String> errors = snapshot.node(node.nodeId()).startupConfig().typeErrors();
+      if (!errors.isEmpty()) {
+        return Optional.of(
+            "Kafka would reject the desired configuration of node %d: %s. Correct the file. If a start script replaces the value, add its key to configuration.ignored."
+                .formatted(node.nodeId(), String.join("; ", errors)));
+      }
+    }
+    return Optional.empty();
   }
 
   private Optional<HaltReason> unverifiedKeys() {

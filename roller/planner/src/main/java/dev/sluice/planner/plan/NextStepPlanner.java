@@ -76,7 +76,7 @@ public final class NextStepPlanner {
     this.quorum = new QuorumSafety(snapshot.quorum(), byId);
     this.safety = new SafetyChecks(snapshot, byId, quorum, policy, Set.of());
     this.stages = new StageAssigner(snapshot.now(), nodes, history, policy, quorum);
-    this.configChecks = new ConfigApprovalChecks(nodes, snapshot, policy);
+    this.configChecks = new ConfigApprovalChecks(nodes, snapshot, policy, history.direction());
     this.health = new HealthTracker(snapshot, nodes, history, policy);
     this.obstacles = snapshot.obstacles();
   }

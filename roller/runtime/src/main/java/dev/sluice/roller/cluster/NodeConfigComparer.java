@@ -113,6 +113,7 @@ final class NodeConfigComparer {
                         ? Optional.of(Set.of())
                         : desired.voterIds(),
                     ConfigDiff.destructiveOnPeers(desired, peers, catalog),
+                    desired.findTypeErrors(catalog),
                     digest(desired)))
         .orElse(StartupConfig.UNCHANGED);
   }

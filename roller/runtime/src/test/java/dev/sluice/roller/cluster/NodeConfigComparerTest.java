@@ -2,6 +2,7 @@ package dev.sluice.roller.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.Planner;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigApprovals;
@@ -25,6 +26,8 @@ import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.observe.ServerInfo;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.FakeRollCluster;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.store.JournalCodec;
 import java.nio.charset.StandardCharsets;
@@ -41,6 +44,8 @@ import java.util.TreeMap;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeConfigComparerTest {
   private static final ConfigKeyCatalog CATALOG = ConfigKeyCatalogLoader.load();
@@ -240,6 +245,54 @@ class NodeConfigComparerTest {
     ignored = Set.of("plugin.a");
 
     assertThat(actions()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "replica.fetch.backoff.ms, 50ms",
+    "log.retention.hours, 7d",
+    "log.retention.ms, 1.5",
+    "log.segment.bytes, 4294967296",
+    "log.cleaner.min.cleanable.ratio, 50%",
+    "num.io.threads, ''",
+    "auto.create.topics.enable, yes",
+    "listener.name.a.max.connections, 1k"
+  })
+  void shouldHaltForValueOfWrongTypeUnlessItIsIgnored(String key, String value) {
+    file.put(key, value);
+    assertThat(decide()).isInstanceOf(RollDecision.Halt.class);
+    assertThat(decide().message()).contains("node 1", key + " must be");
+
+    ignored = Set.of(key);
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "num.io.threads, ${env:THREADS}",
+    "log.retention.bytes, '4294967296 '",
+    "log.cleaner.io.max.bytes.per.second, 1.024E8",
+    "auto.create.topics.enable, TRUE"
+  })
+  void shouldAcceptValueThatKafkaCanParse(String key, String value) {
+    file.put(key, value);
+
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
+  }
+
+  /** Returns the first decision of a roll whose nodes have the desired file. */
+  private RollDecision decide() {
+    var comparer =
+        new NodeConfigComparer(
+            "cluster",
+            _ -> Optional.of(new DesiredConfig(file, ignored, modifiedAt)),
+            CATALOG,
+            Clock.systemUTC());
+    var cluster = new FakeRollCluster();
+    cluster.startupConfig =
+        comparer.startupConfig(NODE, Observed.missing("not compared"), List.of());
+    return Planner.decide(
+        cluster.observe(history, RollPolicy.DEFAULT).snapshot(), history, RollPolicy.DEFAULT);
   }
 
   private void addSecrets(String... keys) {

@@ -39,8 +39,8 @@ final class SimConfigs {
   private static final ConfigKeyCatalog KEYS =
       ConfigKeyCatalog.parse(
           List.of(
-              RETENTION + "\tCLUSTER_WIDE\tNUMBER\t-\tb", HOURS + "\tREAD_ONLY\tNUMBER\t168\tb",
-              MIN_ISR + "\tCLUSTER_WIDE\tNUMBER\t1\tb", BACKOFF + "\tCLUSTER_WIDE\tNUMBER\t8\tb"));
+              RETENTION + "\tCLUSTER_WIDE\tLONG\t-\tb", HOURS + "\tREAD_ONLY\tLONG\t168\tb",
+              MIN_ISR + "\tCLUSTER_WIDE\tLONG\t1\tb", BACKOFF + "\tCLUSTER_WIDE\tLONG\t8\tb"));
 
   private static final class NodeConfig {
     final Map<String, Long> file = new TreeMap<>();

@@ -288,6 +288,7 @@ final class SimObserver {
         new StartupConfig(
             cluster.faults.missingVoters() ? Optional.of(desiredVoters()) : Optional.empty(),
             List.of(),
+            List.of(),
             cluster.configs.map(model -> model.digest(node)).orElse(cluster.desiredUpdate)),
         new NodeChecks(
             clientChecks.listeners(),
