@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -141,6 +142,29 @@ class CommandLineFactoryTest {
     assertThat(run("roll", "status", "-c", file, "--cluster-id", "second"))
         .isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).contains("roll requested: second");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"finished, 0", "stopped, 1", "halted, 3", "rolled_back, 3"})
+  void shouldExitFromRollStatusAsTheRollDid(String result, int status) throws IOException {
+    writeJournal("c");
+    Files.writeString(
+        directory.resolve("c/journal.jsonl"),
+        JournalCodec.encode(new JournalEntry.Outcome(Instant.EPOCH, result, "a test")) + "\n",
+        StandardOpenOption.APPEND);
+
+    for (String format : List.of("table", "json")) {
+      assertThat(
+              run(
+                  "roll",
+                  "status",
+                  "--bootstrap-server=a:1",
+                  "--state-dir=" + directory,
+                  "--cluster-id=c",
+                  "-o",
+                  format))
+          .isEqualTo(status);
+    }
   }
 
   @ParameterizedTest

@@ -89,7 +89,7 @@ public sealed interface RollOutcome {
 
     @Override
     public String label() {
-      return "stopped";
+      return JournalEntry.Outcome.STOPPED;
     }
   }
 }

@@ -42,7 +42,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "status",
     description = {
-      "Show the status of a running roll, or the journal of the latest roll and the owner of the lock."
+      "Show the status of a running roll, or the journal of the latest roll and the owner of the lock.",
+      "Exit status: 3 if the roll halted or was rolled back, 1 if it was stopped early or cannot be read, and otherwise 0."
     },
     footer = {
       "",
@@ -106,7 +107,25 @@ final class RollStatusCommand implements Callable<Integer> {
     } else {
       terminal.out().println(output.serialize(status));
     }
-    return ExitStatus.SUCCESS;
+    return switch (stateOf(status)) {
+      case JournalEntry.Outcome.HALTED, JournalEntry.Outcome.ROLLED_BACK ->
+          ExitStatus.HALTED_FOR_SAFETY;
+      case JournalEntry.Outcome.STOPPED -> ExitStatus.FAILURE;
+      default -> ExitStatus.SUCCESS;
+    };
+  }
+
+  /**
+   * Returns the result of the latest run if it has ended, or else the state of a running roller.
+   */
+  private static String stateOf(JsonNode status) {
+    if (status.has("journal")) {
+      JsonNode entries = status.path("journal");
+      return entries.path(entries.size() - 1).path("result").asText();
+    }
+    var roll = Json.fromTree(status, RollJson.class);
+    var result = roll.result();
+    return result == null ? roll.state() : result.outcome();
   }
 
   private JsonNode fetchStatus(Optional<String> token) throws IOException, InterruptedException {

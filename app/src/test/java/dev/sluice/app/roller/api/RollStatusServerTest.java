@@ -239,9 +239,11 @@ class RollStatusServerTest {
     try (var server = RollStatusServer.start(0, Optional.empty(), tracker, registry::scrape)) {
       var text = new StringWriter();
       var output = new PrintWriter(text);
-      CommandLineFactory.create(new Terminal(output, output, false))
-          .execute("roll", "status", "--management-url", "http://127.0.0.1:" + server.port());
+      int status =
+          CommandLineFactory.create(new Terminal(output, output, false))
+              .execute("roll", "status", "--management-url", "http://127.0.0.1:" + server.port());
 
+      assertThat(status).isEqualTo(3);
       assertThat(text.toString())
           .startsWith(outcome.message())
           .startsWith("rolled back: node 3 failed.");

@@ -75,11 +75,12 @@ public sealed interface JournalEntry {
   /**
    * The end of a run.
    *
-   * @param result one of the constants, or {@code stopped}
+   * @param result one of the constants
    */
   record Outcome(Instant time, String result, String message) implements JournalEntry {
     public static final String FINISHED = "finished";
     public static final String HALTED = "halted";
+    public static final String STOPPED = "stopped";
 
     /** A halt that ends the roll, because its change was rolled back. */
     public static final String ROLLED_BACK = "rolled_back";

@@ -191,13 +191,13 @@ class RollFailureIT {
 
     harness.roll();
     assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 1, 2, 1));
-    assertThat(lastJournalEntry().path("result").asText()).isEqualTo("finished");
-    assertThat(harness.status()).contains(" finished: ");
+    assertThat(lastJournalEntry(0).path("result").asText()).isEqualTo("finished");
+    assertThat(harness.status(0)).contains(" finished: ");
   }
 
   @Test
   void shouldHaltWithOneNodeDownWhenBrokerConfigIsInvalid() throws Exception {
-    assertThat(harness.status()).contains("The journal contains no roll of this cluster");
+    assertThat(harness.status(0)).contains("The journal contains no roll of this cluster");
     var validFiles = new HashMap<Path, String>();
     for (var node : kafka.nodes()) {
       var file = node.propertiesFile();
@@ -351,18 +351,18 @@ class RollFailureIT {
     }
     assertThat(harness.downNodeIds()).containsExactly(downNodeId);
 
-    var entry = lastJournalEntry();
+    var entry = lastJournalEntry(3);
     assertThat(entry.path("result").asText()).isEqualTo("halted");
     // The journal has fractional seconds, but the command prints whole ones.
     var reason =
         entry.path("message").asText().replaceFirst("^halted: ", "").replaceAll("\\.\\d+Z", "Z");
     assertThat(reason).contains("node " + downNodeId);
-    assertThat(harness.status()).contains(" halted: " + reason);
+    assertThat(harness.status(3)).contains(" halted: " + reason);
     return downNodeId;
   }
 
   private void assertStatusShowsRunningRoll(SluiceProcess roll) throws Exception {
-    assertThat(lastJournalEntry().path("type").asText()).isIn("batch", "event");
+    assertThat(lastJournalEntry(0).path("type").asText()).isIn("batch", "event");
     var url = managementUrl(roll);
     var status =
         new ObjectMapper()
@@ -373,8 +373,9 @@ class RollFailureIT {
     assertThat(status.path("nodes")).hasSize(6);
   }
 
-  private JsonNode lastJournalEntry() throws Exception {
-    var entries = new ObjectMapper().readTree(harness.status("-o", "json")).path("journal");
+  private JsonNode lastJournalEntry(int expectedStatus) throws Exception {
+    var entries =
+        new ObjectMapper().readTree(harness.status(expectedStatus, "-o", "json")).path("journal");
     return entries.required(entries.size() - 1);
   }
 
