@@ -31,6 +31,20 @@ public interface RemedyFormat {
                     + String.join(",", ids);
           };
 
+  /**
+   * For {@code roll exec} without a platform, which neither starts a stopped node nor sees the
+   * operator restart it.
+   */
+  RemedyFormat WITHOUT_PLATFORM =
+      remedy -> {
+        if (remedy instanceof Remedy.RestoreStorage) {
+          return "Stop the node, mount its volumes, and start it yourself."
+              + " Keep the new directories: they may hold the only copy of newer records, which you must produce again."
+              + " Without a platform, Sluice cannot see that restart, so check the node's data yourself and then waive this failure.";
+        }
+        return COMMAND_LINE.describe(remedy);
+      };
+
   /** Returns whole sentences, of which the last may end in a command instead of a full stop. */
   String describe(Remedy remedy);
 

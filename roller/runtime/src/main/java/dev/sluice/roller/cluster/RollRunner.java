@@ -238,7 +238,7 @@ public final class RollRunner {
           startCallback,
           journal,
           cancellation,
-          RemedyFormat.COMMAND_LINE);
+          context.platform().remedies());
     }
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
+import dev.sluice.roller.RemedyFormat;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
 import java.io.IOException;
@@ -167,6 +168,11 @@ public final class ExecPlatform implements Platform {
         }
       }
     };
+  }
+
+  @Override
+  public RemedyFormat remedies() {
+    return needsWatching() ? RemedyFormat.WITHOUT_PLATFORM : delegate.remedies();
   }
 
   private void awaitShutdown(RollNode node) {

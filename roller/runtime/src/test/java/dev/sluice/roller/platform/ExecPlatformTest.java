@@ -8,6 +8,7 @@ import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.change.Steps;
+import dev.sluice.planner.model.Remedy;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
@@ -92,6 +93,17 @@ class ExecPlatformTest {
     Files.writeString(status, "state=stopped\nexit=137");
     assertThat(platform.status(NODE).isStopped()).isTrue();
     assertThat(platform.exitOf(NODE, startedAt)).isPresent();
+  }
+
+  @Test
+  void shouldOfferToCheckRestoredStorageOnlyWithConfiguredPlatform() {
+    var remedy = new Remedy.RestoreStorage(NODE.id());
+
+    assertThat(platform(new ReadOnlyPlatform(), "true").remedies().describe(remedy))
+        .contains("start it yourself", "waive")
+        .doesNotContain("run the same command");
+    assertThat(platform(commandPlatform(), "true").remedies().describe(remedy))
+        .contains("run the same command");
   }
 
   @Test
