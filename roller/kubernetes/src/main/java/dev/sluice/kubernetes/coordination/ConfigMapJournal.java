@@ -15,6 +15,7 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.store.JournalCodec;
+import dev.sluice.roller.store.JournalReader;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import java.io.IOException;
@@ -65,10 +66,10 @@ public final class ConfigMapJournal implements RollJournal {
     this.managedConfigs =
         configs == null ? ManagedConfigs.NONE : JournalCodec.decodeManagedConfigs(configs);
     String text = data.getOrDefault(JOURNAL_KEY, "");
+    var reader = new JournalReader(entries::add);
     try {
       for (String line : text.lines().toList()) {
-        entries.add(JournalCodec.decode(line));
-        replay.accept(entries.getLast());
+        reader.read(line);
       }
     } catch (IOException e) {
       throw new IOException(
@@ -76,6 +77,9 @@ public final class ConfigMapJournal implements RollJournal {
               .formatted(api.namespace(), name, e.getMessage()),
           e);
     }
+    reader.finish(
+        "remove the key %s from ConfigMap %s/%s".formatted(JOURNAL_KEY, api.namespace(), name));
+    entries.forEach(replay);
   }
 
   public static ConfigMapJournal open(NamespacedApi api, String clusterId) throws IOException {

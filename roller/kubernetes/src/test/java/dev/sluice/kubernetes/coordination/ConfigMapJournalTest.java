@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.kubernetes.SimApiServer;
 import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Restart;
@@ -21,6 +22,7 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.RollStage;
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -147,6 +149,27 @@ class ConfigMapJournalTest {
 
     assertThat(open().entries()).hasSize(ConfigMapJournal.MAX_ENTRIES);
     assertThat(open().unfinishedRoll().orElseThrow().history()).isEqualTo(history(1));
+  }
+
+  @Test
+  void shouldBeBlockedByRollOfAnotherVersionOnlyUntilItHasFinished() throws Exception {
+    open().append(REQUEST);
+    String request = "{'type':'request','version':999,'time':'2026-01-01T00:00:00Z'}\n";
+    replaceJournal(request);
+    assertThatThrownBy(this::open).hasMessageContainingAll("Finish it with", "ConfigMap");
+
+    replaceJournal(
+        request
+            + "{'type':'outcome','time':'2026-01-01T00:00:00Z','result':'finished','message':''}\n");
+    assertThat(open().unfinishedRoll()).isEmpty();
+    open().append(REQUEST);
+    assertThat(open().entries()).containsExactly(REQUEST);
+  }
+
+  private void replaceJournal(String text) throws Exception {
+    var configMap = api.get(ConfigMap.class, ResourceNames.forCluster("c")).orElseThrow();
+    configMap.setData(Map.of("journal.jsonl", text.replace('\'', '"')));
+    var _ = api.update(configMap);
   }
 
   private ConfigMapJournal open() throws Exception {

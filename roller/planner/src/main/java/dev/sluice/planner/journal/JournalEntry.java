@@ -84,6 +84,11 @@ public sealed interface JournalEntry {
 
     /** A halt that ends the roll, because its change was rolled back. */
     public static final String ROLLED_BACK = "rolled_back";
+
+    /** Returns whether the roll is over, so that no later run resumes it. */
+    public boolean endsRoll() {
+      return result.equals(FINISHED) || result.equals(ROLLED_BACK);
+    }
   }
 
   /**

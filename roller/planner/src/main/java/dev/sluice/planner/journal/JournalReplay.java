@@ -53,10 +53,9 @@ public final class JournalReplay implements Consumer<JournalEntry> {
               new UnfinishedRoll(
                   new RollRequest(time, reason, nodeIds), history, time, Optional.empty()));
     } else if (roll.isPresent()
-        && entry instanceof JournalEntry.Outcome(_, String result, _)
-        && (result.equals(JournalEntry.Outcome.FINISHED)
-            || result.equals(JournalEntry.Outcome.ROLLED_BACK))) {
-      afterEnd = leftOver(roll.get(), result.equals(JournalEntry.Outcome.FINISHED));
+        && entry instanceof JournalEntry.Outcome outcome
+        && outcome.endsRoll()) {
+      afterEnd = leftOver(roll.get(), outcome.result().equals(JournalEntry.Outcome.FINISHED));
       roll = Optional.empty();
     } else {
       roll = roll.map(before -> apply(entry, before));

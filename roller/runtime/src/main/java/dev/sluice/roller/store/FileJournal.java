@@ -67,10 +67,11 @@ public final class FileJournal implements RollJournal {
     if (!Files.exists(file)) {
       return;
     }
+    var entries = new JournalReader(consumer);
     try (var reader = Files.newBufferedReader(file)) {
       for (String line = reader.readLine(); line != null; line = reader.readLine()) {
         try {
-          consumer.accept(JournalCodec.decode(line));
+          entries.read(line);
         } catch (IOException e) {
           if (strict || reader.readLine() != null) {
             throw new IOException(
@@ -81,6 +82,7 @@ public final class FileJournal implements RollJournal {
         }
       }
     }
+    entries.finish("move " + file + " away");
   }
 
   @Override

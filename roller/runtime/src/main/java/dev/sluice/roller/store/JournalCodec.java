@@ -14,6 +14,7 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.sluice.planner.change.NodeChange;
@@ -29,6 +30,11 @@ import java.time.Instant;
 public final class JournalCodec {
   /** The name of the file or ConfigMap entry that holds the managed configs. */
   public static final String MANAGED_CONFIGS_FILE = "managed-configs.json";
+
+  /** Raise this when the JSON of any entry differs from that of the latest release. */
+  static final int VERSION = 1;
+
+  static final String VERSION_FIELD = "version";
 
   private static final ObjectMapper MAPPER =
       new ObjectMapper()
@@ -54,7 +60,11 @@ public final class JournalCodec {
   private JournalCodec() {}
 
   public static String encode(JournalEntry entry) {
-    return toJson(entry).toString();
+    ObjectNode json = MAPPER.valueToTree(entry);
+    if (entry instanceof JournalEntry.Request) {
+      json.put(VERSION_FIELD, VERSION);
+    }
+    return json.toString();
   }
 
   public static String encode(ManagedConfigs configs) {
@@ -65,8 +75,15 @@ public final class JournalCodec {
     return MAPPER.valueToTree(entry);
   }
 
-  public static JournalEntry decode(String line) throws IOException {
-    return read(line, JournalEntry.class);
+  static ObjectNode parse(String line) throws IOException {
+    if (read(line, JsonNode.class) instanceof ObjectNode json) {
+      return json;
+    }
+    throw new IOException("the line is not a JSON object");
+  }
+
+  static JournalEntry decode(ObjectNode json) throws IOException {
+    return read(json.toString(), JournalEntry.class);
   }
 
   public static ManagedConfigs decodeManagedConfigs(String json) throws IOException {

@@ -56,6 +56,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FileJournalTest {
@@ -170,28 +171,7 @@ class FileJournalTest {
 
   @Test
   void shouldRoundTripEveryTypeOfEntry() throws IOException {
-
-    List<JournalEntry> entries =
-        List.of(
-            REQUEST,
-            inheriting(NODE),
-            new JournalEntry.Batch(
-                NOW,
-                RollStage.BROKER,
-                Map.of(1, "restart"),
-                List.of("min-isr"),
-                Map.of("ready", List.of(2, 3))),
-            new JournalEntry.Event(NOW, 1, "two\nlines"),
-            new JournalEntry.Checkpoint(
-                NOW,
-                Map.of(1, NODE, 2, NodeHistory.EMPTY),
-                Optional.of(NOW),
-                Optional.of(BASELINE),
-                INCIDENTS,
-                new RollDirection(new TreeMap<>(Map.of(1, "it failed"))),
-                Map.of(1, "rejected"),
-                List.of()),
-            new JournalEntry.Outcome(NOW, "halted", "a test"));
+    List<JournalEntry> entries = everyKindOfEntry();
     try (var journal = FileJournal.open(file())) {
       entries.forEach(journal::append);
     }
@@ -267,8 +247,57 @@ class FileJournalTest {
     }
   }
 
+  /**
+   * Fails if the format changes while {@link JournalCodec#VERSION} does not.
+   *
+   * <p>After a change to a journaled record, give each new field a value in this class, and raise
+   * the version. If the current version was never released, delete its stored journal instead. Then
+   * run this test with {@code -Dgenerate=true}, which writes the missing file and never overwrites
+   * one. Keep the files of released versions.
+   */
   @Test
-  void shouldReadEveryStateOfNode() throws IOException {
+  void shouldReadAndWriteStoredJournal() throws IOException {
+    try (var journal = FileJournal.open(file())) {
+      everyKindOfEntry().forEach(journal::append);
+    }
+    Path stored = storedJournal(JournalCodec.VERSION);
+    if (Boolean.getBoolean("generate") && !Files.exists(stored)) {
+      Files.copy(file(), stored);
+    }
+
+    var entries = new ArrayList<JournalEntry>();
+    FileJournal.readEntries(stored, entries::add);
+    assertThat(entries).isEqualTo(everyKindOfEntry());
+    assertThat(file()).hasSameTextualContentAs(stored).content().doesNotContain("progress");
+
+    for (int version = 1; version <= JournalCodec.VERSION; version++) {
+      Files.writeString(file(), Files.readString(storedJournal(version)));
+      try (var journal = FileJournal.open(file())) {
+        assertThat(journal.unfinishedRoll()).as("version " + version).isEmpty();
+      }
+    }
+  }
+
+  private static Path storedJournal(int version) {
+    return Path.of("src/test/resources/journal-v" + version + ".jsonl");
+  }
+
+  /** The managed configs outlast rolls and upgrades, so every release must read this text. */
+  @Test
+  void shouldReadStoredManagedConfigs() throws IOException {
+    var configs =
+        JournalCodec.decodeManagedConfigs(
+            """
+    {"byNode":{"3":[{"key":"num.io.threads","value":"16"}]},
+     "fingerprints":{"3":{"processStartedAt":"1970-01-01T00:00:00Z","digests":{"a":"b"}}}}
+    """);
+
+    assertThat(configs.forNode(3)).containsExactly(new ManagedConfig("num.io.threads", "16"));
+    assertThat(configs.fingerprints())
+        .containsEntry(3, new NodeConfigFingerprint(Instant.EPOCH, Map.of("a", "b")));
+  }
+
+  private static List<JournalEntry> everyKindOfEntry() {
     var steps = new Steps(List.of(MaintenanceStep.STOP), Steps.Status.FAILED, NOW, "timed out");
     var accepted = new NodeChange.Accepted(new TreeMap<>(Map.of(Check.SHUTDOWN, "not seen")));
     List<NodeChange> states =
@@ -282,12 +311,29 @@ class FileJournalTest {
             new NodeChange.Finishing(CHANGE, steps, accepted),
             accepted);
     assertThat(states).hasSameSizeAs(NodeChange.class.getPermittedSubclasses());
-    for (NodeChange state : states) {
-      var entry = inheriting(NODE.with(state));
-
-      assertThat(JournalCodec.encode(entry)).doesNotContain("progress");
-      assertThat(JournalCodec.decode(JournalCodec.encode(entry))).isEqualTo(entry);
-    }
+    List<JournalEntry> entries = new ArrayList<>();
+    states.forEach(state -> entries.add(inheriting(NODE.with(state))));
+    entries.addAll(
+        List.of(
+            REQUEST,
+            new JournalEntry.Batch(
+                NOW,
+                RollStage.BROKER,
+                Map.of(1, "restart"),
+                List.of("min-isr"),
+                Map.of("ready", List.of(2, 3))),
+            new JournalEntry.Event(NOW, 1, "two\nlines"),
+            new JournalEntry.Checkpoint(
+                NOW,
+                new TreeMap<>(Map.of(1, NODE, 2, NodeHistory.EMPTY)),
+                Optional.of(NOW),
+                Optional.of(BASELINE),
+                INCIDENTS,
+                new RollDirection(new TreeMap<>(Map.of(1, "it failed"))),
+                Map.of(1, "rejected"),
+                List.of()),
+            new JournalEntry.Outcome(NOW, "finished", "a test")));
+    return entries;
   }
 
   @Test
@@ -323,6 +369,46 @@ class FileJournalTest {
 
     Files.writeString(file(), valid, StandardOpenOption.APPEND);
     assertThatThrownBy(this::readEntries).hasMessageContaining("move the file away");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, finished", "0, rolled_back", "999, finished"})
+  void shouldShowEndedRollOfAnotherVersionAndBeginNewRoll(int version, String result)
+      throws IOException {
+    Files.writeString(file(), rollOfVersion(version, "halted") + rollOfVersion(version, result));
+    assertThat(readEntries()).last().isEqualTo(new JournalEntry.Outcome(NOW, result, "the end"));
+
+    try (var journal = FileJournal.open(file())) {
+      assertThat(journal.unfinishedRoll()).isEmpty();
+      journal.append(REQUEST);
+    }
+    try (var journal = FileJournal.open(file())) {
+      assertThat(journal.unfinishedRoll().orElseThrow().request().reason()).contains("a test");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, halted", "999, stopped"})
+  void shouldSayWhatToDoAboutUnfinishedRollOfAnotherVersion(int version, String result)
+      throws IOException {
+    String text = rollOfVersion(version, "finished") + rollOfVersion(version, result);
+    Files.writeString(file(), text);
+
+    assertThatThrownBy(() -> FileJournal.open(file()).close())
+        .hasMessageContainingAll("journal version " + version, "Finish it with", "move " + file());
+    assertThatThrownBy(this::readEntries).hasMessageContaining("Finish it with");
+    assertThat(file()).hasContent(text);
+  }
+
+  /** Has fields and entries that this version lacks. Version 0 had no version field. */
+  private static String rollOfVersion(int version, String result) {
+    return """
+    {"type":"request",%2$s"time":"%1$s","reason":"patch","nodeIds":[],"inherited":{}}
+    {"type":"failure","time":"%1$s","nodeId":1,"message":"rejected"}
+    {"type":"outcome","time":"%1$s","result":"%3$s","message":"the end"}
+    {"type":"halt","time":"%1$s","snapshot":{}}
+    """
+        .formatted(NOW, version == 0 ? "" : "\"version\":" + version + ",", result);
   }
 
   private static JournalEntry inheriting(NodeHistory node) {
