@@ -696,7 +696,7 @@ public final class MockCluster {
             ? Observed.missing("DescribeConfigs timed out")
             : Observed.known(
                 new ListenerReport(
-                    checks, Optional.empty(), node.replicationEndpoint, node.security),
+                    checks, Optional.empty(), node.replicationEndpoint, node.security, List.of()),
                 checkedAt),
         hasCanary && node.roles.contains(NodeRole.BROKER) ? List.of(canary) : List.of(),
         Optional.of(Observed.known(new NodeChecks.HookResult(node.hookFailure), checkedAt))

@@ -114,6 +114,7 @@ final class RollExecutionOptions {
     lines.addAll(
         RollTable.formatUnverified(
             UnverifiedChecks.describeSkippedChecks(status.decision().nodes())));
+    lines.addAll(CertificateSummary.format(status.certificates()));
     notice.ifPresent(lines::add);
     if (table) {
       lines.addAll(RollTable.formatSummary(outcome, status.report()));

@@ -60,10 +60,16 @@ public final class RollTable {
                     RollNode::id,
                     node -> List.of(node.host().orElse("-"), node.rack().orElse("-"))));
     var rows = new ArrayList<List<String>>();
-    rows.add(
-        locations.isEmpty()
-            ? List.of("NODE", "ROLES", "VERSION", "STATE", "ACTION")
-            : List.of("NODE", "ROLES", "HOST", "RACK", "VERSION", "STATE", "ACTION"));
+    boolean usesTls = nodes.stream().anyMatch(node -> !node.certificates().isEmpty());
+    var headers = new ArrayList<>(List.of("NODE", "ROLES"));
+    if (!locations.isEmpty()) {
+      headers.addAll(List.of("HOST", "RACK"));
+    }
+    if (usesTls) {
+      headers.add("CERT EXPIRES");
+    }
+    headers.addAll(List.of("VERSION", "STATE", "ACTION"));
+    rows.add(headers);
     var details = new ArrayList<String>();
     for (var node : nodes) {
       var row = new ArrayList<String>();
@@ -74,6 +80,9 @@ public final class RollTable {
               .collect(Collectors.joining(",")));
       if (!locations.isEmpty()) {
         row.addAll(locations.getOrDefault(node.nodeId(), List.of("-", "-")));
+      }
+      if (usesTls) {
+        row.add(CertificateSummary.earliestExpiry(node.certificates()));
       }
       row.add(node.server().version().orElse("-"));
       var action = truncateTimestamps(formatAction(node));

@@ -36,6 +36,7 @@ public record RollJson(
     List<String> unverified,
     List<NodeJson.Blocked> blocked,
     List<NodeJson> nodes,
+    List<CertificateJson> certificates,
     Report report,
     @Nullable Integer currentBatch,
     @Nullable Wait waitingFor,
@@ -156,6 +157,7 @@ public record RollJson(
         UnverifiedChecks.describe(UnverifiedChecks.accepted(decision.nodes())),
         blocked.stream().map(NodeJson.Blocked::of).toList(),
         decision.nodes().stream().map(node -> NodeJson.of(node, status.nodes())).toList(),
+        status.certificates().stream().map(CertificateJson::of).toList(),
         Report.of(status.report()),
         forecast
             .filter(RollForecast::batchInProgress)

@@ -9,6 +9,7 @@ import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.status.CertificateStatus;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ public record RollPlanJson(
     String at,
     String next,
     List<NodeJson> nodes,
+    List<CertificateJson> certificates,
     @JsonUnwrapped Schedule schedule,
     List<String> warnings,
     List<String> unverified,
@@ -84,6 +86,7 @@ public record RollPlanJson(
         decision.time().toString(),
         decision.message(),
         decision.nodes().stream().map(node -> NodeJson.of(node, clusterNodes)).toList(),
+        CertificateStatus.listAll(decision, Map.of()).stream().map(CertificateJson::of).toList(),
         Schedule.of(plan),
         Stream.concat(
                 plan.warnings().stream(),

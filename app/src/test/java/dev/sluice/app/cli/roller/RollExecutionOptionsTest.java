@@ -125,7 +125,8 @@ class RollExecutionOptionsTest {
             Map.of(),
             List.of(),
             Duration.ZERO,
-            Optional.empty());
+            Optional.empty(),
+            Map.of());
     var plan =
         new RollPlan(DONE, List.of(), List.of(), Optional.empty(), List.of("no leader for logs-0"));
     return parse(arguments)

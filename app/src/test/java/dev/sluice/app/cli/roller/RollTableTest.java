@@ -199,10 +199,17 @@ class RollTableTest {
 
   private static RollReport report(RollReport.Batch batch, Optional<CanaryStats> baseline) {
     return new RollReport(
-        Instant.EPOCH, Instant.EPOCH, List.of(batch), Map.of(), List.of(), Duration.ZERO, baseline);
+        Instant.EPOCH,
+        Instant.EPOCH,
+        List.of(batch),
+        Map.of(),
+        List.of(),
+        Duration.ZERO,
+        baseline,
+        Map.of());
   }
 
-  private static NodeAssessment readyNode(int id) {
+  static NodeAssessment readyNode(int id) {
     return node(id, id == 1, new NodeState.Ready(), new RequiredAction.None());
   }
 

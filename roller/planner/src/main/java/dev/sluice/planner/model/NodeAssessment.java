@@ -7,8 +7,10 @@ import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.model.NodeState.Ready;
+import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.NodeRole;
+import dev.sluice.planner.observe.ServedCertificate;
 import dev.sluice.planner.observe.ServerInfo;
 import java.time.Instant;
 import java.util.List;
@@ -56,6 +58,11 @@ public record NodeAssessment(
   /** Returns whether the node is waiting for the given check. */
   public boolean awaits(Check check) {
     return state instanceof NodeState.CatchingUp waiting && waiting.check() == check;
+  }
+
+  /** Returns the certificates of the node's TLS listeners, or none if the node is not serving. */
+  public List<ServedCertificate> certificates() {
+    return checks.listeners().toOptional().orElse(ListenerReport.EMPTY).certificates();
   }
 
   public NodeAssessment withChecks(NodeChecks newChecks) {

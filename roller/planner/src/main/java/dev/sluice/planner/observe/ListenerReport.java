@@ -15,25 +15,28 @@ import java.util.TreeMap;
  * @param replicationEndpoint describes the inter-broker listener if Sluice reached the right node
  *     through it, and followers need no certificate, login or ACL that Sluice could not test
  * @param security the settings that {@link SecurityConfigs} compares; empty if they cannot be read
+ * @param certificates what each TLS listener presented, if Sluice could reach it
  */
 public record ListenerReport(
     List<Check> checks,
     Optional<String> obstacle,
     Optional<String> replicationEndpoint,
-    Map<String, String> security) {
+    Map<String, String> security,
+    List<ServedCertificate> certificates) {
 
   public static final ListenerReport EMPTY =
       new ListenerReport(List.of(), Optional.empty(), Optional.empty());
 
   public ListenerReport {
     checks = List.copyOf(checks);
+    certificates = List.copyOf(certificates);
     security = Collections.unmodifiableMap(new TreeMap<>(security));
   }
 
-  /** Creates a report without security settings. */
+  /** Creates a report without security settings or certificates. */
   public ListenerReport(
       List<Check> checks, Optional<String> obstacle, Optional<String> replicationEndpoint) {
-    this(checks, obstacle, replicationEndpoint, Map.of());
+    this(checks, obstacle, replicationEndpoint, Map.of(), List.of());
   }
 
   public static ListenerReport unlisted(String obstacle) {

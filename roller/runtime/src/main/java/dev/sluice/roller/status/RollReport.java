@@ -2,6 +2,7 @@ package dev.sluice.roller.status;
 
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.observe.ServedCertificate;
 import dev.sluice.roller.CanaryStats;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param underMinIsr partitions observed below min ISR whose replication factor exceeds min ISR
  * @param maxObservationTime the duration of the slowest observation
  * @param canaryBaseline what the canary experienced before the first batch, if there is a canary
+ * @param certificatesBefore by node ID, what each node served before this run first changed it
  */
 public record RollReport(
     Instant startedAt,
@@ -25,11 +27,13 @@ public record RollReport(
     Map<String, Duration> waitTimes,
     List<String> underMinIsr,
     Duration maxObservationTime,
-    Optional<CanaryStats> canaryBaseline) {
+    Optional<CanaryStats> canaryBaseline,
+    Map<Integer, List<ServedCertificate>> certificatesBefore) {
 
   public RollReport {
     batches = List.copyOf(batches);
     underMinIsr = List.copyOf(underMinIsr);
+    certificatesBefore = Map.copyOf(certificatesBefore);
   }
 
   /**

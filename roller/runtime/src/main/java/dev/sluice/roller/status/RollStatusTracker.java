@@ -6,6 +6,7 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.observe.ServedCertificate;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
@@ -41,6 +42,7 @@ public final class RollStatusTracker implements RollListener {
   private final Map<Integer, Instant> pendingSince = new LinkedHashMap<>();
   private final Map<String, Duration> waitTimes = new LinkedHashMap<>();
   private final Set<String> underMinIsr = new LinkedHashSet<>();
+  private final Map<Integer, List<ServedCertificate>> certificatesBefore = new LinkedHashMap<>();
   private List<RollNode> clusterNodes = List.of();
   private @Nullable Instant startedAt;
   private @Nullable Instant lastDecisionAt;
@@ -64,6 +66,11 @@ public final class RollStatusTracker implements RollListener {
       RollReport report,
       Optional<RollOutcome> outcome,
       Supplier<Optional<RollPlan>> planSupplier) {
+
+    /** Returns the certificates that the nodes serve now. */
+    public List<CertificateStatus> certificates() {
+      return CertificateStatus.listAll(decision, report.certificatesBefore());
+    }
 
     /** Returns the forecast for the rest of the roll, or empty once it has ended. */
     public Optional<RollForecast> forecast() {
@@ -171,6 +178,11 @@ public final class RollStatusTracker implements RollListener {
               actions.add(new NodeAction(id, action.message(), Optional.empty(), Optional.empty()));
               pendingSince.put(id, batch.time());
             });
+    for (NodeAssessment node : batch.nodes()) {
+      if (batch.targets().containsKey(node.nodeId())) {
+        certificatesBefore.putIfAbsent(node.nodeId(), node.certificates());
+      }
+    }
     if (batches.size() < MAX_BATCHES) {
       batches.add(
           new Batch(batch.time(), batch.stage(), actions, batch.outages(), Optional.empty()));
@@ -202,6 +214,7 @@ public final class RollStatusTracker implements RollListener {
     pendingSince.clear();
     waitTimes.clear();
     underMinIsr.clear();
+    certificatesBefore.clear();
     canaryBaseline = Optional.empty();
   }
 
@@ -273,7 +286,8 @@ public final class RollStatusTracker implements RollListener {
             new LinkedHashMap<>(waitTimes),
             List.copyOf(underMinIsr),
             maxObservationTime,
-            canaryBaseline);
+            canaryBaseline,
+            certificatesBefore);
     status = new Status(decision, clusterNodes, report, outcome, planSupplier);
   }
 }

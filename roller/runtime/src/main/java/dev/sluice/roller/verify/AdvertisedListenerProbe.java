@@ -3,6 +3,7 @@ package dev.sluice.roller.verify;
 import dev.sluice.planner.observe.ListenerProperty;
 import dev.sluice.planner.observe.ListenerProperty.Kind;
 import dev.sluice.planner.observe.ListenerReport.Check;
+import dev.sluice.planner.observe.ServedCertificate;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.NodeConnection;
 import dev.sluice.roller.cluster.client.ParallelProbeRunner;
@@ -52,6 +53,7 @@ final class AdvertisedListenerProbe {
   private final Target target;
   private final Map<String, Object> sluiceConfig;
   private final int timeoutMs;
+  private final CertificateInspector certificate;
   private final List<Check> checks = new ArrayList<>();
 
   /**
@@ -61,6 +63,8 @@ final class AdvertisedListenerProbe {
    *     avoids repeated timeouts, and failed logins in the broker's log.
    */
   record Target(String clusterId, RollNode node, Optional<List<ListenerProperty>> expected) {}
+
+  record Result(List<Check> checks, Optional<ServedCertificate> certificate) {}
 
   /**
    * Creates a probe.
@@ -77,18 +81,18 @@ final class AdvertisedListenerProbe {
     this.target = target;
     this.sluiceConfig = sluiceConfig;
     this.timeoutMs = (int) timeout.toMillis();
+    this.certificate = new CertificateInspector(listener.name());
   }
 
-  List<Check> run() {
+  Result run() {
     add(Kind.PROTOCOL, listener.protocol().name, Optional.empty());
     if (isWanted(Kind.CONNECTS) && add(Kind.CONNECTS, "", connect())) {
       checkConnections();
     }
-    return checks;
+    return new Result(checks, certificate.served());
   }
 
   private void checkConnections() {
-    var certificate = new CertificateInspector();
     Map<String, Object> anonymous =
         new HashMap<>(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, listener.address()));
     Map<String, Object> withStores = new HashMap<>(sluiceConfig);

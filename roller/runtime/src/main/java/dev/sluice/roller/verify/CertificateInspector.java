@@ -1,13 +1,18 @@
 package dev.sluice.roller.verify;
 
+import dev.sluice.planner.observe.ServedCertificate;
 import dev.sluice.roller.cluster.client.ParallelProbeRunner;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -17,16 +22,22 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Records what is wrong with a server's certificate, and lets the handshake continue. Sluice may
- * lack the CA of a listener that it does not use, but can still check the dates and the name.
+ * Records a server's certificate and what is wrong with it, and lets the handshake continue. Sluice
+ * may lack the CA of a listener that it does not use, but can still check the dates and the name.
  *
  * <p>A connection that uses this class is not authenticated, and must never carry credentials. Use
  * an instance for one listener, on one thread.
  */
 final class CertificateInspector extends X509ExtendedTrustManager {
 
+  private final String listener;
+  private Optional<ServedCertificate> served = Optional.empty();
   private Optional<String> datesFailure = Optional.of("no certificate was presented");
   private Optional<String> nameFailure = datesFailure;
+
+  CertificateInspector(String listener) {
+    this.listener = listener;
+  }
 
   SSLContext sslContext() {
     try {
@@ -38,6 +49,10 @@ final class CertificateInspector extends X509ExtendedTrustManager {
     }
   }
 
+  Optional<ServedCertificate> served() {
+    return served;
+  }
+
   Optional<String> datesFailure() {
     return datesFailure;
   }
@@ -47,11 +62,27 @@ final class CertificateInspector extends X509ExtendedTrustManager {
   }
 
   @Override
-  public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine) {
+  public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+      throws CertificateException {
+    served =
+        Optional.of(new ServedCertificate(listener, fingerprint(chain[0]), earliestExpiry(chain)));
     Instant now = Instant.now();
     datesFailure =
         Stream.of(chain).flatMap(certificate -> checkDates(certificate, now).stream()).findFirst();
     nameFailure = checkName(chain[0], authType, engine);
+  }
+
+  private static String fingerprint(X509Certificate certificate) throws CertificateException {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());
+      return HexFormat.of().formatHex(digest);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("SHA-256 is not available", e);
+    }
+  }
+
+  private static Instant earliestExpiry(X509Certificate[] chain) {
+    return Collections.min(Stream.of(chain).map(it -> it.getNotAfter().toInstant()).toList());
   }
 
   private static Optional<String> checkDates(X509Certificate certificate, Instant now) {

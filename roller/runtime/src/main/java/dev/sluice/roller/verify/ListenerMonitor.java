@@ -12,6 +12,7 @@ import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.observe.ServedCertificate;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollNode;
@@ -188,7 +189,8 @@ final class ListenerMonitor implements AutoCloseable {
         checks,
         result.report().obstacle(),
         result.report().replicationEndpoint(),
-        result.report().security());
+        result.report().security(),
+        result.report().certificates());
   }
 
   private Result probe(AdvertisedListenerProbe.Target target, Set<String> ignored)
@@ -218,12 +220,18 @@ final class ListenerMonitor implements AutoCloseable {
               .map(listener -> executor.submit(() -> probe(listener, target, ignored)))
               .toList();
       List<Check> checks = new ArrayList<>();
+      List<ServedCertificate> certificates = new ArrayList<>();
       for (var result : results) {
-        checks.addAll(result.get());
+        checks.addAll(result.get().checks());
+        result.get().certificate().ifPresent(certificates::add);
       }
       return new Result(
           new ListenerReport(
-              checks, Optional.empty(), replicationEndpoint(config, checks), securityOf(entries)),
+              checks,
+              Optional.empty(),
+              replicationEndpoint(config, checks),
+              securityOf(entries),
+              certificates),
           listeners.stream()
               .collect(Collectors.toMap(AdvertisedListener::name, ListenerMonitor::endpoint)));
     } finally {
@@ -231,14 +239,15 @@ final class ListenerMonitor implements AutoCloseable {
     }
   }
 
-  private List<Check> probe(
+  private AdvertisedListenerProbe.Result probe(
       AdvertisedListener listener, AdvertisedListenerProbe.Target target, Set<String> ignored) {
     if (ignored.contains(listener.name())) {
-      return List.of(
+      var skipped =
           new Check(
               new ListenerProperty(listener.name(), Kind.CONNECTS, ""),
               listener.address(),
-              Optional.of("it is ignored on request")));
+              Optional.of("it is ignored on request"));
+      return new AdvertisedListenerProbe.Result(List.of(skipped), Optional.empty());
     }
     return new AdvertisedListenerProbe(
             listener,

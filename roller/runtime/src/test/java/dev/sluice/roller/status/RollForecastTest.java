@@ -122,7 +122,8 @@ class RollForecastTest {
   private RollForecast forecast(RollDecision decision) {
     return RollForecast.of(
         decision,
-        new RollReport(NOW, NOW, batches, Map.of(), List.of(), Duration.ZERO, Optional.empty()),
+        new RollReport(
+            NOW, NOW, batches, Map.of(), List.of(), Duration.ZERO, Optional.empty(), Map.of()),
         new RollPlan(decision, steps, blocked, Optional.empty(), List.of()));
   }
 

@@ -13,6 +13,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -89,6 +90,18 @@ class AdvertisedListenerProbeTest {
       assertThat(confirmed(checks))
           .contains(new ListenerProperty("EXTERNAL", Kind.SASL_MECHANISM, "PLAIN"));
       assertThat(stub.logins()).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldTellCertificatesWithSameExpiryApartWithoutTrustingThem() throws Exception {
+    try (var first = tlsListener(authority, "localhost", tomorrow);
+        var second = tlsListener(new StubAuthority("unknown"), "localhost", tomorrow)) {
+      var before = run(first.port(), SecurityProtocol.SASL_SSL).certificate().orElseThrow();
+      var after = run(second.port(), SecurityProtocol.SASL_SSL).certificate().orElseThrow();
+
+      assertThat(after.expiresAt()).isEqualTo(tomorrow.truncatedTo(ChronoUnit.SECONDS));
+      assertThat(after.sha256()).isNotEqualTo(before.sha256());
     }
   }
 
@@ -175,8 +188,12 @@ class AdvertisedListenerProbeTest {
     return new StubListener(issuer.serverContext(host, expiry).getServerSocketFactory());
   }
 
-  /** Unless a test says otherwise, Sluice's own settings have the listener's protocol. */
   private List<Check> probe(int port, SecurityProtocol protocol) {
+    return run(port, protocol).checks();
+  }
+
+  /** Unless a test says otherwise, Sluice's own settings have the listener's protocol. */
+  private AdvertisedListenerProbe.Result run(int port, SecurityProtocol protocol) {
     sluiceConfig.putIfAbsent("security.protocol", protocol.name);
     var mechanism = Optional.of("PLAIN").filter(_ -> protocol.name.startsWith("SASL"));
     return new AdvertisedListenerProbe(

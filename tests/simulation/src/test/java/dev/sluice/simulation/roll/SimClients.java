@@ -210,8 +210,8 @@ final class SimClients {
                       Optional.empty(),
                       Optional.empty(),
                       Map.of(
-                          AUTHORIZER,
-                          has(node, Symptom.NO_AUTHORIZER) ? "" : "StandardAuthorizer")),
+                          AUTHORIZER, has(node, Symptom.NO_AUTHORIZER) ? "" : "StandardAuthorizer"),
+                      List.of()),
                   cluster.time.now())
               : Observed.missing("the node is not serving"),
           hasCanary && node.broker ? List.of(canary(node)) : List.of(),
