@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [unit, proxy, clients, security, roller, kubernetes, docs]
+        shard: [unit, proxy, clients, security, roller, kubernetes, hosts, docs]
     uses: ./.github/workflows/test.yaml
     with:
       shard: ${{ matrix.shard }}

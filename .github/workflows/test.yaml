@@ -27,7 +27,7 @@ jobs:
           java-version: "25"
       # .ci/run installs Kubernetes and Helm with micromamba.
       - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3
-      # As root, it also installs the Debian packages, and can start the Kubernetes node.
+      # As root, it also installs the Debian packages, and can start the Kubernetes node and the test hosts.
       - name: Build and test
         env:
           SHARD: ${{ inputs.shard }}
@@ -45,4 +45,5 @@ jobs:
             **/target/*-reports/
             **/target/screenshots/
             **/target/pod-logs/
+            **/target/host-logs/
             tools/kubernetes/target/logs/

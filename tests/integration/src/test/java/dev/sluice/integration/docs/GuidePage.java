@@ -81,6 +81,16 @@ public record GuidePage(List<CommandExample> examples) {
     return new GuidePage(examples);
   }
 
+  /** Returns the page's first code block that contains the text. */
+  public static String findBlock(String name, String text) {
+    for (var block : blocks(name)) {
+      if (block.text().contains(text)) {
+        return block.text();
+      }
+    }
+    throw new AssertionError(name + " has no code block with " + text);
+  }
+
   /** Returns the fenced code blocks of a page in order. */
   static List<MarkdownCodeBlock> blocks(String name) {
     return blocks(Path.of("../..").resolve(name));

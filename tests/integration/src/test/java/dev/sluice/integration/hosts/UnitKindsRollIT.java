@@ -1,0 +1,55 @@
+package dev.sluice.integration.hosts;
+
+import static dev.sluice.integration.hosts.UnitKind.FAILS_ON_STOP;
+import static dev.sluice.integration.hosts.UnitKind.FORKING;
+import static dev.sluice.integration.hosts.UnitKind.RESTART_ALWAYS;
+import static dev.sluice.integration.hosts.UnitKind.SHELL_WRAPPER;
+import static dev.sluice.integration.hosts.UnitKind.SIMPLE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.integration.docs.GuidePage;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.RollTestHarness;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Rolls hosts that each run a broker and a dedicated controller, under every kind of unit. */
+@OnHosts
+class UnitKindsRollIT {
+
+  private static final String GUIDE = "docs/roller/node-discovery.md";
+
+  private static final List<HostNode> NODES =
+      List.of(
+          HostNode.controller(101, 1, RESTART_ALWAYS),
+          HostNode.controller(102, 2, FAILS_ON_STOP),
+          HostNode.controller(103, 3, SIMPLE),
+          HostNode.broker(1, FORKING),
+          HostNode.broker(2, SHELL_WRAPPER),
+          HostNode.broker(3, FAILS_ON_STOP));
+
+  @Test
+  void shouldRollBrokersAndControllersWithDifferentUnits() throws Exception {
+    try (var cluster = HostCluster.start(KafkaVersion.V3_9, NODES)) {
+      var operator = cluster.operator();
+      operator.write("roll.yaml", GuidePage.findBlock(GUIDE, "unit:") + RollTestHarness.POLICY);
+      assertThat(mainProgram(cluster.host(1))).isEqualTo("java");
+      assertThat(mainProgram(cluster.host(2))).isEqualTo("sh");
+      var before = cluster.startCounts();
+
+      String output = operator.run(GuidePage.findBlock(GUIDE, "--systemd-unit"));
+
+      System.out.println(output);
+      assertThat(output).contains("6 batches", "No partition was seen below min.insync.replicas.");
+      assertThat(cluster.startsSince(before))
+          .isEqualTo(Map.of(1, 1, 2, 1, 3, 1, 101, 1, 102, 1, 103, 1));
+      assertThat(cluster.host(3).run("journalctl UNIT=kafka.service"))
+          .contains("status=143", "Failed with result 'exit-code'");
+    }
+  }
+
+  private static String mainProgram(HostShell host) throws Exception {
+    return host.run("cat /proc/$(systemctl show kafka -p MainPID --value)/comm");
+  }
+}
