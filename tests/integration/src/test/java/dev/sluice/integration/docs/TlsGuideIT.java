@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * their configurations.
  *
  * <p>The example host names resolve to loopback, and the ports are replaced. The commands that need
- * systemd are not run.
+ * systemd run in {@code ProxyUnitIT}.
  */
 @Tag("acceptance")
 @Tag("tls")
@@ -294,6 +294,7 @@ class TlsGuideIT {
     try (var proxy = shell.startProxy(withManagementPort(config))) {
       proxy.awaitOutput("Management API is listening");
       page.runNext("sh");
+      assertThat(page.next("text").text()).contains("[Service]");
       page.assertFinished();
       assertThat(shell.run("curl -f --cacert proxy-ca.pem https://proxy.example:9190/metrics"))
           .contains("error: 401");

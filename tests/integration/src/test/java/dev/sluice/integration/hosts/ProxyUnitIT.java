@@ -1,0 +1,165 @@
+package dev.sluice.integration.hosts;
+
+import static dev.sluice.integration.hosts.HostCluster.TIMEOUT;
+import static dev.sluice.integration.hosts.HostCluster.TOPIC;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.integration.docs.GuidePage;
+import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.KafkaVersion;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** Installs, reloads and upgrades {@code sluice-proxy.service} with the guides' commands. */
+@OnHosts
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ProxyUnitIT {
+
+  private static final String PRODUCTION = "docs/proxy/production.md";
+  private static final String UPGRADE = "docs/proxy/upgrade.md";
+  private static final String RELOAD = "systemctl reload sluice-proxy";
+  private static final String CONFIG_FILE = "/etc/sluice/proxy.yaml";
+  private static final String CONFIG =
+      """
+      virtualClusters:
+        - name: kafka
+          targetCluster: { bootstrapServers: "kafka-1:9094" }
+          gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "localhost:9192" } } ]
+      """;
+
+  private HostCluster cluster;
+  private HostShell host;
+
+  @BeforeAll
+  void startCluster() throws Exception {
+    cluster = HostCluster.start(KafkaVersion.V4_4, List.of(HostNode.combined(1, UnitKind.SIMPLE)));
+    host = cluster.host("kafka-2");
+    host.run("cp -r /usr/local/lib/sluice sluice-0.1.0");
+    // No start may wait for the optional warm-up, which can take minutes on a busy host.
+    host.write("sluice-0.1.0/bin/warm-up", "#!/bin/sh\nexec sleep infinity\n");
+    host.run("tar -czf sluice-0.1.0.tar.gz sluice-0.1.0");
+  }
+
+  @BeforeEach
+  void install() throws Exception {
+    host.write(CONFIG_FILE, CONFIG);
+    host.run(GuidePage.findBlock(PRODUCTION, "systemctl enable"));
+    awaitReady();
+  }
+
+  @AfterEach
+  void uninstall() throws Exception {
+    host.run(
+        """
+        systemctl stop 'sluice-*'
+        systemctl disable sluice-proxy
+        rm -r /opt/sluice* /etc/systemd/system/sluice-*
+        userdel sluice
+        """);
+  }
+
+  @AfterAll
+  void stopCluster() throws Exception {
+    cluster.close();
+  }
+
+  @Test
+  void shouldFailReloadUnlessProxyAppliesFile() throws Exception {
+    String pid = unitProperty("MainPID");
+
+    host.write(CONFIG_FILE, CONFIG + "    misspelledKey: 1\n");
+    host.run(RELOAD, 1);
+    assertThat(host.run("journalctl --sync; journalctl -u sluice-proxy")).contains("misspelledKey");
+
+    // This file is valid, but the unit may not bind a privileged port.
+    host.write(CONFIG_FILE, CONFIG.replace("9192", "192"));
+    host.run("/opt/sluice/bin/sluice validate -c " + CONFIG_FILE);
+    host.run(RELOAD, 1);
+    assertListening(9192);
+
+    host.write(CONFIG_FILE, CONFIG.replace("9192", "9392"));
+    host.run(RELOAD);
+    assertListening(9392);
+    assertThat(unitProperty("MainPID")).isEqualTo(pid);
+  }
+
+  @Test
+  void shouldReloadThroughSecuredManagementApi() throws Exception {
+    var certificate = cluster.authority().issue("proxy", "dns:proxy.example");
+    host.write("/etc/sluice/tls.crt", certificate.toPem());
+    host.write("/etc/sluice/tls.key", certificate.privateKeyToPem());
+    host.write("/etc/sluice/proxy-ca.pem", cluster.authority().root().toPem());
+    host.run("cd /etc/sluice; " + GuidePage.findBlock(PRODUCTION, "openssl rand"));
+    host.run("echo 127.0.0.1 proxy.example >> /etc/hosts");
+    String config = GuidePage.findBlock(PRODUCTION, "tokenFile") + CONFIG;
+    host.write(CONFIG_FILE, config);
+    // Only one JVM can bind the debugger's port, so the reload must not use the proxy's options.
+    host.write(
+        "/etc/systemd/system/sluice-proxy.service.d/override.conf",
+        GuidePage.findBlock(PRODUCTION, "[Service]")
+            + "Environment=JAVA_OPTS=-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=5005\n");
+    host.run("systemctl daemon-reload; systemctl restart sluice-proxy");
+    awaitSuccess("curl -f --cacert /etc/sluice/proxy-ca.pem https://proxy.example:9190/readyz");
+
+    host.write(CONFIG_FILE, config.replace("9192", "9392"));
+    host.run(RELOAD);
+
+    assertListening(9392);
+  }
+
+  @Test
+  void shouldUpgradeWithoutRefusingConnections() throws Exception {
+    host.run("cp -r sluice-0.1.0 /opt/sluice-0.2.0");
+    var clients = new JavaClients("localhost:9192");
+    try (var producer = host.callInNetwork(() -> clients.producer(Map.of()));
+        var probe = host.start("while : < /dev/tcp/127.0.0.1/9192; do sleep 0.1; done")) {
+      JavaClients.produce(producer, TOPIC, 10);
+
+      host.run(GuidePage.findBlock(UPGRADE, "systemd-run"));
+      awaitSuccess("! systemctl is-active sluice-proxy");
+      assertThat(unitProperty("Result")).isEqualTo("success");
+      JavaClients.produce(producer, TOPIC, 10);
+
+      host.run(GuidePage.findBlock(UPGRADE, "set-environment"));
+      awaitSuccess("! systemctl is-active sluice-upgrade");
+      JavaClients.produce(producer, TOPIC, 10);
+
+      assertThat(probe.exitsWithin(Duration.ZERO)).as(probe.output()).isFalse();
+    }
+    assertThat(host.run("ps -ww -o args " + unitProperty("MainPID")))
+        .contains("/opt/sluice-0.2.0/", "--take-over");
+    host.run(RELOAD);
+
+    // After a crash, there is no process to take over from.
+    host.run("systemctl kill --signal KILL sluice-proxy");
+    await().atMost(TIMEOUT).until(() -> unitProperty("NRestarts").equals("1"));
+    awaitReady();
+  }
+
+  private void awaitReady() {
+    awaitSuccess("curl -f http://127.0.0.1:9190/readyz");
+  }
+
+  private void awaitSuccess(String script) {
+    await()
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(() -> host.run(script));
+  }
+
+  private void assertListening(int port) throws Exception {
+    host.run(": < /dev/tcp/127.0.0.1/" + port);
+  }
+
+  private String unitProperty(String property) throws Exception {
+    return host.run("systemctl show sluice-proxy --value -p " + property);
+  }
+}
