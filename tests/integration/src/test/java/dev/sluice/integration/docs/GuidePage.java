@@ -28,7 +28,7 @@ public record GuidePage(List<CommandExample> examples) {
   public record CommandExample(
       String command, List<String> expectedOutput, Optional<OutputLocation> location) {
 
-    CommandExample(String command, List<String> expectedOutput) {
+    public CommandExample(String command, List<String> expectedOutput) {
       this(command, expectedOutput, Optional.empty());
     }
 

@@ -114,7 +114,7 @@ public record GuideShell(
   }
 
   /** Compares the output of a command with the page, or writes it to the page if generating. */
-  void verifyOutput(String page, CommandExample example, String output) throws IOException {
+  public void verifyOutput(String page, CommandExample example, String output) throws IOException {
     assertThat(output)
         .as("%s: %s", page, example.command())
         .doesNotContain("Unknown option", "not found", "\tat ");

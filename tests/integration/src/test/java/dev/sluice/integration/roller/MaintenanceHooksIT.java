@@ -1,11 +1,9 @@
 package dev.sluice.integration.roller;
 
 import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
-import static dev.sluice.integration.fixture.RollTestHarness.runOnTerminal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.integration.fixture.LoopbackSshServer;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.CommandPlatformConfig;
@@ -17,17 +15,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs hooks in real rolls. Each test restarts its own node of one cluster. */
+/** Kills the roller while the hooks of a real roll are running. */
 @Tag("acceptance")
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MaintenanceHooksIT {
   private static final List<String> HOOKS = List.of("beforeStop", "whileStopped", "afterReady");
 
@@ -47,52 +42,15 @@ class MaintenanceHooksIT {
   private RollTestHarness harness;
   private Map<Integer, Integer> initialStarts = Map.of();
 
-  @BeforeAll
-  void startCluster(@TempDir Path clusterDir) throws Exception {
-    var config = LocalClusterConfig.combined(3).withProperty("broker.rack", "east");
-    harness = RollTestHarness.start(config, clusterDir);
-  }
-
   @BeforeEach
-  void useEmptyJournal() throws IOException {
-    harness = harness.withDirectory(dir).withoutLock();
+  void startCluster() throws Exception {
+    harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir).withoutLock();
     initialStarts = harness.startCounts();
   }
 
-  @AfterAll
+  @AfterEach
   void stopCluster() {
     harness.close();
-  }
-
-  @Test
-  void shouldRunHooksOverSshWithoutConfigFileOnlyWhenConfirmed() throws Exception {
-    try (var sshd = LoopbackSshServer.start(dir)) {
-      sshd.manage(harness.kafka());
-      var cluster =
-          " --bootstrap-server %s --state-dir %s"
-              .formatted(harness.kafka().bootstrapServers(), dir);
-      var run =
-          "run" + cluster + " --reason patch --ssh " + sshd.sluiceOptions() + " --systemd-unit ";
-
-      assertThat(runOnTerminal("plan" + cluster, "", 0))
-          .containsPattern("1 +\\S*broker\\S* +(localhost|127.0.0.1) +east +4\\.4 +ready")
-          .contains("3. restart ");
-      assertThat(runOnTerminal(run + "typo{id}", "y", 1)).contains("typo1.service (not-found)");
-      assertThat(runOnTerminal(run + "kafka@1", "y", 1)).containsIgnoringCase("nodes 1 and 2");
-      assertThat(runOnTerminal(run + "kafka@{id} >/dev/null", "", 1))
-          .contains("3. restart ", "[y/N]", "not confirmed");
-      assertThat(harness.startsSince(initialStarts)).isEmpty();
-
-      var hook = " \"systemctl show 'kafka@{id}' | grep ActiveState >> ~/../states\"";
-      var hooks = " --before-stop" + hook + " --while-stopped" + hook + " --after-ready" + hook;
-      assertThat(runOnTerminal(run + "kafka@{id} --node 1 --yes" + hooks, "n", 0))
-          .doesNotContain("[y/N]");
-
-      assertThat(Files.readAllLines(dir.resolve("states")))
-          .containsExactly("ActiveState=active", "ActiveState=inactive", "ActiveState=active");
-      assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 1));
-      assertThat(runOnTerminal("status" + cluster, "", 0)).contains(" finished: ");
-    }
   }
 
   @Test
