@@ -3,8 +3,8 @@ package dev.sluice.app.cli.roller;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.config.ConfigValueParser;
-import dev.sluice.roller.platform.SshSystemdCommands;
 import dev.sluice.roller.platform.StepCommand;
+import dev.sluice.roller.platform.SystemdUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -140,12 +140,12 @@ final class RollPlatformOptions {
     }
   }
 
-  private SshSystemdCommands sshCommands() {
+  private SystemdUnit sshCommands() {
     if (unit == null) {
       throw usageError("--ssh requires --systemd-unit UNIT.");
     }
     try {
-      return new SshSystemdCommands(unit, Optional.ofNullable(user), sshOptions);
+      return new SystemdUnit(unit, Optional.ofNullable(user), sshOptions);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(
           commandSpec.commandLine(),

@@ -144,7 +144,7 @@ public final class CommandPlatform implements Platform {
   @Override
   public String name() {
     String method =
-        SshSystemdCommands.findUnit(commands.start().arguments())
+        SystemdUnit.findUnit(commands.start().arguments())
             .map(unit -> "systemd unit " + unit)
             .orElse(commands.stop().isPresent() ? "stop and start commands" : "a restart command");
     List<String> hooks =
@@ -222,8 +222,7 @@ public final class CommandPlatform implements Platform {
   public Map<String, String> storageIds(RollNode node, List<String> logDirs)
       throws IOException, InterruptedException {
     Map<String, String> ids = new HashMap<>();
-    Optional<List<String>> ssh =
-        SshSystemdCommands.directoryIds(expand(commands.status(), node), logDirs);
+    Optional<List<String>> ssh = SystemdUnit.directoryIds(expand(commands.status(), node), logDirs);
     if (ssh.isEmpty()) {
       runStatusCommand(node).storageId().ifPresent(id -> logDirs.forEach(dir -> ids.put(dir, id)));
       return ids;
@@ -285,7 +284,7 @@ public final class CommandPlatform implements Platform {
     List<String> command = expand(commands.status(), node);
     CommandResult result = CommandResult.run(command, commands.statusTimeout());
     try {
-      return StatusCommandOutput.parse(result.output(), SshSystemdCommands.findUnit(command));
+      return StatusCommandOutput.parse(result.output(), SystemdUnit.findUnit(command));
     } catch (IOException e) {
       result.outputOrThrow(command);
       throw e;

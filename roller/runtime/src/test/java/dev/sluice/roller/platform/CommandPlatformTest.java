@@ -121,10 +121,10 @@ class CommandPlatformTest {
 
   @Test
   void shouldNameSystemdUnit() {
-    var ssh = new SshSystemdCommands("kafka@{id}", Optional.empty(), List.of());
-    var unit = SshSystemdCommands.findUnit(ssh.status().arguments());
+    var ssh = new SystemdUnit("kafka@{id}", Optional.empty(), List.of());
+    var unit = SystemdUnit.findUnit(ssh.status().arguments());
 
-    assertThat(SshSystemdCommands.findUnit(ssh.start().arguments())).contains("kafka@{id}");
+    assertThat(SystemdUnit.findUnit(ssh.start().arguments())).contains("kafka@{id}");
     assertThatThrownBy(() -> StatusCommandOutput.parse("LoadState=not-found", unit))
         .hasMessage("systemd cannot load the unit kafka@{id} (not-found)");
   }

@@ -13,7 +13,7 @@ import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
-import dev.sluice.roller.platform.SshSystemdCommands;
+import dev.sluice.roller.platform.SystemdUnit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of {@code --ssh} through a real sshd, without Kafka. */
 @Tag("integration")
-class SshSystemdCommandsIT {
+class SystemdPlatformIT {
 
   private static final RollNode NODE = node(1, "127.0.0.1");
 
@@ -89,7 +89,7 @@ class SshSystemdCommandsIT {
     try (var sshd = startServer()) {
       Path gate = dir.resolve("gate");
       var command =
-          new SshSystemdCommands("kafka", Optional.empty(), sshd.clientOptions())
+          new SystemdUnit("kafka", Optional.empty(), sshd.clientOptions())
                   .hook(
                       "mkfifo '%1$s' && timeout 600 cat '%1$s'".formatted(gate),
                       Duration.ofHours(1))
@@ -169,7 +169,7 @@ class SshSystemdCommandsIT {
   }
 
   private CommandPlatform platform(String unit, List<String> options) {
-    var ssh = new SshSystemdCommands(unit, Optional.of(System.getProperty("user.name")), options);
+    var ssh = new SystemdUnit(unit, Optional.of(System.getProperty("user.name")), options);
     return new CommandPlatform(
         new CommandPlatform.Commands(
             Optional.of(ssh.stop()),

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * @param user the remote user; empty to leave the choice to ssh
  * @param options values for ssh's {@code -o} option
  */
-public record SshSystemdCommands(String unit, Optional<String> user, List<String> options) {
+public record SystemdUnit(String unit, Optional<String> user, List<String> options) {
 
   /** Excludes wildcards, with which systemctl would stop several units. */
   private static final Pattern UNIT = Pattern.compile("[\\w{][\\w:.@\\\\{}-]*");
@@ -26,7 +26,7 @@ public record SshSystemdCommands(String unit, Optional<String> user, List<String
   private static final String SELECT_SUDO = "sudo=\"sudo -n\"; [ \"$(id -u)\" = 0 ] && sudo=; ";
   private static final String SHOW_UNIT = "TZ=UTC LC_ALL=C systemctl show ";
 
-  public SshSystemdCommands {
+  public SystemdUnit {
     if (!UNIT.matcher(unit).matches()) {
       throw new IllegalArgumentException("'" + unit + "' is not the name of a systemd unit");
     }
