@@ -42,9 +42,7 @@ public final class ConfiguredRollEnvironment implements RollEnvironment {
         config.policy(),
         config.nodes(),
         config.variables(),
-        config.platform() instanceof PlatformConfig.Command(var commands)
-            ? Optional.of(commands)
-            : Optional.empty(),
+        config.platform().findCommands(),
         !(config.platform() instanceof PlatformConfig.None));
   }
 

@@ -20,6 +20,7 @@ import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.CommandVerifyHook;
 import dev.sluice.roller.platform.ExecPlatform;
 import dev.sluice.roller.platform.ReadOnlyPlatform;
+import dev.sluice.roller.platform.SystemdPlatform;
 import dev.sluice.roller.recovery.HttpAgentProbe;
 import dev.sluice.roller.recovery.JmxProbe;
 import dev.sluice.roller.session.FileDesiredConfigSource;
@@ -145,6 +146,8 @@ final class RollComponentsFactory implements RollEnvironment.Components {
     return switch (config.platform()) {
       case PlatformConfig.Command(var commands) ->
           new CommandPlatform(commands, config.variables(), stateDir());
+      case PlatformConfig.Systemd(var unit, var commands) ->
+          new SystemdPlatform(unit, commands, config.variables(), stateDir());
       case PlatformConfig.Kubernetes _ -> kubernetes.orElseThrow().platform();
       case PlatformConfig.None _ -> new ReadOnlyPlatform();
     };

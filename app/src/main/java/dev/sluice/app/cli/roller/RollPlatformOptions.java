@@ -3,6 +3,7 @@ package dev.sluice.app.cli.roller;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.config.ConfigValueParser;
+import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.platform.StepCommand;
 import dev.sluice.roller.platform.SystemdUnit;
 import java.util.List;
@@ -16,7 +17,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Spec.Target;
 
-/** Options that configure the command platform for systemd units that are reached over SSH. */
+/** Options that configure the platform for systemd units that are reached over SSH. */
 final class RollPlatformOptions {
 
   @Spec(Target.MIXEE)
@@ -88,19 +89,28 @@ final class RollPlatformOptions {
       overrideLocalRollback(root);
       return;
     }
-    var commands = sshCommands();
+    var commands = systemdUnit();
     var platform =
         root.at("/platform/command") instanceof ObjectNode existing ? existing : root.objectNode();
     platform.remove("restart");
     commands.status().arguments().forEach(platform.putArray("status")::add);
     commands.stop().arguments().forEach(platform.putArray("stop")::add);
     commands.start().arguments().forEach(platform.putArray("start")::add);
-    commands.log().arguments().forEach(platform.putArray("log")::add);
+    platform.remove("log");
     overrideHook(platform, "beforeStop", beforeStop);
     overrideHook(platform, "whileStopped", whileStopped);
     overrideHook(platform, "afterReady", afterReady);
     overrideHook(platform, "rollback", rollback);
     root.putObject("platform").set("command", platform);
+  }
+
+  /** Selects the systemd platform in a configuration that was loaded with {@link #override}. */
+  RollConfig applyTo(RollConfig config) {
+    if (!ssh) {
+      return config;
+    }
+    var commands = config.platform().findCommands().orElseThrow();
+    return config.withPlatform(new RollConfig.PlatformConfig.Systemd(systemdUnit(), commands));
   }
 
   private void overrideLocalRollback(ObjectNode root) {
@@ -136,11 +146,11 @@ final class RollPlatformOptions {
       var timeout =
           ConfigValueParser.parseDuration(hook.path("timeout").asText())
               .orElse(StepCommand.DEFAULT_HOOK_TIMEOUT);
-      sshCommands().hook(script, timeout).arguments().forEach(hook.putArray("command")::add);
+      systemdUnit().hook(script, timeout).arguments().forEach(hook.putArray("command")::add);
     }
   }
 
-  private SystemdUnit sshCommands() {
+  private SystemdUnit systemdUnit() {
     if (unit == null) {
       throw usageError("--ssh requires --systemd-unit UNIT.");
     }

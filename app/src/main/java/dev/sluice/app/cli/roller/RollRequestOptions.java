@@ -47,7 +47,7 @@ final class RollRequestOptions {
 
   RollConfig loadConfig(Terminal terminal) {
     platformOptions.checkHooksHaveReason(reason());
-    return policyOptions.loadConfig(terminal, platformOptions::override);
+    return platformOptions.applyTo(policyOptions.loadConfig(terminal, platformOptions::override));
   }
 
   Optional<String> reason() {

@@ -6,6 +6,7 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.StepCommand;
+import dev.sluice.roller.platform.SystemdUnit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -36,6 +37,20 @@ public record RollConfig(
 
   public Duration observationTimeout() {
     return policy.timeouts().observationTimeout();
+  }
+
+  public RollConfig withPlatform(PlatformConfig newPlatform) {
+    return new RollConfig(
+        newPlatform,
+        kafka,
+        nodes,
+        variables,
+        recovery,
+        comparison,
+        verify,
+        policy,
+        stateDir,
+        restartCommand);
   }
 
   public RollConfig withRestartCommand(StepCommand command) {
@@ -73,11 +88,23 @@ public record RollConfig(
   /** Selects the platform that runs the Kafka processes. */
   public sealed interface PlatformConfig {
 
+    /** Returns the commands, if the platform restarts nodes with commands. */
+    default Optional<CommandPlatform.Commands> findCommands() {
+      return switch (this) {
+        case Command(var commands) -> Optional.of(commands);
+        case Systemd(_, var commands) -> Optional.of(commands);
+        case None _, Kubernetes _ -> Optional.empty();
+      };
+    }
+
     /** No platform: the cluster can be observed, but its nodes cannot be restarted. */
     record None() implements PlatformConfig {}
 
     /** Nodes that are managed through user-defined commands. */
     record Command(CommandPlatform.Commands commands) implements PlatformConfig {}
+
+    /** Nodes that run as a systemd unit, which the commands stop and start. */
+    record Systemd(SystemdUnit unit, CommandPlatform.Commands commands) implements PlatformConfig {}
 
     /** Nodes that run as Kubernetes pods. */
     record Kubernetes(PodRollSettings settings) implements PlatformConfig {}

@@ -74,7 +74,7 @@ class RollRequestOptionsTest {
     assertThat(config.stateDir()).isEqualTo(Path.of("state").toAbsolutePath());
     assertThat(config.policy().maxParallel()).isEqualTo(7);
     assertThat(config.policy().expectedVersion()).contains("4.4");
-    var commands = ((RollConfig.PlatformConfig.Command) config.platform()).commands();
+    var commands = ((RollConfig.PlatformConfig.Systemd) config.platform()).commands();
     assertThat(commands.restartTimeout()).hasHours(1);
     assertThat(commands.start().arguments()).startsWith("ssh").containsSequence("-l", "ops");
   }

@@ -104,7 +104,7 @@ class RollVerifyOptionsTest {
   }
 
   private static StepCommand rollbackHook(RollConfig config) {
-    var commands = ((RollConfig.PlatformConfig.Command) config.platform()).commands();
+    var commands = config.platform().findCommands().orElseThrow();
     return Objects.requireNonNull(commands.hooks().get(MaintenanceStep.ROLLBACK));
   }
 

@@ -6,6 +6,7 @@ import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
+import dev.sluice.roller.platform.CommandPreflightCheck.StatusReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -21,7 +22,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Observes and restarts nodes by running commands such as {@code ssh} and {@code systemctl}. */
+/** Observes and restarts nodes by running the operator's commands. */
 public final class CommandPlatform implements Platform {
 
   private static final String UNKNOWN_REVISION = "";
@@ -143,10 +144,11 @@ public final class CommandPlatform implements Platform {
 
   @Override
   public String name() {
-    String method =
-        SystemdUnit.findUnit(commands.start().arguments())
-            .map(unit -> "systemd unit " + unit)
-            .orElse(commands.stop().isPresent() ? "stop and start commands" : "a restart command");
+    return nameWithHooks(
+        commands.stop().isPresent() ? "stop and start commands" : "a restart command");
+  }
+
+  String nameWithHooks(String method) {
     List<String> hooks =
         commands.hooks().keySet().stream().sorted().map(MaintenanceStep::description).toList();
     return "using %s (%s)"
@@ -156,11 +158,16 @@ public final class CommandPlatform implements Platform {
   @Override
   public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
       throws IOException, InterruptedException {
+    verify(nodes, skippedIds, this::runStatusCommand);
+  }
+
+  void verify(List<RollNode> nodes, Set<Integer> skippedIds, StatusReader reader)
+      throws IOException, InterruptedException {
     CommandPreflightCheck.run(
         nodes,
         skippedIds,
         node -> {
-          StatusCommandOutput status = runStatusCommand(node);
+          StatusCommandOutput status = reader.read(node);
           stateChangeTimes.update(node.id(), status, Instant.now());
           return status;
         });
@@ -168,9 +175,14 @@ public final class CommandPlatform implements Platform {
 
   @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
+    return status(node, this::runStatusCommand);
+  }
+
+  PlatformStatus status(RollNode node, StatusReader reader)
+      throws IOException, InterruptedException {
     // Read first, so that a slow status cannot be taken for the end of a later process.
     Optional<Instant> lastStart = Optional.ofNullable(lastStartTimes.get(node.id()));
-    StatusCommandOutput status = runStatusCommand(node);
+    StatusCommandOutput status = reader.read(node);
     trackProcess(node, status, lastStart);
     Instant localSince = stateChangeTimes.update(node.id(), status, Instant.now());
 
@@ -222,18 +234,7 @@ public final class CommandPlatform implements Platform {
   public Map<String, String> storageIds(RollNode node, List<String> logDirs)
       throws IOException, InterruptedException {
     Map<String, String> ids = new HashMap<>();
-    Optional<List<String>> ssh = SystemdUnit.directoryIds(expand(commands.status(), node), logDirs);
-    if (ssh.isEmpty()) {
-      runStatusCommand(node).storageId().ifPresent(id -> logDirs.forEach(dir -> ids.put(dir, id)));
-      return ids;
-    }
-    Map<String, String> idsByIndex = StatusCommandOutput.parsePairs(run(ssh.get()));
-    for (int i = 0; i < logDirs.size(); i++) {
-      String id = idsByIndex.getOrDefault(Integer.toString(i), "");
-      if (!id.isEmpty()) {
-        ids.put(logDirs.get(i), id);
-      }
-    }
+    runStatusCommand(node).storageId().ifPresent(id -> logDirs.forEach(dir -> ids.put(dir, id)));
     return ids;
   }
 
@@ -275,32 +276,19 @@ public final class CommandPlatform implements Platform {
     }
   }
 
-  /**
-   * Ignores the exit code if the output is valid, because systemctl can exit with a nonzero code
-   * for a stopped unit.
-   */
   private StatusCommandOutput runStatusCommand(RollNode node)
       throws IOException, InterruptedException {
     List<String> command = expand(commands.status(), node);
-    CommandResult result = CommandResult.run(command, commands.statusTimeout());
-    try {
-      return StatusCommandOutput.parse(result.output(), SystemdUnit.findUnit(command));
-    } catch (IOException e) {
-      result.outputOrThrow(command);
-      throw e;
-    }
+    return StatusCommandOutput.of(command, CommandResult.run(command, commands.statusTimeout()));
   }
 
   private String run(CommandTemplate template, RollNode node)
       throws IOException, InterruptedException {
-    return run(expand(template, node));
-  }
-
-  private String run(List<String> command) throws IOException, InterruptedException {
+    List<String> command = expand(template, node);
     return CommandResult.run(command, commands.statusTimeout()).outputOrThrow(command);
   }
 
-  private List<String> expand(CommandTemplate template, RollNode node) throws IOException {
+  List<String> expand(CommandTemplate template, RollNode node) throws IOException {
     try {
       return template.expand(node, variables.getOrDefault(node.id(), Map.of()));
     } catch (IllegalArgumentException e) {

@@ -29,9 +29,15 @@ public record CommandResult(int exitCode, String output) {
    */
   public static CommandResult run(List<String> command, Duration timeout)
       throws IOException, InterruptedException {
+    return run(command, "", timeout);
+  }
+
+  /** Runs a command with an input, which must be small enough for the buffer of a pipe. */
+  static CommandResult run(List<String> command, String input, Duration timeout)
+      throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     try {
-      process.getOutputStream().close();
+      writeInput(process, input);
       ByteArrayOutputStream output = new ByteArrayOutputStream();
       Thread readerThread =
           Thread.ofVirtual().start(() -> readOutput(process.getInputStream(), output));
@@ -68,6 +74,14 @@ public record CommandResult(int exitCode, String output) {
     return line.length() <= MAX_MESSAGE_CHARS
         ? line
         : "..." + line.substring(line.length() - MAX_MESSAGE_CHARS);
+  }
+
+  private static void writeInput(Process process, String input) {
+    try (var out = process.getOutputStream()) {
+      out.write(input.getBytes(StandardCharsets.UTF_8));
+    } catch (IOException _) {
+      // The command has exited already, and its output says why.
+    }
   }
 
   private static void readOutput(InputStream in, ByteArrayOutputStream output) {

@@ -8,6 +8,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -52,18 +53,26 @@ record StatusCommandOutput(
   /** The {@code ExecMainCode} with which {@code ExecMainStatus} is not a signal; see waitid(2). */
   private static final String CLD_EXITED = "1";
 
-  static StatusCommandOutput parse(String output) throws IOException {
-    return parse(output, Optional.empty());
+  /**
+   * Ignores the exit code if the output is valid, because systemctl can exit with a nonzero code
+   * for a stopped unit.
+   */
+  static StatusCommandOutput of(List<String> command, CommandResult result) throws IOException {
+    try {
+      return parse(result.output());
+    } catch (IOException e) {
+      result.outputOrThrow(command);
+      throw e;
+    }
   }
 
-  /** Uses {@code unit} in error messages if the output does not name the systemd unit. */
-  static StatusCommandOutput parse(String output, Optional<String> unit) throws IOException {
+  static StatusCommandOutput parse(String output) throws IOException {
     Map<String, String> fields = parsePairs(output);
     String loadState = fields.getOrDefault("LoadState", "loaded");
     if (!loadState.equals("loaded")) {
       throw new IOException(
           "systemd cannot load the unit %s (%s)"
-              .formatted(fields.getOrDefault("Id", unit.orElse("of this node")), loadState));
+              .formatted(fields.getOrDefault("Id", "of this node"), loadState));
     }
     boolean hasMainProcess =
         !fields.getOrDefault("MainPID", "0").equals("0")

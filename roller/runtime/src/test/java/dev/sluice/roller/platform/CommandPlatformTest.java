@@ -120,16 +120,6 @@ class CommandPlatformTest {
   }
 
   @Test
-  void shouldNameSystemdUnit() {
-    var ssh = new SystemdUnit("kafka@{id}", Optional.empty(), List.of());
-    var unit = SystemdUnit.findUnit(ssh.status().arguments());
-
-    assertThat(SystemdUnit.findUnit(ssh.start().arguments())).contains("kafka@{id}");
-    assertThatThrownBy(() -> StatusCommandOutput.parse("LoadState=not-found", unit))
-        .hasMessage("systemd cannot load the unit kafka@{id} (not-found)");
-  }
-
-  @Test
   void shouldNotDescribeStoppedUnitAsSuccess() throws IOException {
     assertThat(StatusCommandOutput.parse("ActiveState=inactive\nResult=success").reason())
         .startsWith("the unit is stopped");

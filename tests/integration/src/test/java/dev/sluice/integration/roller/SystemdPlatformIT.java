@@ -13,6 +13,7 @@ import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.SystemdPlatform;
 import dev.sluice.roller.platform.SystemdUnit;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -131,7 +132,7 @@ class SystemdPlatformIT {
     }
   }
 
-  private static void stopAndStart(CommandPlatform platform) throws Exception {
+  private static void stopAndStart(SystemdPlatform platform) throws Exception {
     var executor = platform.stepExecutor(List.of(NODE));
     for (var step : List.of(MaintenanceStep.STOP, MaintenanceStep.START)) {
       var running = Steps.running(List.of(step), Instant.now());
@@ -148,7 +149,7 @@ class SystemdPlatformIT {
     platformWithout(key, sshd).verify(List.of(NODE), Set.of());
   }
 
-  private CommandPlatform platformWithout(String key, LoopbackSshServer sshd) {
+  private SystemdPlatform platformWithout(String key, LoopbackSshServer sshd) {
     var options = sshd.clientOptions().stream().filter(option -> !option.startsWith(key)).toList();
     return platform("kafka", options);
   }
@@ -168,15 +169,16 @@ class SystemdPlatformIT {
     return sshd;
   }
 
-  private CommandPlatform platform(String unit, List<String> options) {
+  private SystemdPlatform platform(String unit, List<String> options) {
     var ssh = new SystemdUnit(unit, Optional.of(System.getProperty("user.name")), options);
-    return new CommandPlatform(
+    return new SystemdPlatform(
+        ssh,
         new CommandPlatform.Commands(
             Optional.of(ssh.stop()),
             ssh.start(),
             ssh.status(),
             Optional.empty(),
-            Optional.of(ssh.log()),
+            Optional.empty(),
             JavaClients.TIMEOUT,
             JavaClients.TIMEOUT,
             Map.of()),

@@ -1,0 +1,135 @@
+package dev.sluice.roller.platform;
+
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.roller.Platform;
+import dev.sluice.roller.RollNode;
+import dev.sluice.roller.StepExecutor;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+
+/**
+ * Manages nodes that run as systemd units, over SSH.
+ *
+ * <p>The script {@code systemd-host.sh} answers every question about a host. Stops, starts and
+ * hooks are ordinary commands, which a {@link CommandPlatform} runs.
+ */
+public final class SystemdPlatform implements Platform {
+
+  private static final String SCRIPT = loadScript();
+
+  private final SystemdUnit unit;
+  private final CommandPlatform commandPlatform;
+  private final Duration timeout;
+
+  /** Creates the platform for a unit, whose stop and start commands must be among the commands. */
+  public SystemdPlatform(
+      SystemdUnit unit,
+      CommandPlatform.Commands commands,
+      SortedMap<Integer, Map<String, String>> variables,
+      Path stateDir) {
+    this.unit = unit;
+    this.commandPlatform = new CommandPlatform(commands, variables, stateDir);
+    this.timeout = commands.statusTimeout();
+  }
+
+  @Override
+  public String name() {
+    return commandPlatform.nameWithHooks("systemd unit " + unit.name());
+  }
+
+  @Override
+  public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
+      throws IOException, InterruptedException {
+    commandPlatform.verify(nodes, skippedIds, this::readStatus);
+  }
+
+  @Override
+  public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
+    return commandPlatform.status(node, this::readStatus);
+  }
+
+  private StatusCommandOutput readStatus(RollNode node) throws IOException, InterruptedException {
+    List<String> command = command(node, "status", List.of());
+    return StatusCommandOutput.of(command, CommandResult.run(command, SCRIPT, timeout));
+  }
+
+  @Override
+  public Optional<ProcessExit> exitOf(RollNode node, Instant processStartedAt) {
+    return commandPlatform.exitOf(node, processStartedAt);
+  }
+
+  @Override
+  public Map<String, String> storageIds(RollNode node, List<String> logDirs)
+      throws IOException, InterruptedException {
+    Map<String, String> idsByIndex =
+        StatusCommandOutput.parsePairs(ask(node, "directory_ids", logDirs));
+    Map<String, String> ids = new HashMap<>();
+    for (int i = 0; i < logDirs.size(); i++) {
+      String id = idsByIndex.getOrDefault(Integer.toString(i), "");
+      if (!id.isEmpty()) {
+        ids.put(logDirs.get(i), id);
+      }
+    }
+    return ids;
+  }
+
+  @Override
+  public List<String> logTail(RollNode node, int maxLines) {
+    try {
+      List<String> lines = ask(node, "log", List.of()).lines().toList();
+      return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
+    } catch (IOException e) {
+      return List.of("(failed to read the log: " + e.getMessage() + ")");
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return List.of();
+    }
+  }
+
+  @Override
+  public StepExecutor stepExecutor(List<RollNode> nodes) {
+    return commandPlatform.stepExecutor(nodes);
+  }
+
+  /** Runs one function of the script on the node's host, and returns its output. */
+  private String ask(RollNode node, String question, List<String> arguments)
+      throws IOException, InterruptedException {
+    List<String> command = command(node, question, arguments);
+    return CommandResult.run(command, SCRIPT, timeout).outputOrThrow(command);
+  }
+
+  private List<String> command(RollNode node, String question, List<String> arguments)
+      throws IOException {
+    String host = expand("{host}", node);
+    var command = new ArrayList<>(commandPlatform.expand(unit.client(), node));
+    command.addAll(
+        List.of(
+            "--", host, SystemdUnit.scriptCall(question, expand(unit.name(), node), arguments)));
+    return command;
+  }
+
+  private String expand(String text, RollNode node) throws IOException {
+    return commandPlatform.expand(new CommandTemplate(List.of(text)), node).getFirst();
+  }
+
+  private static String loadScript() {
+    try (InputStream in = SystemdPlatform.class.getResourceAsStream("systemd-host.sh")) {
+      return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
