@@ -6,6 +6,7 @@ import dev.sluice.kubernetes.KubernetesRollContext;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.Placeholders;
 import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.platform.SharedSshLogins;
 import dev.sluice.roller.session.RollEnvironment;
 import dev.sluice.roller.session.RollSession;
 import dev.sluice.roller.session.SessionConfig;
@@ -29,7 +30,7 @@ public final class ConfiguredRollEnvironment implements RollEnvironment {
 
   /** Returns the Kubernetes cluster of a session, or empty on other platforms. */
   public static Optional<KubernetesRollContext> kubernetesOf(RollSession session) {
-    return session.platform() instanceof Connection(_, var kubernetes)
+    return session.platform() instanceof Connection(_, var kubernetes, _)
         ? kubernetes
         : Optional.empty();
   }
@@ -58,7 +59,7 @@ public final class ConfiguredRollEnvironment implements RollEnvironment {
 
   @Override
   public PlatformConnection openPlatform() {
-    return new Connection(config, openKubernetes());
+    return new Connection(config, openKubernetes(), new SharedSshLogins());
   }
 
   Optional<KubernetesRollContext> openKubernetes() {
@@ -93,15 +94,17 @@ public final class ConfiguredRollEnvironment implements RollEnvironment {
     return Optional.of(String.join(",", addresses));
   }
 
-  private record Connection(RollConfig config, Optional<KubernetesRollContext> kubernetes)
+  private record Connection(
+      RollConfig config, Optional<KubernetesRollContext> kubernetes, SharedSshLogins sshLogins)
       implements PlatformConnection {
     @Override
     public Components forCluster(String clusterId) {
-      return new RollComponentsFactory(config, clusterId, kubernetes);
+      return new RollComponentsFactory(config, clusterId, kubernetes, sshLogins);
     }
 
     @Override
     public void close() {
+      sshLogins.close();
       kubernetes.ifPresent(KubernetesRollContext::close);
     }
   }

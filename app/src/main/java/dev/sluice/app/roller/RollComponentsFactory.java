@@ -20,6 +20,7 @@ import dev.sluice.roller.platform.CommandPlatform;
 import dev.sluice.roller.platform.CommandVerifyHook;
 import dev.sluice.roller.platform.ExecPlatform;
 import dev.sluice.roller.platform.ReadOnlyPlatform;
+import dev.sluice.roller.platform.SharedSshLogins;
 import dev.sluice.roller.platform.SystemdPlatform;
 import dev.sluice.roller.recovery.HttpAgentProbe;
 import dev.sluice.roller.recovery.JmxProbe;
@@ -49,15 +50,20 @@ final class RollComponentsFactory implements RollEnvironment.Components {
   private final String clusterId;
   private final RollNodeResolver nodeResolver;
   private final Optional<KubernetesRollContext> kubernetes;
+  private final SharedSshLogins sshLogins;
   private @Nullable LogRecoveryProbe recoveryProbe;
 
   RollComponentsFactory(
-      RollConfig config, String clusterId, Optional<KubernetesRollContext> kubernetes) {
+      RollConfig config,
+      String clusterId,
+      Optional<KubernetesRollContext> kubernetes,
+      SharedSshLogins sshLogins) {
     this.config = config;
     this.clusterId = clusterId;
     this.nodeResolver =
         new RollNodeResolver(new ConfiguredRollEnvironment(config).config(), clusterId);
     this.kubernetes = kubernetes;
+    this.sshLogins = sshLogins;
   }
 
   @Override
@@ -147,7 +153,7 @@ final class RollComponentsFactory implements RollEnvironment.Components {
       case PlatformConfig.Command(var commands) ->
           new CommandPlatform(commands, config.variables(), stateDir());
       case PlatformConfig.Systemd(var unit, var commands) ->
-          new SystemdPlatform(unit, commands, config.variables(), stateDir());
+          new SystemdPlatform(unit, commands, config.variables(), stateDir(), sshLogins);
       case PlatformConfig.Kubernetes _ -> kubernetes.orElseThrow().platform();
       case PlatformConfig.None _ -> new ReadOnlyPlatform();
     };

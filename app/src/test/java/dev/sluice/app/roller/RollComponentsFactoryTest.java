@@ -8,6 +8,7 @@ import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.platform.SharedSshLogins;
 import dev.sluice.roller.session.RollNodeResolver;
 import dev.sluice.roller.verify.VerifySettings;
 import java.nio.file.Files;
@@ -87,7 +88,7 @@ class RollComponentsFactoryTest {
   }
 
   private static RollComponentsFactory factory(RollConfig config) {
-    return new RollComponentsFactory(config, "c", Optional.empty());
+    return new RollComponentsFactory(config, "c", Optional.empty(), new SharedSshLogins());
   }
 
   private RollConfig load(String command, String section) {

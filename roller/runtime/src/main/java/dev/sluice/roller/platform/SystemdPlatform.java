@@ -24,7 +24,8 @@ import java.util.SortedMap;
  * Manages nodes that run as systemd units, over SSH.
  *
  * <p>The script {@code systemd-host.sh} answers every question about a host. Stops, starts and
- * hooks are ordinary commands, which a {@link CommandPlatform} runs.
+ * hooks are ordinary commands, which a {@link CommandPlatform} runs. They do not use the shared
+ * login, because they must outlive the roller.
  */
 public final class SystemdPlatform implements Platform {
 
@@ -32,6 +33,7 @@ public final class SystemdPlatform implements Platform {
 
   private final SystemdUnit unit;
   private final CommandPlatform commandPlatform;
+  private final SharedSshLogins logins;
   private final Duration timeout;
 
   /** Creates the platform for a unit, whose stop and start commands must be among the commands. */
@@ -39,7 +41,9 @@ public final class SystemdPlatform implements Platform {
       SystemdUnit unit,
       CommandPlatform.Commands commands,
       SortedMap<Integer, Map<String, String>> variables,
-      Path stateDir) {
+      Path stateDir,
+      SharedSshLogins logins) {
+    this.logins = logins;
     this.unit = unit;
     this.commandPlatform = new CommandPlatform(commands, variables, stateDir);
     this.timeout = commands.statusTimeout();
@@ -112,9 +116,10 @@ public final class SystemdPlatform implements Platform {
   }
 
   private List<String> command(RollNode node, String question, List<String> arguments)
-      throws IOException {
+      throws IOException, InterruptedException {
     String host = expand("{host}", node);
     var command = new ArrayList<>(commandPlatform.expand(unit.client(), node));
+    command.addAll(logins.optionsFor(command, host, timeout));
     command.addAll(
         List.of(
             "--", host, SystemdUnit.scriptCall(question, expand(unit.name(), node), arguments)));

@@ -13,6 +13,7 @@ import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.SharedSshLogins;
 import dev.sluice.roller.platform.SystemdPlatform;
 import dev.sluice.roller.platform.SystemdUnit;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +38,32 @@ class SystemdPlatformIT {
   private static final RollNode NODE = node(1, "127.0.0.1");
 
   @TempDir private Path dir;
+  @AutoClose private final SharedSshLogins logins = new SharedSshLogins();
+
+  @Test
+  void shouldShareLoginBetweenObservationsButNotWithStopAndStart() throws Exception {
+    try (var sshd = startServer()) {
+      var platform = platform("kafka", sshd.clientOptions());
+      platform.verify(List.of(NODE), Set.of());
+      platform.status(NODE);
+      platform.storageIds(NODE, List.of("/missing"));
+      assertThat(sshd.loginCount()).isOne();
+
+      stopAndStart(platform);
+      assertThat(sshd.loginCount()).isEqualTo(3);
+
+      sshd.dropConnections();
+      await()
+          .atMost(JavaClients.TIMEOUT)
+          .ignoreExceptions()
+          .until(() -> platform.status(NODE).isRunning());
+      platform.status(NODE);
+      assertThat(sshd.loginCount()).isEqualTo(4);
+
+      logins.close();
+      await().atMost(JavaClients.TIMEOUT).until(() -> !sshd.hasConnections());
+    }
+  }
 
   @Test
   void shouldQuoteUnitAndUseSudoUnlessRoot() throws Exception {
@@ -183,7 +211,8 @@ class SystemdPlatformIT {
             JavaClients.TIMEOUT,
             Map.of()),
         new TreeMap<>(),
-        dir);
+        dir,
+        logins);
   }
 
   private static RollNode node(int id, String host) {
