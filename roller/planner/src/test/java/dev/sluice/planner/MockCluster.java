@@ -74,6 +74,7 @@ public final class MockCluster {
     String desiredRevision = "1";
     final List<RestartRequest> restartRequests = new ArrayList<>();
     Optional<LogRecoveryStatus> recovery = Optional.of(LogRecoveryStatus.NOT_RECOVERING);
+    Optional<Duration> recoveryCpuTime = Optional.empty();
     boolean platformUnavailable;
     boolean responsive = true;
     boolean fenced;
@@ -309,6 +310,11 @@ public final class MockCluster {
   MockCluster recovering(int id, int logs, int segments) {
     node(id).recovery = Optional.of(new LogRecoveryStatus(true, logs, segments));
     node(id).ready = false;
+    return this;
+  }
+
+  MockCluster recoveryThreads(int id, Duration cpuTime) {
+    node(id).recoveryCpuTime = Optional.of(cpuTime);
     return this;
   }
 
@@ -648,7 +654,10 @@ public final class MockCluster {
                     node.reason,
                     node.runningRevision,
                     node.desiredRevision,
-                    node.restartRequests),
+                    node.restartRequests,
+                    Optional.empty(),
+                    node.since,
+                    node.recoveryCpuTime),
                 now),
         node.recovery
             .map(status -> Observed.known(status, now))

@@ -18,7 +18,7 @@ public interface LogRecoveryProbe {
   /** Always fails, so that a node is never restarted merely for being unresponsive. */
   LogRecoveryProbe NONE =
       _ -> {
-        throw new IOException("no recovery probe is configured");
+        throw new IOException("no recovery thread is visible, and JMX is not configured");
       };
 
   /**

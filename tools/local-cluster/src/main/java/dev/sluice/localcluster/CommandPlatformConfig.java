@@ -20,6 +20,12 @@ public final class CommandPlatformConfig {
         exit
       fi
       value() { sed -n "s/^$1=//p" "$folder/supervisor.properties"; }
+      # Prints the CPU time of Kafka's log recovery threads, which only Linux shows.
+      log_recovery() {
+        cat /proc/"$1"/task/*/stat 2>/dev/null | awk '
+          /^[0-9]+ [(]log-recovery-/ { sub(/.*[)] /, ""); ticks += $12 + $13; found = 1 }
+          END { if (found) print "recoveryCpuMs=" ticks * 10 }'
+      }
       if [ "$verb" = status ]; then
         sed -n 's/^directory[.]id=/storage=/p' "$folder/server-$id/data/meta.properties" 2>/dev/null || true
       fi
@@ -29,10 +35,10 @@ public final class CommandPlatformConfig {
       printf '%s\\n%s\\n' "$(value token)" "$question" >&3
       read -r answer <&3
       if [ "$answer" != ok ]; then echo "$answer" >&2; exit 1; fi
-      while read -r server _ alive _ _ started ended _ running desired <&3; do
+      while read -r server pid alive _ _ started ended _ running desired <&3; do
         if [ "$server" != "$id" ]; then continue; fi
         case "$verb $alive" in
-          "status true" | "state true") echo "state=running"; echo "since=$started" ;;
+          "status true" | "state true") echo "state=running"; echo "since=$started"; log_recovery "$pid" ;;
           "status false" | "state false") echo "state=failed"; echo "since=$ended" ;;
           "revision "*) echo "running=$running"; echo "desired=$desired" ;;
         esac

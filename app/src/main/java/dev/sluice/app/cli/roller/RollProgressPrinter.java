@@ -13,6 +13,7 @@ import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.model.RecoveryEvidence;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
@@ -248,7 +249,10 @@ public final class RollProgressPrinter implements RollListener {
       activity = "running the " + step.get().description();
     }
     var status = prefix(node.nodeId()) + activity;
-    var longWait = recovering ? "recovery" : "";
+    // Every clean start runs the recovery threads for a moment, which is not worth a line.
+    boolean hasWorkLeft =
+        node.state() instanceof NodeState.Recovering(RecoveryEvidence.Metrics _, _);
+    var longWait = hasWorkLeft ? "recovery" : "";
     if (node.isSoaking()
         || (node.state() instanceof NodeState.CatchingUp(var check, _, long seconds)
             && check == Check.READY_TIME

@@ -40,8 +40,8 @@ public record Progress(
     public static final Milestone NONE = new Milestone(0, 0);
     public static final Milestone STARTING = new Milestone(1, 0);
 
-    public static Milestone recovering(int logs, int segments) {
-      return new Milestone(2, ((long) logs << 32) + segments);
+    public static Milestone recovering(long remaining) {
+      return new Milestone(2, remaining);
     }
 
     @SuppressWarnings("EnumOrdinal") // The checks are declared in the order of progress.

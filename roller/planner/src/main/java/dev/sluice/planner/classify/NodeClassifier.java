@@ -16,6 +16,7 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.model.RecoveryEvidence;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.LogRecoveryStatus;
@@ -212,9 +213,9 @@ public final class NodeClassifier {
 
   private NodeState classifyRunning(
       NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory) {
-    if (node.recovery() instanceof Known<LogRecoveryStatus>(LogRecoveryStatus recovery, _)
-        && recovery.recovering()) {
-      return classifyRecovering(recovery, nodeHistory);
+    Optional<RecoveryEvidence> recovery = findRecovery(node, platform);
+    if (recovery.isPresent()) {
+      return classifyRecovering(recovery.get(), nodeHistory);
     }
     if (!platform.ready()) {
       return classifyNotServing(node, platform, "readiness check failed");
@@ -231,15 +232,27 @@ public final class NodeClassifier {
     };
   }
 
-  private NodeState classifyRecovering(LogRecoveryStatus recovery, NodeHistory nodeHistory) {
-    int logs = recovery.remainingLogs();
-    int segments = recovery.remainingSegments();
-    Progress progress =
-        nodeHistory.progress().after(Progress.Milestone.recovering(logs, segments), 0, now);
+  /** Kafka's metrics take precedence over its threads, because they count the remaining work. */
+  private static Optional<RecoveryEvidence> findRecovery(NodeStatus node, PlatformStatus platform) {
+    if (node.recovery() instanceof Known<LogRecoveryStatus>(LogRecoveryStatus status, _)) {
+      if (!status.recovering()) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          new RecoveryEvidence.Metrics(status.remainingLogs(), status.remainingSegments()));
+    }
+    // Kafka unfences a broker only after log recovery, whatever threads remain.
+    if (node.servesRequests()) {
+      return Optional.empty();
+    }
+    return platform.recoveryCpuTime().map(RecoveryEvidence.Threads::new);
+  }
+
+  private NodeState classifyRecovering(RecoveryEvidence evidence, NodeHistory nodeHistory) {
+    Progress progress = nodeHistory.progress().after(evidence.milestone(), 0, now);
     Duration stalledFor = Duration.between(progress.progressAt(), now);
     return new NodeState.Recovering(
-        logs,
-        segments,
+        evidence,
         stalledFor.compareTo(timeouts.restartProgressTimeout()) >= 0
             ? Optional.of(stalledFor)
             : Optional.empty());

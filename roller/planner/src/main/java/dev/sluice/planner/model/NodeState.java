@@ -41,7 +41,7 @@ public sealed interface NodeState {
     return switch (this) {
       case Unknown _, NotRunning _, Stopping _, NotReady _, Ready _ -> Progress.Milestone.NONE;
       case Starting _ -> Progress.Milestone.STARTING;
-      case Recovering(int logs, int segments, _) -> Progress.Milestone.recovering(logs, segments);
+      case Recovering(RecoveryEvidence evidence, _) -> evidence.milestone();
       case Faulty _ -> Progress.Milestone.of(Check.REGISTRATION, 0);
       case CatchingUp(Check check, _, long remaining) -> Progress.Milestone.of(check, remaining);
     };
@@ -101,18 +101,16 @@ public sealed interface NodeState {
   }
 
   /**
-   * The node is in log recovery after an unclean shutdown.
+   * The node is loading its logs, which takes long after an unclean shutdown.
    *
    * @param stalledFor the time without progress, if it has reached the recovery stall timeout
    */
-  record Recovering(int remainingLogs, int remainingSegments, Optional<Duration> stalledFor)
-      implements NodeState {
+  record Recovering(RecoveryEvidence evidence, Optional<Duration> stalledFor) implements NodeState {
     @Override
     public String message() {
-      return "recovering: %s and %s left%s"
+      return "recovering: %s%s"
           .formatted(
-              PlannerMessageFormat.count(remainingLogs, "log"),
-              PlannerMessageFormat.count(remainingSegments, "segment"),
+              evidence.message(),
               stalledFor
                   .map(
                       duration ->

@@ -1,5 +1,6 @@
 package dev.sluice.planner.observe;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -19,6 +20,8 @@ import java.util.Optional;
  *     if no obstacle is known
  * @param localSince {@code since} by the roller's clock. It is an estimate that can change between
  *     observations, so it measures elapsed time but does not identify a process.
+ * @param recoveryCpuTime the CPU time of Kafka's log recovery threads, if the platform sees any. An
+ *     empty value does not rule out log recovery, because the threads may be hidden.
  */
 public record PlatformStatus(
     ProcessState processState,
@@ -29,7 +32,8 @@ public record PlatformStatus(
     String desiredRevision,
     List<RestartRequest> restartRequests,
     Optional<String> forbiddenReason,
-    Instant localSince) {
+    Instant localSince,
+    Optional<Duration> recoveryCpuTime) {
 
   /** The value of {@code since} for a process that is not running, if the platform has no time. */
   public static final Instant UNKNOWN_SINCE = Instant.EPOCH;
@@ -63,7 +67,8 @@ public record PlatformStatus(
         desiredRevision,
         restartRequests,
         forbiddenReason,
-        since);
+        since,
+        Optional.empty());
   }
 
   /** Creates the status of a node that the platform allows to restart. */
@@ -97,7 +102,8 @@ public record PlatformStatus(
         desiredRevision,
         requests,
         forbiddenReason,
-        localSince);
+        localSince,
+        recoveryCpuTime);
   }
 
   /** Returns a copy in which the platform rejects a restart for the given reason. */
@@ -111,7 +117,8 @@ public record PlatformStatus(
         desiredRevision,
         restartRequests,
         forbiddenReason,
-        localSince);
+        localSince,
+        recoveryCpuTime);
   }
 
   public PlatformStatus withForbiddenReason(String forbidden) {
@@ -124,7 +131,8 @@ public record PlatformStatus(
         desiredRevision,
         restartRequests,
         Optional.of(forbidden),
-        localSince);
+        localSince,
+        recoveryCpuTime);
   }
 
   /** Returns the platform's explanation, or says that it gave none. */

@@ -108,7 +108,7 @@ public final class RollPlanBuilder {
             case NodeState.NotRunning _, NodeState.NotReady _, NodeState.Faulty _ ->
                 node.requiredAction() instanceof RequiredAction.Restart;
             case NodeState.Stopping _, NodeState.Starting _, NodeState.CatchingUp _ -> true;
-            case NodeState.Recovering(_, _, Optional<Duration> stalled) -> stalled.isEmpty();
+            case NodeState.Recovering(_, Optional<Duration> stalled) -> stalled.isEmpty();
             case NodeState.Unknown _, NodeState.Ready _ -> false;
           };
       if (expectedToRecover) {

@@ -3,6 +3,7 @@ package dev.sluice.planner.safety;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RecoveryEvidence;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
@@ -175,11 +176,15 @@ public final class QuorumSafety {
         .orElse(QuorumStatus.UNKNOWN_TIMESTAMP);
   }
 
-  /** A combined node can vote while its broker is in log recovery. */
+  /**
+   * A combined node can vote while its broker is in log recovery. Only its metrics show that it is
+   * alive, because a frozen process has recovery threads too.
+   */
   private boolean canVote(int nodeId) {
     NodeAssessment node = nodes.get(nodeId);
     return node != null
-        && (node.state().isServing() || node.state() instanceof NodeState.Recovering);
+        && (node.state().isServing()
+            || node.state() instanceof NodeState.Recovering(RecoveryEvidence.Metrics _, _));
   }
 
   private static Optional<Replica> findVoter(QuorumStatus status, int nodeId) {

@@ -14,6 +14,7 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.model.RecoveryEvidence;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeChecks;
@@ -476,8 +477,8 @@ public final class ChangeVerifier {
       return Optional.empty();
     }
     return checks.shutdown().isEmpty()
-            && state instanceof NodeState.Recovering recovering
-            && recovering.remainingSegments() > 0
+            && state instanceof NodeState.Recovering(RecoveryEvidence.Metrics metrics, _)
+            && metrics.remainingSegments() > 0
         ? Optional.of(new ShutdownReport(false, "it had to recover its logs"))
         : checks.shutdown();
   }

@@ -203,7 +203,8 @@ public final class CommandPlatform implements Platform {
         revision.getOrDefault("desired", UNKNOWN_REVISION),
         List.of(),
         Optional.empty(),
-        localSince);
+        localSince,
+        status.recoveryCpuTime());
   }
 
   /** An exit without a start time belongs to the process last seen running, once that is gone. */

@@ -23,13 +23,14 @@ import java.util.regex.Pattern;
  * or {@code state} ({@code running}, {@code starting}, {@code stopping}, {@code stopped}, {@code
  * failed}), {@code since} (ISO 8601 or epoch seconds), {@code ready}, {@code reason} and {@code
  * exit}. Either form may add the host's time as {@code now}, the seconds since it booted as {@code
- * uptime}, and {@code storage}.
+ * uptime}, {@code storage} and {@code recoveryCpuMs}.
  *
  * @param since when the process entered this state, by the host's clock
  * @param age how long the process has at least been in this state, if the host reported its time
  * @param fingerprint distinguishes a running process from those on other hosts, if known
  * @param lastExit how the last process that is no longer running has ended
  * @param storageId identifies the storage of all log directories
+ * @param recoveryCpuTime see {@link PlatformStatus#recoveryCpuTime}
  */
 record StatusCommandOutput(
     ProcessState processState,
@@ -39,7 +40,8 @@ record StatusCommandOutput(
     Optional<Duration> age,
     Optional<String> fingerprint,
     Optional<LastExit> lastExit,
-    Optional<String> storageId) {
+    Optional<String> storageId,
+    Optional<Duration> recoveryCpuTime) {
 
   /** The end of a process, with its start time if the output has it. */
   record LastExit(ProcessExit exit, Optional<Instant> processStartedAt) {}
@@ -119,7 +121,16 @@ record StatusCommandOutput(
             ? Optional.of(fields.get("MainPID") + "@" + fields.get(MONOTONIC_START))
             : Optional.empty(),
         parseLastExit(fields, processState),
-        Optional.ofNullable(fields.get("storage")).filter(id -> !id.isEmpty()));
+        Optional.ofNullable(fields.get("storage")).filter(id -> !id.isEmpty()),
+        parseRecoveryCpuTime(fields));
+  }
+
+  private static Optional<Duration> parseRecoveryCpuTime(Map<String, String> fields) {
+    String millis = fields.getOrDefault("recoveryCpuMs", "");
+    if (!millis.matches("\\d{1,15}")) {
+      return Optional.empty();
+    }
+    return Optional.of(Duration.ofMillis(Long.parseLong(millis)));
   }
 
   private static Optional<LastExit> parseLastExit(Map<String, String> fields, ProcessState state)

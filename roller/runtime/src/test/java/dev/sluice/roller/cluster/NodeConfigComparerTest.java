@@ -360,7 +360,8 @@ class NodeConfigComparerTest {
             "",
             List.of(),
             Optional.empty(),
-            startedAt);
+            startedAt,
+            Optional.empty());
     var result =
         new NodeConfigComparer(
                 "cluster",

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -146,6 +147,12 @@ class RollFailureIT {
             startRollWithRecoveryProbe(
                 "--reason=a test", "--node=1,2," + controller, "--management-port=0")) {
       awaitOutput(roll, BLOCKED_AFTER_CONTROLLER);
+      if (OS.LINUX.isCurrentOs()) {
+        var withoutProbe = harness.withDirectory(Files.createDirectory(dir.resolve("no-probe")));
+        withoutProbe.configure(RollTestHarness.PLAN_POLICY);
+        assertThat(withoutProbe.plan(0, "--node=" + controller).toString())
+            .contains("recovering: loading its logs");
+      }
       for (int log = 0; log < 2; log++) {
         int logsLeft = logsLeft(roll);
         recovery.releaseLog();

@@ -226,8 +226,19 @@ final class SimObserver {
             node.cannotStart ? "crash loop" : "",
             node.runningRevision,
             cluster.desiredRevision,
-            policy.skippedNodes().contains(node.id) ? List.of() : requests),
+            policy.skippedNodes().contains(node.id) ? List.of() : requests,
+            Optional.empty(),
+            node.processStartedAt,
+            recoveryCpuTime(node, now)),
         now);
+  }
+
+  /** Every other host hides its threads. */
+  private static Optional<Duration> recoveryCpuTime(SimNode node, Instant now) {
+    if (node.state != State.RECOVERING || node.id % 2 == 1) {
+      return Optional.empty();
+    }
+    return Optional.of(Duration.between(node.stateChangedAt, now));
   }
 
   private ConfigDiff pendingUpdate(SimNode node) {
