@@ -26,8 +26,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests that a roll succeeds only if it saw no unannounced harm and left the cluster healthy. */
 class HealthTrackerTest {
 
+  private static final Optional<ShutdownReport> HANDED_OVER =
+      Optional.of(ShutdownReport.handedOver());
   private static final Optional<ShutdownReport> KILLED =
-      Optional.of(new ShutdownReport(false, "it was killed by signal 9"));
+      Optional.of(ShutdownReport.uncontrolled("it was killed by signal 9"));
 
   private final MockCluster cluster =
       MockCluster.create()
@@ -54,6 +56,52 @@ class HealthTrackerTest {
   @Test
   void shouldHaltAfterBatchIfBrokerWasKilledAlthoughNoObservationSawItLead() {
     var roll = restartNode1(RollPolicy.DEFAULT, () -> cluster.shutdown(1, KILLED));
+
+    assertIncident(roll, Incident.Type.UNCLEAN_SHUTDOWN);
+  }
+
+  @Test
+  void shouldHaltIfKillBecomesKnownAfterHandover() {
+    assertIncident(restartNode1(HANDED_OVER, KILLED), Incident.Type.UNCLEAN_SHUTDOWN);
+  }
+
+  @Test
+  void shouldHaltIfHandoverBecomesKnownAfterKill() {
+    assertIncident(restartNode1(KILLED, HANDED_OVER), Incident.Type.UNCLEAN_SHUTDOWN);
+  }
+
+  @Test
+  void shouldClaimOnlyHandoverWithoutExitStatus() {
+    var roll = restartNode1(HANDED_OVER, HANDED_OVER);
+
+    assertThat(roll.isDone()).isTrue();
+    assertThat(UnverifiedChecks.describe(roll.lastDecision().nodes()))
+        .singleElement()
+        .asString()
+        .contains("handed over", "without its exit status");
+  }
+
+  @Test
+  void shouldReportKillOnceIfItBecomesKnownAfterNodeHasFailed() {
+    cluster.outdated(1).neverReadyAgain(1).shutdown(1, HANDED_OVER);
+    var roll = RollTestDriver.run(cluster);
+    cluster.shutdown(1, KILLED);
+    roll.step();
+    assertThat(roll.history.health().incidents())
+        .extracting(Incident::type)
+        .containsExactly(Incident.Type.UNCLEAN_SHUTDOWN);
+
+    cluster.readyAgain(1);
+
+    assertThat(roll.resumeWithWaivers().finish().isDone()).isTrue();
+  }
+
+  @Test
+  void shouldHaltIfBrokerRecoversItsLogsAfterHandover() {
+    var roll =
+        restartNode1(
+            RollPolicy.DEFAULT,
+            () -> cluster.shutdown(1, HANDED_OVER).unresponsive(1).recovering(1, 1, 5));
 
     assertIncident(roll, Incident.Type.UNCLEAN_SHUTDOWN);
   }
@@ -238,6 +286,14 @@ class HealthTrackerTest {
         .isr("a", 1, 2, 3)
         .isr("b", 2, 3, 4)
         .activeController(7);
+    return roll.finish();
+  }
+
+  private RollTestDriver restartNode1(
+      Optional<ShutdownReport> first, Optional<ShutdownReport> second) {
+    var roll = RollTestDriver.begin(cluster.outdated(1, 2).shutdown(1, first), RollPolicy.DEFAULT);
+    roll.step();
+    cluster.shutdown(1, second);
     return roll.finish();
   }
 

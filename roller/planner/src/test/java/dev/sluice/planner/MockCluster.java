@@ -97,7 +97,7 @@ public final class MockCluster {
     Optional<String> replicationEndpoint = Optional.empty();
     Map<String, String> security = Map.of();
     Observed<StorageReport> storage = Observed.known(storageReport("disk"), START);
-    Optional<ShutdownReport> shutdown = Optional.of(new ShutdownReport(true, "it handed over"));
+    Optional<ShutdownReport> shutdown = Optional.of(ShutdownReport.controlled("it handed over"));
     Optional<ReplicaLag> lag = Optional.of(new ReplicaLag(1, 0, Optional.empty()));
     boolean coordinatorsLoaded = true;
   }

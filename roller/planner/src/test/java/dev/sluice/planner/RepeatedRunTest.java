@@ -71,7 +71,7 @@ class RepeatedRunTest {
   @ParameterizedTest(name = "resumes: {0}")
   @ValueSource(booleans = {true, false})
   void shouldNotKillNextNodeUntilKillIsWaived(boolean resumes) {
-    cluster.shutdown(1, Optional.of(new ShutdownReport(false, "it was killed")));
+    cluster.shutdown(1, Optional.of(ShutdownReport.uncontrolled("it was killed")));
     Set<String> waiver = waiverOf(run(false, Set.of(), (_, _) -> {}));
 
     assertThat(run(resumes, Set.of(), (_, _) -> {}).restartOrder()).isEmpty();
@@ -81,7 +81,7 @@ class RepeatedRunTest {
 
   @Test
   void shouldRepairBrokenNodeAlthoughHarmIsNotWaived() {
-    cluster.shutdown(1, Optional.of(new ShutdownReport(false, "it was killed")));
+    cluster.shutdown(1, Optional.of(ShutdownReport.uncontrolled("it was killed")));
     run(false, Set.of(), (_, _) -> {});
     cluster.notRunning("crashed", 3).unresponsive(3);
 

@@ -509,10 +509,11 @@ class RollOrderParityTest {
   @Test
   void shouldKeepWaitingWhileRecoveryMakesProgress() {
     Duration[] recoveryTime = {Duration.ZERO};
+    // The recovery shows that node 0 did not shut down cleanly, which would halt the roll.
     RollTestDriver roll =
         RollTestDriver.run(
             brokers(),
-            RollPolicy.DEFAULT,
+            TestPolicies.exempting(0, SafetyRule.CONTROLLED_SHUTDOWN),
             RollHistory.EMPTY,
             (liveCluster, decision) -> {
               boolean inFirstHour =

@@ -35,8 +35,9 @@ public final class CommandPlatformConfig {
       printf '%s\\n%s\\n' "$(value token)" "$question" >&3
       read -r answer <&3
       if [ "$answer" != ok ]; then echo "$answer" >&2; exit 1; fi
-      while read -r server pid alive _ _ started ended _ running desired <&3; do
+      while read -r server pid alive _ exit started ended _ running desired <&3; do
         if [ "$server" != "$id" ]; then continue; fi
+        echo "exit=$exit"
         case "$verb $alive" in
           "status true" | "state true") echo "state=running"; echo "since=$started"; log_recovery "$pid" ;;
           "status false" | "state false") echo "state=failed"; echo "since=$ended" ;;

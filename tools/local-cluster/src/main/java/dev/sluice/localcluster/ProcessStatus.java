@@ -10,7 +10,7 @@ import java.util.OptionalInt;
  * @param pid the process ID of the latest JVM, or 0 if never started
  * @param alive whether the JVM exists, even if paused
  * @param paused whether the JVM is paused
- * @param exitStatus the exit code, which is 128 + n for signal n; empty if alive or never started
+ * @param exitStatus the exit code of the last JVM that ended, which is 128 + n for signal n
  * @param startedAt when the latest JVM started, or the epoch if never started
  * @param exitedAt when the latest JVM exited, or the epoch if alive or never started
  * @param startCount the number of times that the node was started

@@ -32,14 +32,17 @@ final class SupervisedNode {
       Instant exitedAt,
       int startCount,
       String revision,
-      boolean paused) {
+      boolean paused,
+      OptionalInt previousExitStatus) {
 
     Incarnation withPaused(boolean newPaused) {
-      return new Incarnation(process, startedAt, exitedAt, startCount, revision, newPaused);
+      return new Incarnation(
+          process, startedAt, exitedAt, startCount, revision, newPaused, previousExitStatus);
     }
 
     Incarnation withExitedAt(Instant time) {
-      return new Incarnation(process, startedAt, time, startCount, revision, paused);
+      return new Incarnation(
+          process, startedAt, time, startCount, revision, paused, previousExitStatus);
     }
   }
 
@@ -72,7 +75,8 @@ final class SupervisedNode {
               Instant.EPOCH,
               current == null ? 1 : current.startCount + 1,
               revision,
-              false);
+              false,
+              current == null ? OptionalInt.empty() : OptionalInt.of(current.process.exitValue()));
       var _ = process.onExit().thenAccept(this::onExit);
     } finally {
       commandLock.unlock();
@@ -159,7 +163,7 @@ final class SupervisedNode {
         current.process.pid(),
         alive,
         alive && current.paused,
-        alive ? OptionalInt.empty() : OptionalInt.of(current.process.exitValue()),
+        alive ? current.previousExitStatus : OptionalInt.of(current.process.exitValue()),
         current.startedAt,
         alive ? Instant.EPOCH : current.exitedAt,
         current.startCount,

@@ -72,10 +72,17 @@ public record Change(
         restart, since, baseline, target.after(node, this), shutdown, failure, retried, waived);
   }
 
-  /** Keeps the first report, which the journal has. */
+  /** Adds evidence of how the old process ended. A kill wins, whenever it becomes known. */
   public Change withShutdown(Optional<ShutdownReport> report) {
     return new Change(
-        restart, since, baseline, target, shutdown.or(() -> report), failure, retried, waived);
+        restart,
+        since,
+        baseline,
+        target,
+        ShutdownReport.combine(shutdown, report),
+        failure,
+        retried,
+        waived);
   }
 
   /**

@@ -17,7 +17,6 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RecoveryEvidence;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
@@ -93,7 +92,7 @@ public final class ChangeVerifier {
   /**
    * What the observation shows.
    *
-   * @param event empty if the node keeps its state
+   * @param event empty if the node has no pending change
    * @param state the observed state, or the check that keeps a serving node from being ready
    * @param failedCheck why a check fails now
    */
@@ -121,7 +120,7 @@ public final class ChangeVerifier {
         journaled.isUpdate() && effect == Effect.FULL && before instanceof NodeChange.Applying;
     this.change =
         (justUpdated ? journaled.withSince(now) : journaled)
-            .withShutdown(findShutdown(node.checks(), observed, journaled));
+            .withShutdown(findShutdown(node, observed, before));
   }
 
   /**
@@ -171,10 +170,14 @@ public final class ChangeVerifier {
       state = new NodeState.Faulty(failedCheck.get());
     }
     NodeEvent event = judge(findings, state, progress, failure);
-    boolean keepsFailure =
-        before instanceof NodeChange.Failed failed
-            && !endsFailure(failed.failure(), event, state, failure);
-    return new Verdict(keepsFailure ? Optional.empty() : Optional.of(event), state, failedCheck);
+    if (before instanceof NodeChange.Failed failed
+        && !endsFailure(failed.failure(), event, state, failure)) {
+      // The failure stands, but late evidence of a kill must still reach the journal.
+      event =
+          new NodeEvent.CheckFailed(
+              failed.change().withShutdown(change.shutdown()), failed.failure());
+    }
+    return new Verdict(Optional.of(event), state, failedCheck);
   }
 
   /**
@@ -464,23 +467,38 @@ public final class ChangeVerifier {
       return new CheckResult.NotVerifiable(
           "neither Kafka nor the platform showed how the old process ended");
     }
-    return change.shutdown().get().controlled()
-        ? CheckResult.passed()
-        : new CheckResult.NotVerifiable(
-            "it FAILED, which a waiver or an exemption accepts: "
-                + change.shutdown().get().evidence());
+    ShutdownReport report = change.shutdown().get();
+    return switch (report.outcome()) {
+      case CONTROLLED -> CheckResult.passed();
+      case HANDED_OVER ->
+          new CheckResult.NotVerifiable(
+              report.evidence()
+                  + ", but without its exit status, a kill after that cannot be ruled out");
+      case UNCONTROLLED ->
+          new CheckResult.NotVerifiable(
+              "it FAILED, which a waiver or an exemption accepts: " + report.evidence());
+    };
   }
 
-  /** Returns how the process that a restart stopped has ended, if this observation shows it. */
-  static Optional<ShutdownReport> findShutdown(NodeChecks checks, NodeState state, Change change) {
-    if (!change.restart().map(Restart::wasActive).orElse(false) || change.failure().isPresent()) {
+  /** Returns how the process that a restart stopped has ended, by all the evidence so far. */
+  static Optional<ShutdownReport> findShutdown(
+      NodeStatus node, NodeState state, NodeChange before) {
+    Change change = before.pending().orElseThrow();
+    if (!change.restart().map(Restart::wasActive).orElse(false)) {
       return Optional.empty();
     }
-    return checks.shutdown().isEmpty()
-            && state instanceof NodeState.Recovering(RecoveryEvidence.Metrics metrics, _)
-            && metrics.remainingSegments() > 0
-        ? Optional.of(new ShutdownReport(false, "it had to recover its logs"))
-        : checks.shutdown();
+    Optional<ShutdownReport> report =
+        ShutdownReport.combine(change.shutdown(), node.checks().shutdown());
+    boolean recoversSegments =
+        state instanceof NodeState.Recovering(RecoveryEvidence.Metrics metrics, _)
+            && metrics.remainingSegments() > 0;
+    // A new process that has failed leaves logs to recover too.
+    boolean explained = change.failure().isPresent();
+    if (!recoversSegments || explained) {
+      return report;
+    }
+    return ShutdownReport.combine(
+        report, Optional.of(ShutdownReport.uncontrolled("it had to recover its logs")));
   }
 
   private CheckResult impact() {

@@ -1,6 +1,6 @@
 package dev.sluice.planner.verify;
 
-import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.HealthHistory;
@@ -307,12 +307,14 @@ public final class HealthTracker {
   /** The change keeps the evidence, so that each shutdown is reported once. */
   private Optional<Incident> findUncleanShutdown(NodeAssessment node) {
     int id = node.nodeId();
-    Change change = history.forNode(id).change().pending().orElseThrow();
+    NodeChange before = history.forNode(id).change();
+    Optional<ShutdownReport> earlier = before.pending().orElseThrow().shutdown();
+    boolean alreadyReported = earlier.isPresent() && earlier.get().isUncontrolled();
     Optional<ShutdownReport> report =
-        ChangeVerifier.findShutdown(node.checks(), node.state(), change);
-    if (change.shutdown().isPresent()
+        ChangeVerifier.findShutdown(snapshot.node(id), node.state(), before);
+    if (alreadyReported
         || report.isEmpty()
-        || report.get().controlled()
+        || !report.get().isUncontrolled()
         || policy.isExempt(id, SafetyRule.CONTROLLED_SHUTDOWN)) {
       return Optional.empty();
     }

@@ -52,9 +52,6 @@ record StatusCommandOutput(
   private static final String MONOTONIC_START = "ExecMainStartTimestampMonotonic";
   private static final String EXIT_STATUS = "\\d{1,3}";
 
-  /** The {@code ExecMainCode} with which {@code ExecMainStatus} is not a signal; see waitid(2). */
-  private static final String CLD_EXITED = "1";
-
   /**
    * Ignores the exit code if the output is valid, because systemctl can exit with a nonzero code
    * for a stopped unit.
@@ -142,23 +139,11 @@ record StatusCommandOutput(
     }
     // The result is final only once the unit has stopped, and the next start resets it.
     boolean stopped = state == ProcessState.ABSENT || state == ProcessState.CANNOT_START;
-    String code = fields.getOrDefault("ExecMainCode", "0");
-    String status = fields.getOrDefault("ExecMainStatus", "");
-    if (!stopped || code.equals("0") || !status.matches(EXIT_STATUS)) {
+    if (!stopped) {
       return Optional.empty();
     }
-    ProcessExit systemdExit =
-        switch (fields.getOrDefault("Result", "")) {
-          case "timeout" -> new ProcessExit(true, "systemd killed it after a timeout");
-          case "oom-kill" -> new ProcessExit(true, "it was killed for lack of memory");
-          case "core-dump" -> new ProcessExit(true, "it dumped core on signal " + status);
-          default ->
-              code.equals(CLD_EXITED)
-                  ? ProcessExits.fromStatus(Integer.parseInt(status))
-                  : ProcessExits.fromSignal(Integer.parseInt(status));
-        };
-    return Optional.of(
-        new LastExit(systemdExit, parseInstant(fields.getOrDefault("ExecMainStartTimestamp", ""))));
+    Optional<Instant> startedAt = parseInstant(fields.getOrDefault("ExecMainStartTimestamp", ""));
+    return SystemdExits.parse(fields).map(ended -> new LastExit(ended, startedAt));
   }
 
   /** systemd reports {@code success} for any unit that has not failed. */

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * <p>In a controlled shutdown, a broker closes its connections only after the other brokers have
  * learned that it handed over. After any other exit, they list it as a leader until its session
  * times out. An observation is too slow to see that difference, so a thread holds a connection to
- * the broker, and asks the others as soon as it closes.
+ * the broker, and asks the others as soon as it closes. The broker flushes its logs only
+ * afterwards, so it takes the exit status to show that the shutdown has completed.
  */
 final class ShutdownMonitor implements AutoCloseable {
 
@@ -105,18 +106,35 @@ final class ShutdownMonitor implements AutoCloseable {
     if (restart.processStartedAt().isEmpty()) {
       return Optional.empty();
     }
-    Optional<Platform.ProcessExit> exit = platform.exitOf(node, restart.processStartedAt().get());
-    // An exit on SIGTERM also follows a controlled shutdown that timed out, which only a broker
-    // has.
-    if (exit.isPresent() && (exit.get().killed() || !node.isBroker())) {
-      return Optional.of(new ShutdownReport(!exit.get().killed(), exit.get().description()));
+    Instant process = restart.processStartedAt().get();
+    return withExit(node.isBroker(), watched(node.id(), process), platform.exitOf(node, process));
+  }
+
+  /** Combines what Kafka showed when the process closed its connections with how it then exited. */
+  static Optional<ShutdownReport> withExit(
+      boolean broker, Optional<ShutdownReport> watched, Optional<Platform.ProcessExit> exit) {
+    if (exit.isEmpty()) {
+      return watched;
     }
-    Watch watch = watches.get(node.id());
-    return watch != null
-            && watch.process().equals(restart.processStartedAt().get())
-            && watch.report().state() == Future.State.SUCCESS
-        ? watch.report().resultNow()
-        : Optional.empty();
+    String description = exit.get().description();
+    if (exit.get().killed()) {
+      return Optional.of(ShutdownReport.uncontrolled(description));
+    }
+    // A broker also exits normally after its handover has timed out.
+    if (broker && watched.isEmpty()) {
+      return Optional.empty();
+    }
+    return ShutdownReport.combine(watched, Optional.of(ShutdownReport.controlled(description)));
+  }
+
+  private Optional<ShutdownReport> watched(int nodeId, Instant process) {
+    Watch watch = watches.get(nodeId);
+    if (watch == null
+        || !watch.process().equals(process)
+        || watch.report().state() != Future.State.SUCCESS) {
+      return Optional.empty();
+    }
+    return watch.report().resultNow();
   }
 
   private record Watcher(
@@ -151,8 +169,7 @@ final class ShutdownMonitor implements AutoCloseable {
           try {
             if (hasHandedOver(brokers.ask(peerId, this::fetchMetadata))) {
               return since(closedNanos).compareTo(CONTROLLED_WITHIN) <= 0
-                  ? Optional.of(
-                      new ShutdownReport(true, "it had handed over when it closed its connections"))
+                  ? Optional.of(ShutdownReport.handedOver())
                   : Optional.empty();
             }
             listedBy++;
@@ -165,8 +182,8 @@ final class ShutdownMonitor implements AutoCloseable {
           return isListening(address)
               ? Optional.empty()
               : Optional.of(
-                  new ShutdownReport(
-                      false, "the other brokers still listed it after it had exited"));
+                  ShutdownReport.uncontrolled(
+                      "the other brokers still listed it after it had exited"));
         }
         Thread.sleep(POLL_INTERVAL);
       }

@@ -15,7 +15,8 @@ as_root() {
 status() {
   properties=$(systemctl show "$unit" -p Id,LoadState,ActiveState,SubState,Result,MainPID,ControlGroup \
     -p ExecMainStartTimestamp,ExecMainStartTimestampMonotonic \
-    -p ExecMainExitTimestamp,ExecMainCode,ExecMainStatus) || return
+    -p ExecMainExitTimestamp,ExecMainExitTimestampMonotonic,ExecMainCode,ExecMainStatus \
+    -p InactiveEnterTimestampMonotonic,TimeoutStopUSec) || return
   printf '%s\n' "$properties"
   log_recovery 2>/dev/null
   date +now=%s

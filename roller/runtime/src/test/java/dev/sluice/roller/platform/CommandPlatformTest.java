@@ -157,6 +157,7 @@ class CommandPlatformTest {
     "signal, 2, 9, true, it was killed by signal 9",
     "exit-code, 1, 137, true, it was killed by signal 9 (exit status 137)",
     "timeout, 1, 143, true, systemd killed it after a timeout",
+    "timeout, 0, 0, true, systemd killed it after a timeout",
     "oom-kill, 2, 9, true, it was killed for lack of memory",
     "core-dump, 3, 6, true, it dumped core on signal 6"
   })
@@ -420,5 +421,26 @@ class CommandPlatformTest {
   void shouldReturnLastLogLines() {
     assertThat(platform("true", "true", Optional.empty()).logTail(NODE, 2))
         .containsExactly("two", "three");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1min 30s, true", "1min 31s, false", "infinity, false"})
+  void shouldNoticeKillAfterWrapperScriptHasFailed(String stopTimeout, boolean killed) {
+    var properties =
+        Map.of(
+            "Result",
+            "exit-code",
+            "ExecMainCode",
+            "1",
+            "ExecMainStatus",
+            "143",
+            "ExecMainExitTimestampMonotonic",
+            "10000000",
+            "InactiveEnterTimestampMonotonic",
+            "100200000",
+            "TimeoutStopUSec",
+            stopTimeout);
+
+    assertThat(SystemdExits.parse(properties)).map(ProcessExit::killed).contains(killed);
   }
 }

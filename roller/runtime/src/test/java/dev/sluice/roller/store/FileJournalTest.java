@@ -107,7 +107,7 @@ class FileJournalTest {
               Map.of("ssl.client.auth", "required"),
               true),
           new Target("b", "digest", true),
-          Optional.of(new ShutdownReport(false, "it was killed")),
+          Optional.of(ShutdownReport.uncontrolled("it was killed")),
           Optional.of(FAILURE),
           true,
           Set.of(Check.CANARY));

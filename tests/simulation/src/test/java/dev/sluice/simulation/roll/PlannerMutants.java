@@ -1,5 +1,6 @@
 package dev.sluice.simulation.roll;
 
+import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
@@ -252,6 +253,10 @@ final class PlannerMutants {
             "ignores an uncontrolled shutdown",
             Set.of(RollInvariant.UNCONTROLLED_SHUTDOWN_HALTS),
             () -> exemptAll(SafetyRule.CONTROLLED_SHUTDOWN)),
+        new Mutant<>(
+            "keeps the first evidence of a shutdown",
+            Set.of(RollInvariant.UNCONTROLLED_SHUTDOWN_HALTS),
+            () -> PlannerMutants::withoutLaterShutdownReports),
         new Mutant<>(
             "lets a restart by hand fulfill the request",
             Set.of(RollInvariant.SUCCESS_MEANS_RESTARTED),
@@ -615,6 +620,34 @@ final class PlannerMutants {
     boolean killed =
         !node.responds()
             && !PartitionSet.of(table, partition -> partition.isLedBy(node.id())).isEmpty();
+    return withShutdown(
+        node,
+        killed ? Optional.of(ShutdownReport.uncontrolled("it still leads")) : Optional.empty());
+  }
+
+  private static Input withoutLaterShutdownReports(Input input) {
+    ClusterSnapshot snapshot =
+        mapNodes(
+            input.snapshot(),
+            node -> {
+              var first =
+                  input.history().forNode(node.id()).change().pending().flatMap(Change::shutdown);
+              if (first.isEmpty()) {
+                return node;
+              }
+              // Segments that are left to recover would be later evidence too.
+              var recovery =
+                  node.recovery()
+                      .map(
+                          status ->
+                              new LogRecoveryStatus(
+                                  status.recovering(), status.remainingSegments(), 0));
+              return withShutdown(withObservations(node, node.platform(), recovery), first);
+            });
+    return new Input(snapshot, input.history(), input.policy());
+  }
+
+  private static NodeStatus withShutdown(NodeStatus node, Optional<ShutdownReport> report) {
     NodeChecks checks = node.checks();
     return node.withChecks(
         new NodeChecks(
@@ -622,7 +655,7 @@ final class PlannerMutants {
             checks.canaries(),
             checks.hook(),
             checks.storage(),
-            killed ? Optional.of(new ShutdownReport(false, "it still leads")) : Optional.empty(),
+            report,
             checks.lag(),
             checks.coordinatorsLoaded()));
   }

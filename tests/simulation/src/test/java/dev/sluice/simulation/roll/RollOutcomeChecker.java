@@ -474,16 +474,15 @@ final class RollOutcomeChecker {
           node.stopWasKill
               && node.stoppedAt.isAfter(restart.decidedAt)
               && node.stoppedProcess.plus(RACE_WINDOW).isBefore(restart.decidedAt);
+      boolean showsExit =
+          node.stoppedAt.isAfter(runStartedAt) && node.showsExitStatus(cluster.time.now());
       boolean recovers =
           node.killed
               && node.state == State.RECOVERING
               && node.stateChangedAt.isBefore(start)
               && !node.isAgentDown(start)
               && !node.isPlatformDown(start);
-      if (restart.wasServing
-          && !restart.reported
-          && killed
-          && (node.stoppedAt.isAfter(runStartedAt) || recovers)) {
+      if (restart.wasServing && !restart.reported && killed && (showsExit || recovers)) {
         return Optional.of("node " + node + " had visibly been killed at " + start);
       }
     }

@@ -165,6 +165,16 @@ final class SimNode {
     return controller && (state == State.UP || state == State.RECOVERING);
   }
 
+  /**
+   * Returns whether an observation shows the exit status of the stopped process, and not just its
+   * handover. Either can come first, depending on the random time of the stop.
+   */
+  boolean showsExitStatus(Instant now) {
+    boolean exitStatusFirst = stoppedAt.toEpochMilli() % 2 == 0;
+    boolean early = now.isBefore(stoppedAt.plusSeconds(5));
+    return exitStatusFirst == early;
+  }
+
   boolean isAgentDown(Instant now) {
     return now.isBefore(agentDownUntil);
   }

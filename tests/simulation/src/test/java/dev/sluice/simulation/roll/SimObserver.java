@@ -352,11 +352,20 @@ final class SimObserver {
 
   /** Like {@code ShutdownMonitor}, sees only the end of a broker that this run has stopped. */
   private Optional<ShutdownReport> shutdown(SimNode node, Restart restart) {
-    return node.broker
+    boolean watched =
+        node.broker
             && node.stoppedAt.isAfter(runStartedAt)
-            && restart.processStartedAt().equals(Optional.of(node.stoppedProcess))
-        ? Optional.of(new ShutdownReport(!node.stopWasKill, "it was watched"))
-        : Optional.empty();
+            && restart.processStartedAt().equals(Optional.of(node.stoppedProcess));
+    if (!watched) {
+      return Optional.empty();
+    }
+    if (!node.showsExitStatus(cluster.time.now())) {
+      return Optional.of(ShutdownReport.handedOver());
+    }
+    return Optional.of(
+        node.stopWasKill
+            ? ShutdownReport.uncontrolled("it was killed")
+            : ShutdownReport.controlled("it exited"));
   }
 
   /** A slow replica fetches one record a second, and any other that is out of sync is stuck. */
