@@ -15,18 +15,21 @@ import java.util.Optional;
  * @param fetched see {@link ReplicaLag#fetched}
  * @param failingSince since when a check has failed without interruption
  * @param watch begins when the node first serves with the change
+ * @param starts begins when the first new process is seen
  */
 public record Progress(
     Milestone furthest,
     Instant progressAt,
     long fetched,
     Optional<Instant> failingSince,
-    Optional<Watch> watch) {
+    Optional<Watch> watch,
+    Optional<Starts> starts) {
 
   public static final Progress NONE = since(Instant.MAX);
 
   public static Progress since(Instant time) {
-    return new Progress(Milestone.NONE, time, 0, Optional.empty(), Optional.empty());
+    return new Progress(
+        Milestone.NONE, time, 0, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /**
@@ -67,6 +70,19 @@ public record Progress(
       Optional<Instant> soakingSince,
       Map<String, CanaryStatus.Counts> canaryStart) {}
 
+  /**
+   * The processes that were seen since the roll started the node.
+   *
+   * @param latestProcess the start time of the latest process
+   * @param restarts how often one process has replaced another; observations may miss some
+   */
+  public record Starts(Instant firstSeenAt, Instant latestProcess, int restarts) {
+
+    public Starts after(Instant process) {
+      return process.equals(latestProcess) ? this : new Starts(firstSeenAt, process, restarts + 1);
+    }
+  }
+
   /** Returns the progress after the node was seen at a point, with that many records fetched. */
   public Progress after(Milestone current, long nowFetched, Instant now) {
     boolean ahead = current.isAheadOf(furthest);
@@ -75,11 +91,13 @@ public record Progress(
         ahead || nowFetched > fetched || now.isBefore(progressAt) ? now : progressAt,
         nowFetched,
         failingSince,
-        watch);
+        watch,
+        starts);
   }
 
-  public Progress with(Optional<Instant> newFailingSince, Optional<Watch> newWatch) {
-    return new Progress(furthest, progressAt, fetched, newFailingSince, newWatch);
+  public Progress with(
+      Optional<Instant> newFailingSince, Optional<Watch> newWatch, Optional<Starts> newStarts) {
+    return new Progress(furthest, progressAt, fetched, newFailingSince, newWatch, newStarts);
   }
 
   /** Returns whether the node has passed all checks before the given one. */

@@ -206,7 +206,7 @@ public final class NodeClassifier {
                   platform.localSince())
               : platform.isStopped()
                   ? new NodeState.Stopping(true, platform.localSince())
-                  : new NodeState.Starting(platform.localSince());
+                  : new NodeState.Starting(platform.localSince(), platform.reason(), "");
       case RUNNING, STOPPING -> throw new IllegalStateException("The process is running");
     };
   }
@@ -266,6 +266,7 @@ public final class NodeClassifier {
     if (!hasElapsed(platform.localSince(), startupTimeout(node))) {
       return new NodeState.Starting(
           platform.localSince(),
+          platform.reason(),
           node.recovery() instanceof Missing<LogRecoveryStatus>(String failure) ? failure : "");
     }
     return switch (node.recovery()) {

@@ -82,11 +82,13 @@ public sealed interface NodeState {
   /**
    * The node is starting and the startup timeout has not expired.
    *
+   * @param platformReason what the platform reports, such as earlier crashes; may be empty
    * @param recoveryProbeFailure why the progress of a log recovery cannot be shown; may be empty
    */
-  record Starting(Instant since, String recoveryProbeFailure) implements NodeState {
+  record Starting(Instant since, String platformReason, String recoveryProbeFailure)
+      implements NodeState {
     public Starting(Instant since) {
-      this(since, "");
+      this(since, "", "");
     }
 
     @Override
@@ -94,6 +96,7 @@ public sealed interface NodeState {
       return "starting (since "
           + since
           + ")"
+          + (platformReason.isEmpty() ? "" : "; " + platformReason)
           + (recoveryProbeFailure.isEmpty()
               ? ""
               : "; log recovery unknown: " + recoveryProbeFailure);

@@ -287,12 +287,6 @@ public final class ChangeVerifier {
                 change.isUpdate() ? "update" : "restart",
                 PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now)),
                 state.message());
-    // A process in a crash loop is "starting" each time that the platform tries it again.
-    if (state instanceof NodeState.Starting
-        && node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-        && !platform.reason().isEmpty()) {
-      cause += "; " + platform.reason();
-    }
     if (!unconfirmed && isCatchingUp(findings)) {
       cause += "; check that it can reach the leaders of those partitions, which may be at fault";
     }
@@ -310,6 +304,10 @@ public final class ChangeVerifier {
   }
 
   private Findings check() {
+    Optional<String> crashLoop = findCrashLoop();
+    if (crashLoop.isPresent()) {
+      return new Findings(Check.REGISTRATION, CheckResult.defect(crashLoop.get()));
+    }
     if (!isServing() || (effect != Effect.FULL && !change.isUpdate())) {
       return new Findings(
           Check.REGISTRATION,
@@ -493,12 +491,20 @@ public final class ChangeVerifier {
         state instanceof NodeState.Recovering(RecoveryEvidence.Metrics metrics, _)
             && metrics.remainingSegments() > 0;
     // A new process that has failed leaves logs to recover too.
-    boolean explained = change.failure().isPresent();
+    boolean explained =
+        change.failure().isPresent() || (report.isPresent() && hasNewProcessExited(node, before));
     if (!recoversSegments || explained) {
       return report;
     }
     return ShutdownReport.combine(
         report, Optional.of(ShutdownReport.uncontrolled("it had to recover its logs")));
+  }
+
+  private static boolean hasNewProcessExited(NodeStatus node, NodeChange before) {
+    Optional<Progress.Starts> starts = before.progress().starts();
+    return starts.isPresent()
+        && node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
+        && starts.get().after(platform.since()).restarts() > 0;
   }
 
   private CheckResult impact() {
@@ -540,15 +546,47 @@ public final class ChangeVerifier {
     return false;
   }
 
+  /**
+   * Finds a node that keeps exiting while its service manager keeps starting it. It takes an exit
+   * in this observation, so that earlier crashes never count against a process that stays up.
+   */
+  private Optional<String> findCrashLoop() {
+    Optional<Progress.Starts> earlier = before.progress().starts();
+    if (isServing()
+        || earlier.isEmpty()
+        || !wasStartedByCommand()
+        || !(node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _))) {
+      return Optional.empty();
+    }
+    Progress.Starts starts = trackStarts().orElseThrow();
+    boolean exitedBefore = earlier.get().restarts() > 0;
+    boolean exitedAgain =
+        platform.processState() == ProcessState.CANNOT_START
+            || starts.restarts() > earlier.get().restarts();
+    if (!exitedBefore
+        || !exitedAgain
+        || !hasElapsed(starts.firstSeenAt(), policy.timeouts().checkTimeout())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "it is in a crash loop, and has exited again after at least %s: %s"
+            .formatted(
+                PlannerMessageFormat.count(earlier.get().restarts(), "restart"),
+                platform.describeReason()));
+  }
+
+  /** A pod that cannot start gets more time, because it may only be waiting for a volume or DNS. */
+  private boolean wasStartedByCommand() {
+    return before.steps().isEmpty()
+        && change.steps().stream().anyMatch(MaintenanceStep::isStartCommand);
+  }
+
   /** Returns why a node that does not serve will not begin to. */
   private Optional<String> findExit() {
     if (!(node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _))) {
       return Optional.empty();
     }
-    // In contrast, the crash loop of a pod, or a pod that is pending, can resolve itself.
-    if (platform.processState() == ProcessState.CANNOT_START
-        && before.steps().isEmpty()
-        && change.steps().stream().anyMatch(MaintenanceStep::isStartCommand)) {
+    if (platform.processState() == ProcessState.CANNOT_START && wasStartedByCommand()) {
       return Optional.of("it has exited: " + platform.describeReason());
     }
     // Kafka unfences a broker only after log recovery, so this one has nothing left to wait for.
@@ -583,7 +621,22 @@ public final class ChangeVerifier {
       // A failed observation says nothing about whether the check still fails.
       failingSince = earlier.failingSince();
     }
-    return earlier.after(milestone, fetched, now).with(failingSince, trackWatch(findings));
+    return earlier
+        .after(milestone, fetched, now)
+        .with(failingSince, trackWatch(findings), trackStarts());
+  }
+
+  private Optional<Progress.Starts> trackStarts() {
+    Optional<Progress.Starts> earlier = before.progress().starts();
+    boolean runsNewProcess =
+        !change.isUpdate() && effect == Effect.FULL && before.steps().isEmpty();
+    if (!runsNewProcess) {
+      return earlier;
+    }
+    if (earlier.isEmpty()) {
+      return Optional.of(new Progress.Starts(now, process.orElseThrow(), 0));
+    }
+    return Optional.of(earlier.get().after(process.orElseThrow()));
   }
 
   private Optional<Progress.Watch> trackWatch(Findings findings) {
@@ -632,7 +685,12 @@ public final class ChangeVerifier {
         type == Failure.Type.CHECK_MISSING
             ? new ClientChecks(node, change, policy).findMissing().firstKey()
             : findings.check();
-    return new Failure(type, check, cause, process.orElse(PlatformStatus.UNKNOWN_SINCE), stalledAt);
+    Instant failedProcess = process.orElse(PlatformStatus.UNKNOWN_SINCE);
+    if (findCrashLoop().isPresent()) {
+      // The next process may be running already, and ends the failure if it comes to serve.
+      failedProcess = before.progress().starts().orElseThrow().latestProcess();
+    }
+    return new Failure(type, check, cause, failedProcess, stalledAt);
   }
 
   private Optional<Progress.Watch> watch() {

@@ -112,7 +112,7 @@ record StatusCommandOutput(
         processState,
         since.orElse(PlatformStatus.UNKNOWN_SINCE),
         running && !fields.getOrDefault("ready", "true").equals("false"),
-        fields.getOrDefault("reason", describeResult(fields, processState)),
+        fields.getOrDefault("reason", describeUnit(fields, processState)),
         since.isPresent() ? parseAge(fields, since.get(), running) : Optional.empty(),
         running && hasMainProcess && fields.containsKey(MONOTONIC_START)
             ? Optional.of(fields.get("MainPID") + "@" + fields.get(MONOTONIC_START))
@@ -144,6 +144,16 @@ record StatusCommandOutput(
     }
     Optional<Instant> startedAt = parseInstant(fields.getOrDefault("ExecMainStartTimestamp", ""));
     return SystemdExits.parse(fields).map(ended -> new LastExit(ended, startedAt));
+  }
+
+  private static String describeUnit(Map<String, String> fields, ProcessState state) {
+    String result = describeResult(fields, state);
+    String restarts = fields.getOrDefault("NRestarts", "0");
+    if (restarts.equals("0")) {
+      return result;
+    }
+    String counter = "systemd's restart counter is at " + restarts;
+    return result.isEmpty() ? counter : result + ", and " + counter;
   }
 
   /** systemd reports {@code success} for any unit that has not failed. */
