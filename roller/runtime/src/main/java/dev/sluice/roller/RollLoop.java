@@ -3,6 +3,7 @@ package dev.sluice.roller;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.NodeEvent;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
@@ -127,7 +128,7 @@ public final class RollLoop {
           return complete(
               new RollOutcome.Halted(
                   halt,
-                  collectLogTails(halt.reason().condition()),
+                  collectLogTails(halt.reason().condition(), history),
                   incidents,
                   config.remedies().describeAll(halt.reason())),
               decision.time());
@@ -343,11 +344,19 @@ public final class RollLoop {
     }
   }
 
-  private SortedMap<Integer, List<String>> collectLogTails(HaltReason reason) {
+  private SortedMap<Integer, List<String>> collectLogTails(HaltReason reason, RollHistory history) {
     SortedMap<Integer, List<String>> logTails = new TreeMap<>(rolledBackLogs);
-    if (reason instanceof HaltReason.RestartFailed
-        || reason instanceof HaltReason.UpToDateNodeDown) {
-      reason.nodeIds().forEach(nodeId -> logTails.put(nodeId, executor.logTail(nodeId)));
+    boolean nodeFailed =
+        reason instanceof HaltReason.RestartFailed
+            || reason instanceof HaltReason.UpToDateNodeDown
+            || reason instanceof HaltReason.NodeDownAfterRestart;
+    for (int nodeId : reason.nodeIds()) {
+      // A start command that waits for Kafka's port fails if Kafka exits.
+      Steps nodeSteps = history.forNode(nodeId).change().steps();
+      boolean startFailed = nodeSteps.isFailed() && nodeSteps.current().isStartCommand();
+      if (nodeFailed || startFailed) {
+        logTails.put(nodeId, executor.logTail(nodeId));
+      }
     }
     return logTails;
   }

@@ -29,6 +29,7 @@ import java.util.SortedMap;
  */
 public final class SystemdPlatform implements Platform {
 
+  private static final String LOG_PREFIX = "log=";
   private static final String SCRIPT = loadScript();
 
   private final SystemdUnit unit;
@@ -93,7 +94,22 @@ public final class SystemdPlatform implements Platform {
   @Override
   public List<String> logTail(RollNode node, int maxLines) {
     try {
-      List<String> lines = ask(node, "log", List.of()).lines().toList();
+      String output = ask(node, "log", List.of());
+      String deniedCommand = StatusCommandOutput.parsePairs(output).get("journal");
+      if (deniedCommand != null) {
+        return List.of(
+            "(The SSH user may not read the journal. Allow '%s' in sudoers, or read Kafka's server.log.)"
+                .formatted(deniedCommand));
+      }
+      List<String> lines = new ArrayList<>();
+      for (String line : output.lines().toList()) {
+        if (line.startsWith(LOG_PREFIX)) {
+          lines.add(line.substring(LOG_PREFIX.length()));
+        }
+      }
+      lines.add(
+          "(These are the journal's last errors and lines. If Kafka logs to files, read server.log on %s.)"
+              .formatted(expand("{host}", node)));
       return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
     } catch (IOException e) {
       return List.of("(failed to read the log: " + e.getMessage() + ")");

@@ -62,9 +62,36 @@ directory_ids() {
   done
 }
 
+# The guide's sudoers example allows exactly this command. One start of Kafka logs about 1,000 lines.
+journal_options='-n 2000 -o cat --no-pager'
+
+# Without the permission, journalctl may succeed and print nothing.
+user_can_read_journal() {
+  [ "$(id -u)" = 0 ] || [ -n "$(journalctl --system -q -n 1 2>/dev/null)" ]
+}
+
+# Prints the last errors in the unit's journal, and its last lines.
 log() {
-  set -- journalctl -u "$unit" -n 50 -o cat --no-pager
-  as_root "$@" 2>/dev/null || "$@"
+  if user_can_read_journal; then
+    journal=$(journalctl -u "$unit" $journal_options) || return
+  elif ! journal=$(sudo -n journalctl -u "$unit" $journal_options 2>/dev/null); then
+    needs journal journalctl -u "$unit" $journal_options
+    return
+  fi
+  # Stack frames and the lines of a shutdown would push the error out of a plain tail.
+  journal=$(printf '%s\n' "$journal" | grep -v '^[[:space:]]')
+  errors='(^|[^A-Z_])(ERROR|FATAL)[^A-Z_]|^(Caused by|Error|Exception|Invalid|Unrecognized)'
+  {
+    printf '%s\n' "$journal" | grep -n -A 1 -E "$errors" | grep -v '^--' | tail -n 9
+    printf '%s\n' "$journal" | grep -n '' | tail -n 5
+  } | sort -n -u | sed 's/^[0-9]*./log=/' | cut -c 1-1000
+}
+
+# Takes a key and a command, and prints the command as a sudoers file must name it.
+needs() {
+  key=$1 program=$(command -v "$2" || echo "$2")
+  shift 2
+  printf '%s\n' "$key=$program $*"
 }
 
 "$question" "$@" </dev/null

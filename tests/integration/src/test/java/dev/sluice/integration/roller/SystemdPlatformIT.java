@@ -74,7 +74,7 @@ class SystemdPlatformIT {
 
       assertThat(platform.status(NODE).since()).isEqualTo(Instant.ofEpochSecond(1_700_000_000));
       sshd.install("id", "echo 0");
-      assertThat(platform.logTail(NODE, 5)).containsExactly("log of kafka\\x2da@1");
+      assertThat(platform.logTail(NODE, 5)).startsWith("log of kafka\\x2da@1");
       stopAndStart(platform);
       sshd.install("id", "echo 1000");
       stopAndStart(platform);
@@ -104,6 +104,29 @@ class SystemdPlatformIT {
       assertThatThrownBy(() -> platformWithout("IdentityFile", sshd).storageIds(NODE, logDirs))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("Permission denied");
+    }
+  }
+
+  @Test
+  void shouldFindErrorFarFromEndOfJournalOrNameMissingPermission() throws Exception {
+    try (var sshd = startServer()) {
+      var platform = platform("kafka", sshd.clientOptions());
+      sshd.install("id", "echo 1000");
+      sshd.install("journalctl", "true");
+      sshd.install(
+          "sudo",
+          "echo '[12:00] ERROR Exiting'; echo 'BindException: in use'; printf '\\tat a.b\\n'; seq 900");
+      assertThat(platform.logTail(NODE, 15))
+          .startsWith("[12:00] ERROR Exiting", "BindException: in use", "896")
+          .last()
+          .asString()
+          .contains("server.log on 127.0.0.1");
+
+      sshd.install("sudo", "exit 1");
+      assertThat(platform.logTail(NODE, 15))
+          .singleElement()
+          .asString()
+          .contains("journalctl -u kafka -n 2000 -o cat --no-pager' in sudoers");
     }
   }
 
