@@ -125,7 +125,8 @@ class BaselineIdentityTest {
 
   @Test
   void shouldNotCallStorageVerifiedIfOnlyItsVolumeIsKnown() {
-    var volume = new StorageReport.Directory("/data", Optional.of("claim"), true, true);
+    var volume =
+        new StorageReport.Directory("/data", Optional.of("claim"), true, true, Optional.empty());
     var cluster =
         MockCluster.create()
             .brokers(1)

@@ -49,6 +49,11 @@ public interface Platform {
     return Map.of();
   }
 
+  /** Returns why {@link #storageIds} has omitted a directory, if the operator can change that. */
+  default Optional<String> explainMissingStorageId(String logDir) {
+    return Optional.empty();
+  }
+
   /** Returns whether {@link #storageIds} identifies only volumes, and not what they hold. */
   default boolean identifiesOnlyVolumes() {
     return false;

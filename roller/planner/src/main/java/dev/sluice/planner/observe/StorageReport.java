@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The storage of one node. Its size does not depend on the number of partitions.
@@ -45,12 +46,18 @@ public record StorageReport(
    * @param id changes if the storage is replaced; empty if it cannot be identified
    * @param inUse whether it is known to hold a replica
    * @param volumeOnly whether only its volume is identified, so that emptying it changes no ID
+   * @param missingIdReason why it has no ID, if the operator can change that
    */
-  public record Directory(String path, Optional<String> id, boolean inUse, boolean volumeOnly) {
+  public record Directory(
+      String path,
+      Optional<String> id,
+      boolean inUse,
+      boolean volumeOnly,
+      Optional<String> missingIdReason) {
 
     /** Creates a directory whose ID, if it has one, is stored in the directory. */
     public Directory(String path, Optional<String> id, boolean inUse) {
-      this(path, id, inUse, false);
+      this(path, id, inUse, false, Optional.empty());
     }
   }
 
@@ -102,9 +109,17 @@ public record StorageReport(
     if (directories.isEmpty()) {
       return Optional.of("its log directories are not known from before the change");
     }
-    if (directories.stream().anyMatch(directory -> directory.id().isEmpty())) {
-      return Optional.of(
-          "the platform does not identify its log directories, so only end offsets are compared");
+    Set<String> reasons = new TreeSet<>();
+    for (Directory directory : directories) {
+      if (directory.id().isEmpty()) {
+        reasons.add(
+            directory
+                .missingIdReason()
+                .orElse("the platform does not identify its log directories"));
+      }
+    }
+    if (!reasons.isEmpty()) {
+      return Optional.of(String.join(", and ", reasons) + ", so only end offsets are compared");
     }
     if (directories.stream().anyMatch(Directory::volumeOnly)) {
       return Optional.of(

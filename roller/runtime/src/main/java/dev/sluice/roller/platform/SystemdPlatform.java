@@ -1,5 +1,6 @@
 package dev.sluice.roller.platform;
 
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
@@ -13,12 +14,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Manages nodes that run as systemd units, over SSH.
@@ -31,6 +36,7 @@ public final class SystemdPlatform implements Platform {
 
   private static final String LOG_PREFIX = "log=";
   private static final String SCRIPT = loadScript();
+  private static final Logger LOG = LoggerFactory.getLogger(SystemdPlatform.class);
 
   private final SystemdUnit unit;
   private final CommandPlatform commandPlatform;
@@ -58,7 +64,48 @@ public final class SystemdPlatform implements Platform {
   @Override
   public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
       throws IOException, InterruptedException {
-    commandPlatform.verify(nodes, skippedIds, this::readStatus);
+    SortedMap<Integer, Map<String, String>> deniedByNode = new ConcurrentSkipListMap<>();
+    commandPlatform.verify(
+        nodes,
+        skippedIds,
+        node -> {
+          StatusCommandOutput status = readStatus(node);
+          if (!skippedIds.contains(node.id())) {
+            deniedByNode.put(
+                node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", List.of())));
+          }
+          return status;
+        });
+    List<String> required = describeDenied(deniedByNode, "stop", "start");
+    List<String> optional = describeDenied(deniedByNode, "journal");
+    if (!optional.isEmpty()) {
+      LOG.warn(
+          "The SSH user may not read the journal, so a halt cannot show Kafka's error. Allow in sudoers: {}",
+          String.join("; ", optional));
+    }
+    if (!required.isEmpty()) {
+      throw new IOException(
+          "The SSH user may not stop and start Kafka. Allow these commands in sudoers, with NOPASSWD:\n  "
+              + String.join("\n  ", required));
+    }
+  }
+
+  /** Returns each denied command once, with the nodes on which it is denied. */
+  private static List<String> describeDenied(
+      SortedMap<Integer, Map<String, String>> deniedByNode, String... keys) {
+    Map<String, List<Integer>> nodeIdsByCommand = new LinkedHashMap<>();
+    for (var node : deniedByNode.entrySet()) {
+      for (String key : keys) {
+        String command = node.getValue().get(key);
+        if (command != null) {
+          nodeIdsByCommand.computeIfAbsent(command, _ -> new ArrayList<>()).add(node.getKey());
+        }
+      }
+    }
+    List<String> lines = new ArrayList<>();
+    nodeIdsByCommand.forEach(
+        (command, ids) -> lines.add(command + " (" + PlannerMessageFormat.nodes(ids) + ")"));
+    return lines;
   }
 
   @Override
@@ -89,6 +136,13 @@ public final class SystemdPlatform implements Platform {
       }
     }
     return ids;
+  }
+
+  @Override
+  public Optional<String> explainMissingStorageId(String logDir) {
+    return Optional.of(
+        "the SSH user cannot read the directory ID that Kafka has written since 3.7 (allow '/usr/bin/cat %s/meta.properties' in sudoers)"
+            .formatted(logDir));
   }
 
   @Override

@@ -145,7 +145,7 @@ final class StorageMonitor implements AutoCloseable {
       all.replaceAll(
           dir ->
               dir.path().equals(metadataPath)
-                  ? new Directory(dir.path(), dir.id(), dir.inUse())
+                  ? new Directory(dir.path(), dir.id(), dir.inUse(), false, dir.missingIdReason())
                   : dir);
       all.add(metadataLog.get());
     }
@@ -222,7 +222,10 @@ final class StorageMonitor implements AutoCloseable {
                     path,
                     Optional.ofNullable(ids.get(path)),
                     used.contains(path) || !node.isBroker(),
-                    platform.identifiesOnlyVolumes()))
+                    platform.identifiesOnlyVolumes(),
+                    ids.containsKey(path)
+                        ? Optional.empty()
+                        : platform.explainMissingStorageId(path)))
         .toList();
   }
 

@@ -87,6 +87,23 @@ log() {
   } | sort -n -u | sed 's/^[0-9]*./log=/' | cut -c 1-1000
 }
 
+# Prints each command that a roll needs, but that the user may not run.
+permissions() {
+  [ "$(id -u)" != 0 ] || return 0
+  sudo_allows systemctl stop "$unit" || needs stop systemctl stop "$unit"
+  sudo_allows systemctl start "$unit" || needs start systemctl start "$unit"
+  user_can_read_journal || sudo_allows journalctl -u "$unit" $journal_options ||
+    needs journal journalctl -u "$unit" $journal_options
+}
+
+sudo_allows() {
+  sudo -n -l "$@" >/dev/null 2>&1 || return
+  # That test also passes for a command that needs a password. So a rule without a password must
+  # name the command, or be a general one: ALL, a directory, the bare program, or a pattern.
+  rules=$(sudo -n -l | grep -E 'NOPASSWD:|!authenticate|exempt_group')
+  printf '%s\n' "$rules" | grep -q -E "$1 $2|( ALL|/|$1)(,|\$)|[*?^[]|!authenticate|exempt_group"
+}
+
 # Takes a key and a command, and prints the command as a sudoers file must name it.
 needs() {
   key=$1 program=$(command -v "$2" || echo "$2")
