@@ -20,6 +20,9 @@ import org.apache.kafka.common.utils.Utils;
  * earlier observations while it makes the next one.
  */
 final class LargeClusterBenchmark {
+  /** Few brokers make large DescribeLogDirs responses. */
+  private static final int BROKERS = 12;
+
   private static final int PARTITIONS = 200_000;
   private static final String JAVA_OPTIONS = "-Xmx64m -XX:+ExitOnOutOfMemoryError";
 
@@ -60,7 +63,7 @@ final class LargeClusterBenchmark {
           System.out.println("SKIPPED " + name);
           continue;
         }
-        try (var cluster = new StubCluster(profile, layout.partitionCounts())) {
+        try (var cluster = new StubCluster(profile, BROKERS, layout.partitionCounts())) {
           targets.add(
               "%s: plan %.1f s, slowest observation of the roll %.1f s"
                   .formatted(name, plan(cli, cluster), restartBroker(cli, cluster)),
@@ -83,12 +86,12 @@ final class LargeClusterBenchmark {
             "--bootstrap-server=" + cluster.bootstrapServer(),
             "--reason=benchmark",
             "--node="
-                + StubCluster.BROKER_IDS.stream()
+                + cluster.brokerIds().stream()
                     .map(String::valueOf)
                     .collect(Collectors.joining(",")),
-            "--max-parallel=" + StubCluster.BROKER_IDS.size());
+            "--max-parallel=" + cluster.brokerIds().size());
     var racks =
-        StubCluster.BROKER_IDS.stream()
+        cluster.brokerIds().stream()
             .collect(Collectors.groupingBy(StubCluster::rack, Collectors.toSet()));
     // The command also succeeds if it could not observe the partitions.
     if (!RackRollBenchmark.isRolledByRack(result.plannedBatches(), racks.values())
@@ -121,7 +124,7 @@ final class LargeClusterBenchmark {
           stateDir: state
           """
                   .formatted(cluster.bootstrapServer(), dir));
-      int brokerId = StubCluster.BROKER_IDS.getFirst();
+      int brokerId = cluster.brokerIds().getFirst();
       var result =
           cli.run(
               "run",

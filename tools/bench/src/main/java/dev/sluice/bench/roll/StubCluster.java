@@ -74,10 +74,10 @@ import org.apache.kafka.common.utils.Utils;
 final class StubCluster implements AutoCloseable {
   private static final int RACKS = 3;
 
-  /** Few brokers make large DescribeLogDirs responses. The IDs are outside the Integer cache. */
-  static final List<Integer> BROKER_IDS = IntStream.rangeClosed(1001, 1012).boxed().toList();
+  /** The IDs are outside the Integer cache. */
+  private static final int FIRST_BROKER_ID = 1001;
 
-  private static final int CONTROLLER_ID = 1;
+  static final int CONTROLLER_ID = 1;
   private static final String HOST = "127.0.0.1";
   private static final int CONFIGS_PER_TOPIC = 35;
   private static final byte DEFAULT_CONFIG_SOURCE = 5;
@@ -120,6 +120,7 @@ final class StubCluster implements AutoCloseable {
   }
 
   private final String clusterId = "stub-" + Uuid.randomUuid();
+  private final List<Integer> brokerIds;
   private final ApiProfile profile;
   private final Map<Integer, ServerSocket> listeners = new TreeMap<>();
   private final Map<String, List<List<Integer>>> assignments = new LinkedHashMap<>();
@@ -130,28 +131,35 @@ final class StubCluster implements AutoCloseable {
    *
    * @param partitionCounts the size of each topic, in the order of the topic names
    */
-  StubCluster(ApiProfile profile, List<Integer> partitionCounts) throws IOException {
+  StubCluster(ApiProfile profile, int brokerCount, List<Integer> partitionCounts)
+      throws IOException {
     this.profile = profile;
+    this.brokerIds =
+        IntStream.range(FIRST_BROKER_ID, FIRST_BROKER_ID + brokerCount).boxed().toList();
     var random = new SplittableRandom(1);
     for (int count : partitionCounts) {
       assignments.put(
           "payments.transactions.events-%06d".formatted(assignments.size()),
           Stream.generate(() -> placeReplicas(random)).limit(count).toList());
     }
-    for (int id : BROKER_IDS) {
+    for (int id : brokerIds) {
       listeners.put(id, new ServerSocket(0, 0, InetAddress.ofLiteral(HOST)));
     }
     listeners.forEach((id, listener) -> Thread.ofVirtual().start(() -> accept(id, listener)));
   }
 
-  private static List<Integer> placeReplicas(SplittableRandom random) {
+  private List<Integer> placeReplicas(SplittableRandom random) {
     return IntStream.range(0, RACKS)
-        .mapToObj(rack -> BROKER_IDS.get(rack + RACKS * random.nextInt(BROKER_IDS.size() / RACKS)))
+        .mapToObj(rack -> brokerIds.get(rack + RACKS * random.nextInt(brokerIds.size() / RACKS)))
         .toList();
   }
 
   static String rack(int brokerId) {
     return "rack-" + brokerId % RACKS;
+  }
+
+  List<Integer> brokerIds() {
+    return brokerIds;
   }
 
   String bootstrapServer() {
@@ -247,7 +255,7 @@ final class StubCluster implements AutoCloseable {
           var broker = new DescribeClusterBroker().setBrokerId(id).setRack(rack(id));
           response.brokers().add(broker.setHost(HOST).setPort(listener.getLocalPort()));
         });
-    return response.setControllerId(BROKER_IDS.getFirst());
+    return response.setControllerId(brokerIds.getFirst());
   }
 
   private ApiMessage metadata(MetadataRequestData request) {
@@ -265,7 +273,7 @@ final class StubCluster implements AutoCloseable {
         describedPartitions.add(assignment(topic.name()).size());
       }
     }
-    return response.setControllerId(BROKER_IDS.getFirst());
+    return response.setControllerId(brokerIds.getFirst());
   }
 
   private MetadataResponseTopic topicMetadata(String name) {
@@ -388,12 +396,12 @@ final class StubCluster implements AutoCloseable {
     return response;
   }
 
-  private static ApiMessage describeQuorum() {
+  private ApiMessage describeQuorum() {
     var partition =
         new DescribeQuorumResponseData.PartitionData()
             .setLeaderId(CONTROLLER_ID)
             .setCurrentVoters(List.of(caughtUp(CONTROLLER_ID)))
-            .setObservers(BROKER_IDS.stream().map(StubCluster::caughtUp).toList());
+            .setObservers(brokerIds.stream().map(StubCluster::caughtUp).toList());
     var topic = new DescribeQuorumResponseData.TopicData().setTopicName("__cluster_metadata");
     return new DescribeQuorumResponseData()
         .setTopics(List.of(topic.setPartitions(List.of(partition))));
