@@ -296,6 +296,7 @@ final class SimKafkaCluster {
         node.cannotStart = true;
         node.processStartedAt = time.now();
         node.transitionTo(State.DOWN, time.now());
+        maybeRestartAutomatically(node);
       }
       return; // A node that did not crash hangs in startup.
     }
@@ -311,6 +312,22 @@ final class SimKafkaCluster {
     } else {
       onRegistered(node, epoch);
     }
+  }
+
+  /** Every third node is in a crash loop for as long as the bad revision is deployed. */
+  private void maybeRestartAutomatically(SimNode node) {
+    if (node.id % 3 != 0) {
+      return;
+    }
+    int epoch = node.epoch;
+    time.schedule(
+        Duration.ofSeconds(5),
+        () -> {
+          boolean stillBad = desiredRevision.equals(badRevision) && !node.reverted;
+          if (node.epoch == epoch && !node.stoppedByCommand && stillBad) {
+            start(node);
+          }
+        });
   }
 
   private void onRegistered(SimNode node, int epoch) {
