@@ -168,10 +168,15 @@ final class HostCluster implements AutoCloseable {
     shell.write("client.properties", GuidePage.findBlock(GETTING_STARTED, "security.protocol="));
   }
 
+  /** Replaces the node's keystore, which takes effect when the node restarts. */
+  void installCertificate(HostNode node, Duration validity) throws InterruptedException {
+    var certificate = authority.issueValidFor(validity, node.hostName(), "dns:" + node.hostName());
+    host(node.id()).write(KEY_STORE, certificate.privateKeyToPem() + certificate.toPem());
+  }
+
   private void install(HostNode node, String extraProperties) throws Exception {
     var host = host(node.id());
-    var certificate = authority.issue(node.hostName(), "dns:" + node.hostName());
-    host.write(KEY_STORE, certificate.privateKeyToPem() + certificate.toPem());
+    installCertificate(node, Duration.ofDays(7));
     host.write(node.propertiesFile(), properties(node) + extraProperties + "\n");
     host.write(
         "/etc/systemd/system/" + node.unit() + ".service",

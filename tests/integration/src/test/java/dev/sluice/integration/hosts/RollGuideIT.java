@@ -132,7 +132,7 @@ class RollGuideIT {
     String run = "sluice roll run" + KAFKA_OPTIONS + " --reason patch --ssh --systemd-unit ";
 
     assertThat(operator.run("sluice roll plan" + KAFKA_OPTIONS + " -c policy.yaml"))
-        .containsPattern("1 +broker,controller +kafka-1 +- +4\\.4 +ready")
+        .containsPattern("1 +broker,controller +kafka-1 +- +[-0-9]{10} +4\\.4 +ready")
         .contains("3. restart ");
     assertThat(runOnTerminal(run + "typo{id}", "y", 1)).contains("typo1.service (not-found)");
     assertThat(runOnTerminal(run + "kafka --ssh-option HostName=kafka-1", "y", 1))

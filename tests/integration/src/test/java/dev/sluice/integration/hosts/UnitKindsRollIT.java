@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.integration.docs.GuidePage;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RollTestHarness;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -30,18 +31,25 @@ class UnitKindsRollIT {
           HostNode.broker(3, FAILS_ON_STOP));
 
   @Test
-  void shouldRollBrokersAndControllersWithDifferentUnits() throws Exception {
+  void shouldRollBrokersAndControllersWithDifferentUnitsAndReportCertificates() throws Exception {
     try (var cluster = HostCluster.start(KafkaVersion.V3_9, NODES)) {
       var operator = cluster.operator();
       operator.write("roll.yaml", GuidePage.findBlock(GUIDE, "unit:") + RollTestHarness.POLICY);
       assertThat(mainProgram(cluster.host(1))).isEqualTo("java");
       assertThat(mainProgram(cluster.host(2))).isEqualTo("sh");
+      for (var node : NODES) {
+        if (node.id() == 1 || node.id() == 2) {
+          cluster.installCertificate(node, Duration.ofDays(365));
+        }
+      }
       var before = cluster.startCounts();
 
       String output = operator.run(GuidePage.findBlock(GUIDE, "--systemd-unit"));
 
       System.out.println(output);
       assertThat(output).contains("6 batches", "No partition was seen below min.insync.replicas.");
+      assertThat(output)
+          .contains("CLIENT: new on nodes 1, 2; unchanged on node 3.", "needs renewal on node 3 (");
       assertThat(cluster.startsSince(before))
           .isEqualTo(Map.of(1, 1, 2, 1, 3, 1, 101, 1, 102, 1, 103, 1));
       assertThat(cluster.host(3).run("journalctl UNIT=kafka.service"))

@@ -95,6 +95,12 @@ public final class TestCertificateAuthority {
     }
   }
 
+  /** Like {@link #issue}, but the certificate expires after the given time. */
+  public IssuedCertificate issueValidFor(
+      Duration validity, String name, String... subjectAltNames) {
+    return sign(builder(name).notAfter(Instant.now().plus(validity)), subjectAltNames);
+  }
+
   /** Like {@link #issue}, but the certificate has already expired. */
   public IssuedCertificate issueExpired(String name) {
     var expiry = Instant.now().minus(VALIDITY);
