@@ -39,8 +39,9 @@ public record CommandResult(int exitCode, String output) {
     try {
       writeInput(process, input);
       ByteArrayOutputStream output = new ByteArrayOutputStream();
+      // A virtual thread would wait for a carrier while other readers block on their pipes.
       Thread readerThread =
-          Thread.ofVirtual().start(() -> readOutput(process.getInputStream(), output));
+          Thread.ofPlatform().daemon().start(() -> readOutput(process.getInputStream(), output));
       if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
         throw new IOException(
             quote(command) + " timed out after " + PlannerMessageFormat.duration(timeout));
