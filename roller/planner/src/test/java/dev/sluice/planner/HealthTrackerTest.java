@@ -78,7 +78,7 @@ class HealthTrackerTest {
     assertThat(UnverifiedChecks.describe(roll.lastDecision().nodes()))
         .singleElement()
         .asString()
-        .contains("handed over", "without its exit status");
+        .contains("handed over", "its exit status is unknown");
   }
 
   @Test

@@ -40,7 +40,7 @@ public interface RemedyFormat {
         if (remedy instanceof Remedy.RestoreStorage) {
           return "Stop the node, mount its volumes, and start it yourself."
               + " Keep the new directories: they may hold the only copy of newer records, which you must produce again."
-              + " Without a platform, Sluice cannot see that restart, so check the node's data yourself and then waive this failure.";
+              + " This command cannot see a restart that you do by hand, so check the node's data yourself and then waive this failure.";
         }
         return COMMAND_LINE.describe(remedy);
       };

@@ -471,7 +471,7 @@ public final class ChangeVerifier {
       case HANDED_OVER ->
           new CheckResult.NotVerifiable(
               report.evidence()
-                  + ", but without its exit status, a kill after that cannot be ruled out");
+                  + ", but its exit status is unknown, so it may have been killed while it flushed its logs");
       case UNCONTROLLED ->
           new CheckResult.NotVerifiable(
               "it FAILED, which a waiver or an exemption accepts: " + report.evidence());
@@ -547,8 +547,8 @@ public final class ChangeVerifier {
   }
 
   /**
-   * Finds a node that keeps exiting while its service manager keeps starting it. It takes an exit
-   * in this observation, so that earlier crashes never count against a process that stays up.
+   * Finds a node that keeps exiting while its service manager keeps starting it. The node must have
+   * exited since the previous poll, so earlier crashes never count against a process that stays up.
    */
   private Optional<String> findCrashLoop() {
     Optional<Progress.Starts> earlier = before.progress().starts();
@@ -687,7 +687,7 @@ public final class ChangeVerifier {
             : findings.check();
     Instant failedProcess = process.orElse(PlatformStatus.UNKNOWN_SINCE);
     if (findCrashLoop().isPresent()) {
-      // The next process may be running already, and ends the failure if it comes to serve.
+      // Blame the process that exited. If its successor becomes ready, the failure is cleared.
       failedProcess = before.progress().starts().orElseThrow().latestProcess();
     }
     return new Failure(type, check, cause, failedProcess, stalledAt);

@@ -164,7 +164,11 @@ final class NodeConfigComparer {
         history.restartedAt(nodeId, process.since()));
   }
 
-  /** Secrets share a hash only if editing any of them has the same effect on the roll. */
+  /**
+   * Returns the group of secrets with which this key is hashed. A changed hash does not say which
+   * secret was edited. So secrets whose edit needs no restart, because they are ignored or have a
+   * dynamic override, get groups of their own.
+   */
   private static String groupOf(String key, DesiredConfig desired, CurrentConfig current) {
     if (desired.ignores(key)) {
       return "ignored";

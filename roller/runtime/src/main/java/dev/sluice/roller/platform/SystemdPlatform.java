@@ -80,12 +80,12 @@ public final class SystemdPlatform implements Platform {
     List<String> optional = describeDenied(deniedByNode, "journal");
     if (!optional.isEmpty()) {
       LOG.warn(
-          "The SSH user may not read the journal, so a halt cannot show Kafka's error. Allow in sudoers: {}",
+          "The SSH user is not allowed to read systemd's journal, so Sluice cannot show Kafka's error if a node fails. Allow in sudoers: {}",
           String.join("; ", optional));
     }
     if (!required.isEmpty()) {
       throw new IOException(
-          "The SSH user may not stop and start Kafka. Allow these commands in sudoers, with NOPASSWD:\n  "
+          "The SSH user is not allowed to stop and start Kafka. Allow these commands in sudoers, with NOPASSWD:\n  "
               + String.join("\n  ", required));
     }
   }
@@ -152,7 +152,7 @@ public final class SystemdPlatform implements Platform {
       String deniedCommand = StatusCommandOutput.parsePairs(output).get("journal");
       if (deniedCommand != null) {
         return List.of(
-            "(The SSH user may not read the journal. Allow '%s' in sudoers, or read Kafka's server.log.)"
+            "(The SSH user is not allowed to read systemd's journal. Allow '%s' in sudoers, or read Kafka's server.log.)"
                 .formatted(deniedCommand));
       }
       List<String> lines = new ArrayList<>();

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * learned that it handed over. After any other exit, they list it as a leader until its session
  * times out. An observation is too slow to see that difference, so a thread holds a connection to
  * the broker, and asks the others as soon as it closes. The broker flushes its logs only
- * afterwards, so it takes the exit status to show that the shutdown has completed.
+ * afterwards, so only the exit status shows that the shutdown has completed.
  */
 final class ShutdownMonitor implements AutoCloseable {
 
