@@ -304,7 +304,8 @@ function renderBlocker({ nodeId, rule, reason, partitions, partitionCount }) {
   if (!(partitions?.length > 1)) {
     return row(sentence(reason));
   }
-  const summary = reason.slice(0, reason.indexOf(partitions[0])) + pluralize(partitionCount, "partition");
+  const role = rule === "min-isr" ? "is needed to maintain min ISR for" : "is an eligible leader replica and may hold the only complete log of";
+  const summary = `node ${nodeId} ${role} ${pluralize(partitionCount, "partition")}`;
   return row(collapsed("partitions", sentence(summary), ...partitions.map((text) => element("small", {}, text))));
 }
 
