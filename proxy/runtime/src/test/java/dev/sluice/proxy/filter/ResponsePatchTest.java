@@ -59,7 +59,8 @@ class ResponsePatchTest {
         var client = proxy.connect().write(request(version, 1))) {
       var frame = response(version, 1, 0);
       var received = new ByteArrayOutputStream();
-      int maxWithheldBytes = 30;
+      // The throttle time, error code and session ID are held until all three have arrived.
+      int maxWithheldBytes = 10;
       for (int end = 0; end < frame.length; ) {
         peers.get().write(frame, end, Math.min(frame.length, end + 7));
         end = Math.min(frame.length, end + 7);
