@@ -193,9 +193,8 @@ function renderHeadline({ state, nodes, waitingFor }) {
 }
 
 /** Explains a halt or a stop, or what a complete roll left out. */
-function renderProblem({ state, message, result, blockers }) {
-  const listedBelow = `: ${blockers.map(({ reason }) => reason).join("; ")}`;
-  const detail = (blockers.length > 0 ? message.replace(listedBelow, "") : message).replace(/^(halted|rolled back|stopped|done)[:;]? ?/, "");
+function renderProblem({ state, message, result }) {
+  const detail = message.replace(/^(halted|rolled back|stopped|done)[:;]? ?/, "");
   const tone = { halted: "error", rolled_back: "error", stopped: "warning", finished: "warning", idle: "warning" }[state];
   return (
     tone &&

@@ -131,7 +131,8 @@ class DashboardRollTest {
       browser.awaitText(".roll-log", "ERROR <b>Disk error</b>");
       assertThat(browser.text("[data-roll]")).isEqualTo("halted");
       assertThat(browser.text(".roll-problem .notice"))
-          .isEqualTo("Blocked without progress for 30m.");
+          .startsWith("Blocked without progress for 30m: ")
+          .containsOnlyOnce("is needed to maintain min ISR");
       assertThat(browser.text(".roll-next")).contains("is needed to maintain min ISR");
       verifyLayout(browser, "roll-halted");
 
