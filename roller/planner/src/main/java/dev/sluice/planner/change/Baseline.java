@@ -50,36 +50,40 @@ public record Baseline(
   }
 
   /**
-   * Adds the logs whose only copy the node has come to hold since, which a repair must keep too.
+   * Adds the logs for which a later baseline shows this node as the only in-sync replica. A failed
+   * node can take writes that no other replica has, and its repair must not lose those records.
    */
   public Baseline withOnlyCopiesOf(Baseline later) {
-    Map<String, StorageReport.Log> logs = new LinkedHashMap<>();
-    storage.logs().forEach(log -> logs.put(log.name(), log));
+    if (storage.directories().isEmpty()) {
+      return withStorage(later.storage);
+    }
+    Map<String, StorageReport.Log> logsByName = new LinkedHashMap<>();
+    storage.logs().forEach(log -> logsByName.put(log.name(), log));
     for (StorageReport.Log log : later.storage.logs()) {
       if (log.onlyCopy()) {
-        logs.merge(
-            log.name(),
-            log,
-            (old, _) ->
-                old.topicId().equals(log.topicId())
-                        && (old.onlyCopy() || old.endOffset() > log.endOffset())
-                    ? old
-                    : log);
+        logsByName.merge(log.name(), log, Baseline::logToKeep);
       }
     }
-    var merged =
-        storage.directories().isEmpty()
-            ? later.storage
-            : new StorageReport(
-                storage.directories(),
-                List.copyOf(logs.values()),
-                storage.omittedLogs(),
-                storage.retention());
-    return new Baseline(listeners, replicationEndpoint, merged, canaries, hasHook, security, voter);
+    List<StorageReport.Log> logs = List.copyOf(logsByName.values());
+    return withStorage(
+        new StorageReport(storage.directories(), logs, storage.omittedLogs(), storage.retention()));
+  }
+
+  /** Prefers the earlier state of a log if the later state could hide a loss of records. */
+  private static StorageReport.Log logToKeep(StorageReport.Log earlier, StorageReport.Log later) {
+    boolean topicWasRecreated = !earlier.topicId().equals(later.topicId());
+    if (topicWasRecreated) {
+      return later;
+    }
+    boolean logHasShrunk = earlier.endOffset() > later.endOffset();
+    return earlier.onlyCopy() || logHasShrunk ? earlier : later;
   }
 
   Baseline withoutStorage() {
-    return new Baseline(
-        listeners, replicationEndpoint, StorageReport.EMPTY, canaries, hasHook, security, voter);
+    return withStorage(StorageReport.EMPTY);
+  }
+
+  private Baseline withStorage(StorageReport report) {
+    return new Baseline(listeners, replicationEndpoint, report, canaries, hasHook, security, voter);
   }
 }

@@ -11,11 +11,14 @@ import java.util.TreeSet;
 /**
  * A restart or dynamic config update of one node, toward the desired or the original state.
  *
+ * <p>If the node fails the change, the roll may <em>repair</em> the node by restarting it again.
+ * The change is <em>superseded</em> once the operator has edited the desired state that it applied.
+ *
  * @param restart empty for an update
- * @param since results from before this time describe the node without the change
+ * @param since check results from before this time describe the node without the change
  * @param shutdown how the old process ended, once that is known
  * @param failure how the node failed the last time that it was checked with this change
- * @param retried whether the operator has asked to try again since, which allows a repair
+ * @param retried whether another try was requested after a failure, which allows a repair
  * @param waived the checks whose failure the operator has accepted for this change
  */
 public record Change(
@@ -49,6 +52,26 @@ public record Change(
     return restart.isEmpty();
   }
 
+  /** Returns whether this change restarts a node that has failed an earlier change. */
+  boolean isRepair() {
+    return restart.isPresent() && restart.get().isRepair();
+  }
+
+  /** Returns whether this change is a restart that stopped a serving process. */
+  public boolean stoppedServingProcess() {
+    return restart.isPresent() && restart.get().wasActive();
+  }
+
+  /** Returns whether the node served before this change, or before the change that it repairs. */
+  public boolean nodeServedBefore() {
+    return isUpdate() || restart.get().interruptedService();
+  }
+
+  /** Returns whether an operator's command starts the node, as opposed to Kubernetes. */
+  public boolean hasStartCommand() {
+    return steps().stream().anyMatch(MaintenanceStep::isStartCommand);
+  }
+
   public Change withSince(Instant time) {
     return new Change(restart, time, baseline, target, shutdown, failure, retried, waived);
   }
@@ -72,7 +95,9 @@ public record Change(
         restart, since, baseline, target.after(node, this), shutdown, failure, retried, waived);
   }
 
-  /** Adds evidence of how the old process ended. A kill wins, whenever it becomes known. */
+  /**
+   * Adds evidence of how the old process ended. Evidence of a kill overrules all other evidence.
+   */
   public Change withShutdown(Optional<ShutdownReport> report) {
     return new Change(
         restart,
@@ -86,14 +111,15 @@ public record Change(
   }
 
   /**
-   * Remembers a loss of storage until Kafka restarts on the node, because catching up hides the
-   * loss.
+   * Records the latest failure. A loss of storage stays recorded for as long as the same process
+   * runs, because the loss can no longer be observed once the replicas have caught up.
    */
   public Change withFailure(Failure latest) {
-    return hasLostStorage() && failure.orElseThrow().process().equals(latest.process())
-        ? this
-        : new Change(
-            restart, since, baseline, target, shutdown, Optional.of(latest), retried, waived);
+    if (hasLostStorage() && failure.orElseThrow().process().equals(latest.process())) {
+      return this;
+    }
+    return new Change(
+        restart, since, baseline, target, shutdown, Optional.of(latest), retried, waived);
   }
 
   /** Forgets the commands up to the start, because another roll may have different ones. */
@@ -123,20 +149,26 @@ public record Change(
     return "%s-%d-%06x".formatted(current.check().label(), nodeId, hash);
   }
 
-  /**
-   * After a loss of storage, only the lost data is given up: the check still finds other faults.
-   */
+  /** Clears the failure that the operator has accepted, and keeps it from being found again. */
   Change withFailureWaived() {
-    Set<Check> checks = new TreeSet<>(waived);
-    if (!hasLostStorage()) {
-      checks.add(failure.orElseThrow().check());
+    Set<Check> waivedChecks = new TreeSet<>(waived);
+    Baseline newBaseline = baseline;
+    if (hasLostStorage()) {
+      // Give up only the lost data, so that the storage check still finds an offline directory.
+      newBaseline = baseline.withoutStorage();
+    } else {
+      waivedChecks.add(failure.orElseThrow().check());
     }
-    Baseline rest = hasLostStorage() ? baseline.withoutStorage() : baseline;
-    return new Change(restart, since, rest, target, shutdown, Optional.empty(), true, checks);
+    return new Change(
+        restart, since, newBaseline, target, shutdown, Optional.empty(), true, waivedChecks);
+  }
+
+  public boolean hasFailure(Failure.Type type) {
+    return failure.isPresent() && failure.get().type() == type;
   }
 
   public boolean hasLostStorage() {
-    return failure.isPresent() && failure.get().type() == Failure.Type.STORAGE_LOST;
+    return hasFailure(Failure.Type.STORAGE_LOST);
   }
 
   /** Returns when the restart began, or when the update took effect. */

@@ -28,12 +28,15 @@ public record Failure(
     CHECK_MISSING
   }
 
-  /** Returns whether a node that had stalled has got further after all. */
+  /** Returns whether the node failed by stalling, and has now passed the point where it stalled. */
   public boolean isOvercomeAt(Progress.Milestone current) {
-    return stalledAt.filter(current::isAheadOf).isPresent();
+    return stalledAt.isPresent() && current.isAheadOf(stalledAt.get());
   }
 
-  /** Returns whether the operator may accept the node as it is. It must at least serve. */
+  /**
+   * Returns whether the operator may accept the node despite this failure. A node that does not
+   * serve or replicate can never be accepted.
+   */
   public boolean isWaivable() {
     return switch (check) {
       case VERSION, LISTENERS, CANARY, HOOK -> true;

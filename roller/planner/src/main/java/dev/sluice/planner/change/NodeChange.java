@@ -1,9 +1,10 @@
 package dev.sluice.planner.change;
 
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
-import java.util.stream.Stream;
 
 /**
  * What a roll is doing to one node. Restarts, dynamic config updates and rollbacks use the same
@@ -73,9 +74,19 @@ public sealed interface NodeChange {
     };
   }
 
-  /** Returns the change whose baseline the node's next change inherits. */
+  /**
+   * Returns the pending change, or the earlier attempt of a node that is {@link Preparing}. The
+   * node's next change inherits the baseline of the returned change.
+   */
   default Optional<Change> unaccepted() {
     return this instanceof Preparing preparing ? preparing.attempt() : pending();
+  }
+
+  /** Returns whether the node waits for another stop, because a stop did not succeed. */
+  default boolean isRetryingStop() {
+    return this instanceof Preparing(_, var attempt)
+        && attempt.isPresent()
+        && !attempt.get().isUpdate();
   }
 
   default Steps steps() {
@@ -87,14 +98,14 @@ public sealed interface NodeChange {
     return Progress.NONE;
   }
 
-  /** Returns every step that the node is still owed, including a later afterReady hook. */
+  /** Returns every step that must still run for the node, including a later afterReady hook. */
   default List<MaintenanceStep> owedSteps() {
-    return Stream.concat(
-            steps().remaining().stream(),
-            pending().map(Change::steps).orElse(List.of()).stream()
-                .filter(step -> step == MaintenanceStep.AFTER_READY))
-        .distinct()
-        .toList();
+    Set<MaintenanceStep> owed = new LinkedHashSet<>(steps().remaining());
+    Optional<Change> change = pending();
+    if (change.isPresent() && change.get().steps().contains(MaintenanceStep.AFTER_READY)) {
+      owed.add(MaintenanceStep.AFTER_READY);
+    }
+    return List.copyOf(owed);
   }
 
   /** Returns whether the node is meant to be down, so that restart timeouts do not apply. */
@@ -104,11 +115,13 @@ public sealed interface NodeChange {
 
   /** Returns whether ending the run now would abandon a step or leave the node down. */
   default boolean isBusy() {
-    return steps().isRunning()
-        || ((expectsDowntime() || this instanceof Finishing) && !steps().isFailed());
+    if (steps().isFailed()) {
+      return false;
+    }
+    return steps().isRunning() || expectsDowntime() || this instanceof Finishing;
   }
 
-  /** Returns the part that stays true while no roller observes the node. */
+  /** Returns the state without its timers, which are valid only while a roller is watching. */
   default NodeChange withoutProgress() {
     return switch (this) {
       case Applying(var change, var steps, _) -> new Applying(change, steps, Progress.NONE);

@@ -61,164 +61,252 @@ import java.util.function.UnaryOperator;
  * any             Retried        the same state, with a failed step pending again
  * Failed          Waived         Verifying
  * any             Waived         the same state, without the failure
- * any             RollReplaced     Untouched, unless the node has yet to pass a change
+ * any             RollReplaced   Untouched, unless the node has yet to pass a change
  * </pre>
  */
 public final class NodeStateMachine {
-
-  private record Row(NodeChange state, NodeEvent event) {}
 
   private NodeStateMachine() {}
 
   /** Returns the state after an event. A pure function. */
   public static NodeChange next(NodeChange state, NodeEvent event) {
-    Steps steps = state.steps();
-    return switch (new Row(state, event)) {
-      case Row(AwaitingRepair _, HookBegan hook) ->
-          withSteps(state, Steps.running(hook.steps(), hook.time()));
-      case Row(_, HookBegan hook) ->
-          new Preparing(Steps.running(hook.steps(), hook.time()), state.unaccepted());
-      case Row(_, RestartBegan(Restart restart, Baseline current)) ->
-          new Applying(
-              Change.of(
-                  Optional.of(restart.owing(state.owedSteps())),
-                  restart.startedAt(),
-                  baseline(state, current)),
-              Steps.running(upToStart(restart.steps()), restart.startedAt()),
-              Progress.since(restart.startedAt()));
-      case Row(AwaitingRepair repair, UpdateBegan update) when !steps.isEmpty() ->
-          new AwaitingRepair(repair.change().withSince(update.time()), steps, repair.progress());
-      // An update replaces an earlier update, but leaves a failed restart to be repaired.
-      case Row(_, UpdateBegan update) when state.pending().flatMap(Change::restart).isPresent() ->
-          new Verifying(state.pending().orElseThrow().withSince(update.time()), state.progress());
-      case Row(_, UpdateBegan(Instant time, Baseline current)) ->
-          new Applying(
-              Change.of(Optional.empty(), time, baseline(state, current)),
-              Steps.NONE,
-              Progress.NONE);
-      case Row(_, RollbackBegan(Instant time, var rollback, _)) ->
-          new AwaitingRepair(
-              state.unaccepted().orElseThrow(), Steps.running(rollback, time), Progress.NONE);
-
-      case Row(Preparing(_, var attempt), StepStarted(Instant time)) ->
-          applying(attempt.orElseThrow(), Steps.running(upToStart(steps.remaining()), time));
-      case Row(Preparing(_, var attempt), StepEnded(Instant time, StepResult.NotNeeded result)) ->
-          applying(attempt.orElseThrow(), steps.after(result, time));
-      // A request to Kubernetes may take effect although it failed, so only the checks can tell.
-      // If it was a repair, the next start of a crash loop must not use up that repair.
-      case Row(Applying(Change change, _, _), StepEnded(Instant time, StepResult result))
-          when steps.current() == MaintenanceStep.REPLACE_POD ->
-          applying(
-              isRepair(change) && !(result instanceof StepResult.Succeeded)
-                  ? change.withRetry()
-                  : change,
-              steps.after(new StepResult.Succeeded(), time));
-      case Row(Applying applying, StepEnded(Instant time, StepResult result)) ->
-          applyingOrBeforeStop(applying.change(), steps.after(result, time));
-      case Row(
-              Applying(Change change, _, _),
-              FoundRunning(Instant time, StepResult.Failed result)) ->
-          applyingOrBeforeStop(change, steps.with(upToStart(change.steps())).after(result, time));
-      case Row(Finishing(_, _, Accepted verdict), StepEnded(_, StepResult.Succeeded _)) -> verdict;
-      // The node may have fallen out of sync since it passed.
-      case Row(Finishing(Change change, _, _), StepEnded(_, StepResult.Lost _)) ->
-          new Verifying(change, Progress.NONE);
-      case Row(_, StepStarted(Instant time)) ->
-          withSteps(state, Steps.running(steps.remaining(), time));
-      case Row(_, StepEnded(Instant time, StepResult result)) ->
-          withSteps(state, steps.after(result, time));
-
-      case Row(_, Unfinished(Change change, Progress progress, boolean inEffect)) ->
-          inEffect ? new Verifying(change, progress) : new Applying(change, steps, progress);
-      case Row(_, Passed(Change change, Accepted verdict))
-          when change.steps().contains(MaintenanceStep.AFTER_READY) ->
-          new Finishing(change, Steps.NONE.with(List.of(MaintenanceStep.AFTER_READY)), verdict);
-      case Row(_, Passed(_, Accepted verdict)) -> verdict;
-      // Forgetting a repair that never began would let the broken node pass for a healthy one.
-      case Row(_, NeverBegan(Change change, Progress progress)) when isRepair(change) ->
-          new AwaitingRepair(change, Steps.NONE, progress);
-      case Row(_, NeverBegan(Change change, _))
-          when change.steps().stream().anyMatch(MaintenanceStep::isStartCommand) ->
-          applyingOrBeforeStop(
-              change,
-              steps
-                  .with(List.of(upToStart(change.steps()).getLast()))
-                  .after(
-                      new StepResult.Failed("exited with status 0, but no new process started"),
-                      steps.since()));
-      case Row(_, NeverBegan _) -> new Untouched();
-      case Row(_, RepairDue(Change change, Progress progress)) ->
-          new AwaitingRepair(change, steps, progress);
-      case Row(_, CheckFailed(Change change, Failure failure)) ->
-          new Failed(change.withFailure(failure));
-
-      case Row(_, AccessLost(Failure failure)) ->
-          withChange(
-              state, change -> change.failure().isPresent() ? change : change.withFailure(failure));
-      // A restart can neither supply a check that the run lacks, nor give a node its vote.
-      case Row(Failed failed, Retried _) ->
-          new Verifying(
-              failed.failure().type() == Failure.Type.CHECK_MISSING
-                      || failed.failure().type() == Failure.Type.NOT_A_VOTER
-                  ? failed.change()
-                  : failed.change().withRetry(),
-              Progress.NONE);
-      case Row(Finishing(Change change, _, _), Retried _) when steps.isFailed() ->
-          new Verifying(change, Progress.NONE);
-      // A node that was merely catching up when something else failed needs no repair.
-      case Row(_, Retried _) ->
-          withChange(
-              steps.isFailed()
-                  ? withSteps(state, Steps.pending(steps.remaining(), steps.since()))
-                  : state,
-              change ->
-                  change.failure().isPresent() || state instanceof AwaitingRepair
-                      ? change.withRetry()
-                      : change);
-      case Row(Failed(Change change), Waived _) ->
-          new Verifying(change.withFailureWaived(), Progress.NONE);
-      case Row(_, Waived _) -> withChange(state, Change::withFailureWaived);
-      // Steps that are cut short may leave the node down, and only a repair would start it.
-      case Row(_, RollReplaced _) when !steps.isEmpty() && state.unaccepted().isPresent() ->
-          new Applying(
-              state.unaccepted().get().withoutCommands().withRetry(), Steps.NONE, Progress.NONE);
-      case Row(_, RollReplaced _) ->
-          state.pending().isPresent()
-              ? withChange(state, Change::withoutCommands)
-              : new Untouched();
-      default -> state;
+    return switch (event) {
+      case HookBegan hook -> onHookBegan(state, hook);
+      case RestartBegan(var restart, var current) -> onRestartBegan(state, restart, current);
+      case UpdateBegan(var time, var current) -> onUpdateBegan(state, time, current);
+      case RollbackBegan rollback -> onRollbackBegan(state, rollback);
+      case StepStarted(var time) -> onStepStarted(state, time);
+      case StepEnded(var time, var result) -> onStepEnded(state, time, result);
+      case FoundRunning(var time, var result) -> onFoundRunning(state, time, result);
+      case Unfinished unfinished -> onUnfinished(state, unfinished);
+      case Passed(var change, var verdict) -> onPassed(change, verdict);
+      case NeverBegan(var change, var progress) -> onNeverBegan(state, change, progress);
+      case RepairDue repair ->
+          new AwaitingRepair(repair.change(), state.steps(), repair.progress());
+      case CheckFailed(var change, var failure) -> new Failed(change.withFailure(failure));
+      case AccessLost(var failure) -> onAccessLost(state, failure);
+      case Retried _ -> onRetried(state);
+      case Waived _ -> onWaived(state);
+      case RollReplaced _ -> onRollReplaced(state);
     };
   }
 
-  /** Restart timeouts count from the latest step. */
+  private static NodeChange onHookBegan(NodeChange state, HookBegan hook) {
+    Steps steps = Steps.running(hook.steps(), hook.time());
+    if (state instanceof AwaitingRepair) {
+      return withSteps(state, steps);
+    }
+    return new Preparing(steps, state.unaccepted());
+  }
+
+  private static NodeChange onRestartBegan(NodeChange state, Restart planned, Baseline current) {
+    // If an earlier restart never got to its afterReady hook, this restart runs the hook.
+    boolean owesHook = state.owedSteps().contains(MaintenanceStep.AFTER_READY);
+    Restart restart = owesHook ? planned.withAfterReadyHook() : planned;
+    Instant time = restart.startedAt();
+    Change change = Change.of(Optional.of(restart), time, baselineForNextChange(state, current));
+    Steps steps = Steps.running(upToStart(restart.steps()), time);
+    return new Applying(change, steps, Progress.since(time));
+  }
+
+  /**
+   * A config update replaces a pending update. It does not replace a pending restart or a repair
+   * that has begun: the node must still pass that change, with results from after the update.
+   */
+  private static NodeChange onUpdateBegan(NodeChange state, Instant time, Baseline current) {
+    if (state instanceof AwaitingRepair(var change, var steps, var progress) && !steps.isEmpty()) {
+      return new AwaitingRepair(change.withSince(time), steps, progress);
+    }
+    Optional<Change> pending = state.pending();
+    if (pending.isPresent() && !pending.get().isUpdate()) {
+      return new Verifying(pending.get().withSince(time), state.progress());
+    }
+    Change update = Change.of(Optional.empty(), time, baselineForNextChange(state, current));
+    return new Applying(update, Steps.NONE, Progress.NONE);
+  }
+
+  private static NodeChange onRollbackBegan(NodeChange state, RollbackBegan rollback) {
+    Change failedChange = state.unaccepted().orElseThrow();
+    Steps steps = Steps.running(rollback.steps(), rollback.time());
+    return new AwaitingRepair(failedChange, steps, Progress.NONE);
+  }
+
+  private static NodeChange onStepStarted(NodeChange state, Instant time) {
+    List<MaintenanceStep> remaining = state.steps().remaining();
+    if (state instanceof Preparing(_, var attempt)) {
+      // An earlier stop has taken the node down after all, so that restart continues.
+      return applying(attempt.orElseThrow(), Steps.running(upToStart(remaining), time));
+    }
+    return withSteps(state, Steps.running(remaining, time));
+  }
+
+  private static NodeChange onStepEnded(NodeChange state, Instant time, StepResult result) {
+    Steps steps = state.steps();
+    if (state instanceof Preparing(_, var attempt) && result instanceof StepResult.NotNeeded) {
+      // An earlier attempt has restarted the node after all, so that restart gets verified.
+      return applying(attempt.orElseThrow(), steps.after(result, time));
+    }
+    if (state instanceof Applying applying) {
+      if (steps.current() == MaintenanceStep.REPLACE_POD) {
+        return onPodRequestEnded(applying, time, result);
+      }
+      return continueRestart(applying.change(), steps.after(result, time));
+    }
+    if (state instanceof Finishing finishing) {
+      if (result instanceof StepResult.Succeeded) {
+        return finishing.verdict();
+      }
+      if (result instanceof StepResult.Lost) {
+        // The node may have fallen out of sync, so it is checked before the hook runs again.
+        return new Verifying(finishing.change(), Progress.NONE);
+      }
+    }
+    return withSteps(state, steps.after(result, time));
+  }
+
+  /**
+   * Moves on after the request to evict or delete a pod, whatever its result. A request to
+   * Kubernetes can take effect although it failed, so only observations show what happened.
+   */
+  private static NodeChange onPodRequestEnded(Applying state, Instant time, StepResult result) {
+    Change change = state.change();
+    boolean requestSucceeded = result instanceof StepResult.Succeeded;
+    if (change.isRepair() && !requestSucceeded) {
+      // If the old pod is in a crash loop, its next start looks like the result of this repair.
+      // Allow another repair, so that the pod still gets replaced.
+      change = change.withRetry();
+    }
+    return applying(change, state.steps().after(new StepResult.Succeeded(), time));
+  }
+
+  /** The node runs although it should be down, so its restart goes back to a failed stop step. */
+  private static NodeChange onFoundRunning(NodeChange state, Instant time, StepResult result) {
+    if (!(state instanceof Applying(Change change, Steps steps, _))) {
+      return state;
+    }
+    Steps fromStop = steps.with(upToStart(change.steps()));
+    return continueRestart(change, fromStop.after(result, time));
+  }
+
+  private static NodeChange onUnfinished(NodeChange state, Unfinished event) {
+    if (event.inEffect()) {
+      return new Verifying(event.change(), event.progress());
+    }
+    return new Applying(event.change(), state.steps(), event.progress());
+  }
+
+  private static NodeChange onPassed(Change change, Accepted verdict) {
+    if (change.steps().contains(MaintenanceStep.AFTER_READY)) {
+      return new Finishing(change, Steps.NONE.with(List.of(MaintenanceStep.AFTER_READY)), verdict);
+    }
+    return verdict;
+  }
+
+  /** Handles a restart whose steps have ended without replacing the node's process. */
+  private static NodeChange onNeverBegan(NodeChange state, Change change, Progress progress) {
+    if (change.isRepair()) {
+      // Forgetting the repair would let the broken node pass for a healthy node.
+      return new AwaitingRepair(change, Steps.NONE, progress);
+    }
+    if (change.hasStartCommand()) {
+      MaintenanceStep startCommand = upToStart(change.steps()).getLast();
+      Steps steps = state.steps().with(List.of(startCommand));
+      var result = new StepResult.Failed("exited with status 0, but no new process started");
+      return continueRestart(change, steps.after(result, steps.since()));
+    }
+    // The pod was not replaced. The planner will pick the node again.
+    return new Untouched();
+  }
+
+  private static NodeChange onAccessLost(NodeChange state, Failure failure) {
+    if (hasFailure(state)) {
+      return state.withoutProgress(); // Keep the earlier failure, which is more specific.
+    }
+    return withChange(state, change -> change.withFailure(failure));
+  }
+
+  /** Checks a failed node again, repeats a failed step, and allows the repair of a broken node. */
+  private static NodeChange onRetried(NodeChange state) {
+    if (state instanceof Failed(Change change)) {
+      // A restart can neither supply a check that the run lacks, nor make the node a voter.
+      boolean restartCannotHelp =
+          change.hasFailure(Failure.Type.CHECK_MISSING)
+              || change.hasFailure(Failure.Type.NOT_A_VOTER);
+      return new Verifying(restartCannotHelp ? change : change.withRetry(), Progress.NONE);
+    }
+    NodeChange next = state;
+    Steps steps = state.steps();
+    if (steps.isFailed()) {
+      if (state instanceof Finishing finishing) {
+        return new Verifying(finishing.change(), Progress.NONE);
+      }
+      next = withSteps(state, Steps.pending(steps.remaining(), steps.since()));
+    }
+    if (hasFailure(state) || state instanceof AwaitingRepair) {
+      return withChange(next, Change::withRetry);
+    }
+    // A node that was merely catching up when something else failed needs no repair.
+    return next.withoutProgress();
+  }
+
+  private static NodeChange onWaived(NodeChange state) {
+    if (state instanceof Failed(Change change)) {
+      return new Verifying(change.withFailureWaived(), Progress.NONE);
+    }
+    return withChange(state, Change::withFailureWaived);
+  }
+
+  /** A new roll must still verify the old roll's change, but does not run its commands. */
+  private static NodeChange onRollReplaced(NodeChange state) {
+    Optional<Change> unaccepted = state.unaccepted();
+    if (unaccepted.isPresent() && !state.steps().isEmpty()) {
+      // Dropping the remaining steps may leave the node down, so allow a repair to start it.
+      Change inherited = unaccepted.get().withoutCommands().withRetry();
+      return new Applying(inherited, Steps.NONE, Progress.NONE);
+    }
+    if (state.pending().isPresent()) {
+      return withChange(state, Change::withoutCommands);
+    }
+    return new Untouched();
+  }
+
+  /** Returns an {@link Applying} state whose timeouts count from the latest step. */
   private static NodeChange applying(Change change, Steps steps) {
     return new Applying(change, steps, Progress.since(steps.since()));
   }
 
-  /** A stop command that is due again has to pass the safety checks again. */
-  private static NodeChange applyingOrBeforeStop(Change change, Steps steps) {
+  /**
+   * Returns the state of a restart that has the given steps left. If they include the stop, the
+   * node goes back to waiting for a batch, because every stop must pass the safety checks.
+   */
+  private static NodeChange continueRestart(Change change, Steps steps) {
     if (!steps.awaitsBatch()) {
       return applying(change, steps);
     }
-    Steps all = steps.with(change.steps());
-    return isRepair(change)
-        ? new AwaitingRepair(change, all, Progress.NONE)
-        : new Preparing(all, Optional.of(change));
+    Steps fromStop = steps.with(change.steps());
+    if (change.isRepair()) {
+      return new AwaitingRepair(change, fromStop, Progress.NONE);
+    }
+    return new Preparing(fromStop, Optional.of(change));
   }
 
-  private static boolean isRepair(Change change) {
-    return change.restart().filter(Restart::isRepair).isPresent();
+  private static boolean hasFailure(NodeChange state) {
+    Optional<Change> pending = state.pending();
+    return pending.isPresent() && pending.get().failure().isPresent();
   }
 
+  /** Leaves out the afterReady hook, which runs only when the node has passed its checks. */
   private static List<MaintenanceStep> upToStart(List<MaintenanceStep> steps) {
     return steps.stream().filter(step -> step != MaintenanceStep.AFTER_READY).toList();
   }
 
-  private static Baseline baseline(NodeChange state, Baseline current) {
-    return state
-        .unaccepted()
-        .map(earlier -> earlier.baseline().withOnlyCopiesOf(current))
-        .orElse(current);
+  /** A node that has not passed its last change may be damaged, so it keeps its old baseline. */
+  private static Baseline baselineForNextChange(NodeChange state, Baseline current) {
+    Optional<Change> unaccepted = state.unaccepted();
+    if (unaccepted.isEmpty()) {
+      return current;
+    }
+    return unaccepted.get().baseline().withOnlyCopiesOf(current);
   }
 
   private static NodeChange withSteps(NodeChange state, Steps steps) {
@@ -233,6 +321,7 @@ public final class NodeStateMachine {
     };
   }
 
+  /** Edits the pending change, if there is one, and resets the node's timers. */
   private static NodeChange withChange(NodeChange state, UnaryOperator<Change> update) {
     return switch (state) {
       case Applying(var change, var steps, _) ->

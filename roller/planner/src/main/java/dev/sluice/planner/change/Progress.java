@@ -83,16 +83,17 @@ public record Progress(
     }
   }
 
-  /** Returns the progress after the node was seen at a point, with that many records fetched. */
+  /**
+   * Returns the progress after an observation. The node has made progress if it has passed its
+   * furthest milestone, or if its replicas have fetched more records.
+   */
   public Progress after(Milestone current, long nowFetched, Instant now) {
     boolean ahead = current.isAheadOf(furthest);
-    return new Progress(
-        ahead ? current : furthest,
-        ahead || nowFetched > fetched || now.isBefore(progressAt) ? now : progressAt,
-        nowFetched,
-        failingSince,
-        watch,
-        starts);
+    boolean timerNotStarted = now.isBefore(progressAt);
+    boolean resetsTimer = ahead || nowFetched > fetched || timerNotStarted;
+    Milestone newFurthest = ahead ? current : furthest;
+    Instant newProgressAt = resetsTimer ? now : progressAt;
+    return new Progress(newFurthest, newProgressAt, nowFetched, failingSince, watch, starts);
   }
 
   public Progress with(

@@ -2,9 +2,11 @@ package dev.sluice.planner.change;
 
 import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
  * A restart that the roller initiated.
@@ -38,10 +40,14 @@ public record Restart(
 
   /** Returns whether the node runs a process that started after the restart began. */
   public boolean hasReplacedProcess(PlatformStatus platform) {
-    return platform.isRunning()
-        && processStartedAt
-            .map(original -> !original.equals(platform.since()))
-            .orElseGet(() -> !platform.localSince().isBefore(startedAt));
+    if (!platform.isRunning()) {
+      return false;
+    }
+    if (processStartedAt.isPresent()) {
+      return !processStartedAt.get().equals(platform.since());
+    }
+    // The old process is unknown, so only the clocks can tell.
+    return !platform.localSince().isBefore(startedAt);
   }
 
   public boolean isRepair() {
@@ -59,21 +65,20 @@ public record Restart(
     return wasActive || isRepair();
   }
 
+  /** Drops the operator's commands and hooks, except for the afterReady hook. */
   Restart withoutCommands() {
-    var rest =
-        steps.stream()
-            .filter(
-                step -> step == MaintenanceStep.REPLACE_POD || step == MaintenanceStep.AFTER_READY)
-            .toList();
-    return new Restart(startedAt, processStartedAt, reasons, wasActive, causesOutage, rest);
+    List<MaintenanceStep> kept = new ArrayList<>(steps);
+    kept.retainAll(List.of(MaintenanceStep.REPLACE_POD, MaintenanceStep.AFTER_READY));
+    return withSteps(kept);
   }
 
-  /** Adds the afterReady hook if an earlier restart still owes it to the node. */
-  Restart owing(List<MaintenanceStep> owed) {
-    var all =
-        Stream.concat(
-            steps.stream(), owed.stream().filter(step -> step == MaintenanceStep.AFTER_READY));
-    return new Restart(
-        startedAt, processStartedAt, reasons, wasActive, causesOutage, all.distinct().toList());
+  Restart withAfterReadyHook() {
+    Set<MaintenanceStep> all = new LinkedHashSet<>(steps);
+    all.add(MaintenanceStep.AFTER_READY);
+    return withSteps(List.copyOf(all));
+  }
+
+  private Restart withSteps(List<MaintenanceStep> newSteps) {
+    return new Restart(startedAt, processStartedAt, reasons, wasActive, causesOutage, newSteps);
   }
 }

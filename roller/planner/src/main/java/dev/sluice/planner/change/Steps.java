@@ -52,7 +52,10 @@ public record Steps(List<MaintenanceStep> remaining, Status status, Instant sinc
     return status == Status.FAILED;
   }
 
-  /** Returns whether the steps go on only in a batch that passes the safety checks. */
+  /**
+   * Returns whether no step is running and the stop is still to come. The steps then continue only
+   * when the planner puts the node in a batch, because a stop must pass the safety checks.
+   */
   public boolean awaitsBatch() {
     return !isRunning() && remaining.stream().anyMatch(MaintenanceStep::stopsNode);
   }

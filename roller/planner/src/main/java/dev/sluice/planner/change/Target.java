@@ -2,7 +2,6 @@ package dev.sluice.planner.change;
 
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PlatformStatus;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -21,34 +20,46 @@ public record Target(String revision, String configDigest, boolean superseded) {
     Optional<PlatformStatus> platform = node.platform().toOptional();
     String desiredRevision = platform.map(PlatformStatus::desiredRevision).orElse("");
     String desiredDigest = node.startupConfig().digest();
-    return new Target(
-        revision.isEmpty() ? desiredRevision : revision,
-        configDigest.isEmpty() ? desiredDigest : configDigest,
-        differ(revision, desiredRevision)
-            || differ(configDigest, desiredDigest)
-            || platform.filter(status -> hasNewReason(status, change)).isPresent());
-  }
-
-  private static boolean hasNewReason(PlatformStatus platform, Change change) {
-    List<RestartReason> known = change.restart().map(Restart::reasons).orElse(List.of());
-    // A pod may have been created from a revision that was undone before it was first observed.
-    if (change.steps().contains(MaintenanceStep.REPLACE_POD)
-        && differ(platform.runningRevision(), platform.desiredRevision())
-        && !known.contains(
-            new RestartReason.RevisionChanged(
-                platform.runningRevision(), platform.desiredRevision()))) {
-      return true;
+    boolean outdated =
+        knownToDiffer(revision, desiredRevision) || knownToDiffer(configDigest, desiredDigest);
+    if (platform.isPresent()) {
+      outdated |= podRunsWithdrawnRevision(platform.get(), change);
+      outdated |= hasNewRestartRequest(platform.get(), change);
     }
-    return platform.restartRequests().stream()
-        .filter(request -> request.requestedAt().isAfter(change.startedAt()))
-        .map(
-            request ->
-                new RestartReason.Requested(
-                    request.trigger(), request.detail(), request.requestedAt()))
-        .anyMatch(reason -> !known.contains(reason));
+    String appliedRevision = revision.isEmpty() ? desiredRevision : revision;
+    String appliedDigest = configDigest.isEmpty() ? desiredDigest : configDigest;
+    return new Target(appliedRevision, appliedDigest, outdated);
   }
 
-  private static boolean differ(String applied, String desired) {
+  /**
+   * Returns whether the new pod was created from a revision that is no longer desired. If the
+   * operator undid that revision before the first observation, only the pod itself shows it.
+   */
+  private static boolean podRunsWithdrawnRevision(PlatformStatus platform, Change change) {
+    String running = platform.runningRevision();
+    String desired = platform.desiredRevision();
+    return change.steps().contains(MaintenanceStep.REPLACE_POD)
+        && knownToDiffer(running, desired)
+        && !wasRestartedFor(change, new RestartReason.RevisionChanged(running, desired));
+  }
+
+  private static boolean hasNewRestartRequest(PlatformStatus platform, Change change) {
+    for (PlatformStatus.RestartRequest request : platform.restartRequests()) {
+      var reason =
+          new RestartReason.Requested(request.trigger(), request.detail(), request.requestedAt());
+      if (request.requestedAt().isAfter(change.startedAt()) && !wasRestartedFor(change, reason)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean wasRestartedFor(Change change, RestartReason reason) {
+    return change.restart().isPresent() && change.restart().get().reasons().contains(reason);
+  }
+
+  /** An empty string stands for a value that is not known. */
+  private static boolean knownToDiffer(String applied, String desired) {
     return !applied.isEmpty() && !desired.isEmpty() && !applied.equals(desired);
   }
 }
