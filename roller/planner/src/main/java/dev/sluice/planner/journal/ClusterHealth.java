@@ -71,23 +71,32 @@ public record ClusterHealth(
     return outOfSync.getOrDefault(nodeId, PartitionSet.EMPTY);
   }
 
-  /** Returns on how many partitions a node lags now although it did not then. */
+  /**
+   * Returns the number of partitions whose ISR lacks the node in the table, but did not lack it
+   * when this health was observed. If only counts can be compared, the result may be negative.
+   */
   public int newlyOutOfSync(PartitionTable table, int nodeId) {
     PartitionSet before = outOfSync(nodeId);
-    return before.isEmpty() || !before.isComplete()
-        ? table.outOfSyncCount(nodeId) - before.count()
-        : findOutOfSync(table, nodeId, partition -> !before.contains(partition)).count();
+    if (before.isEmpty() || !before.isComplete()) {
+      return table.outOfSyncCount(nodeId) - before.count();
+    }
+    return findOutOfSync(table, nodeId, partition -> !before.contains(partition)).count();
   }
 
   /** Returns a copy that no longer tolerates the replicas that have caught up since. */
   public ClusterHealth withCaughtUp(PartitionTable table) {
-    Map<Integer, PartitionSet> sets = new TreeMap<>(outOfSync);
-    sets.replaceAll(
-        (id, set) ->
-            set.isComplete()
-                ? findOutOfSync(table, id, set::contains)
-                : new PartitionSet(Set.of(), Math.min(set.count(), table.outOfSyncCount(id))));
-    sets.values().removeIf(PartitionSet::isEmpty);
-    return new ClusterHealth(activeNodes, voters, laggingVoters, sets, offline, underMinIsr);
+    Map<Integer, PartitionSet> stillLagging = new TreeMap<>();
+    for (int nodeId : outOfSync.keySet()) {
+      PartitionSet before = outOfSync(nodeId);
+      if (before.isComplete()) {
+        stillLagging.put(nodeId, findOutOfSync(table, nodeId, before::contains));
+      } else {
+        int count = Math.min(before.count(), table.outOfSyncCount(nodeId));
+        stillLagging.put(nodeId, new PartitionSet(Set.of(), count));
+      }
+    }
+    stillLagging.values().removeIf(PartitionSet::isEmpty);
+    return new ClusterHealth(
+        activeNodes, voters, laggingVoters, stillLagging, offline, underMinIsr);
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.planner.journal;
 
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.Incident;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
 import java.time.Instant;
@@ -11,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.TreeSet;
 
 /** One line of a roll's journal. {@code JournalCodec} stores the components under their names. */
 public sealed interface JournalEntry {
@@ -53,19 +54,14 @@ public sealed interface JournalEntry {
       Map<Integer, String> actions = new TreeMap<>();
       batch.targets().forEach((id, action) -> actions.put(id, action.message()));
       Map<String, List<Integer>> otherNodes = new TreeMap<>();
-      batch.nodes().stream()
-          .filter(node -> !actions.containsKey(node.nodeId()))
-          .forEach(
-              node ->
-                  otherNodes
-                      .computeIfAbsent(node.state().label(), _ -> new ArrayList<>())
-                      .add(node.nodeId()));
-      return new Batch(
-          batch.time(),
-          batch.stage(),
-          actions,
-          batch.exempted().stream().map(BlockedNode::message).toList(),
-          otherNodes);
+      for (NodeAssessment node : batch.nodes()) {
+        if (!actions.containsKey(node.nodeId())) {
+          String state = node.state().label();
+          otherNodes.computeIfAbsent(state, _ -> new ArrayList<>()).add(node.nodeId());
+        }
+      }
+      List<String> exemptions = batch.exempted().stream().map(BlockedNode::message).toList();
+      return new Batch(batch.time(), batch.stage(), actions, exemptions, otherNodes);
     }
   }
 
@@ -109,36 +105,47 @@ public sealed interface JournalEntry {
     /** Returns the checkpoint that turns one history into the other, or empty if none is needed. */
     public static Optional<Checkpoint> between(
         RollHistory before, RollHistory after, Instant time) {
-      Map<Integer, NodeHistory> changed = new TreeMap<>();
-      Stream.concat(before.nodes().keySet().stream(), after.nodes().keySet().stream())
-          .forEach(id -> changed.put(id, after.forNode(id).withoutProgress()));
-      changed
-          .entrySet()
-          .removeIf(
-              node -> node.getValue().equals(before.forNode(node.getKey()).withoutProgress()));
-      // Until the first action, the baseline follows the cluster.
-      Optional<ClusterHealth> baseline = after.health().baseline();
-      if (after.lastActionAt().isEmpty() || baseline.equals(before.health().baseline())) {
-        baseline = Optional.empty();
+      Map<Integer, NodeHistory> changedNodes = changedNodes(before, after);
+      // Until the first action, every observation replaces the baseline, so it is not journaled.
+      Optional<ClusterHealth> newBaseline = after.health().baseline();
+      if (after.lastActionAt().isEmpty() || newBaseline.equals(before.health().baseline())) {
+        newBaseline = Optional.empty();
       }
-      return changed.isEmpty()
-              && baseline.isEmpty()
-              && after.lastActionAt().equals(before.lastActionAt())
-              && after.waivers().equals(before.waivers())
-              && after.direction().equals(before.direction())
-              && after.actionFailures().equals(before.actionFailures())
-              && after.health().incidents().equals(before.health().incidents())
-          ? Optional.empty()
-          : Optional.of(
-              new Checkpoint(
-                  time,
-                  changed,
-                  after.lastActionAt(),
-                  baseline,
-                  after.health().incidents(),
-                  after.direction(),
-                  after.actionFailures(),
-                  after.waivers()));
+      if (changedNodes.isEmpty() && newBaseline.isEmpty() && haveSameRollState(before, after)) {
+        return Optional.empty();
+      }
+      return Optional.of(
+          new Checkpoint(
+              time,
+              changedNodes,
+              after.lastActionAt(),
+              newBaseline,
+              after.health().incidents(),
+              after.direction(),
+              after.actionFailures(),
+              after.waivers()));
+    }
+
+    private static Map<Integer, NodeHistory> changedNodes(RollHistory before, RollHistory after) {
+      Set<Integer> nodeIds = new TreeSet<>(before.nodes().keySet());
+      nodeIds.addAll(after.nodes().keySet());
+      Map<Integer, NodeHistory> changed = new TreeMap<>();
+      for (int nodeId : nodeIds) {
+        NodeHistory node = after.forNode(nodeId).withoutProgress();
+        if (!node.equals(before.forNode(nodeId).withoutProgress())) {
+          changed.put(nodeId, node);
+        }
+      }
+      return changed;
+    }
+
+    /** Compares the values that every checkpoint stores in full. */
+    private static boolean haveSameRollState(RollHistory before, RollHistory after) {
+      return after.lastActionAt().equals(before.lastActionAt())
+          && after.waivers().equals(before.waivers())
+          && after.direction().equals(before.direction())
+          && after.actionFailures().equals(before.actionFailures())
+          && after.health().incidents().equals(before.health().incidents());
     }
 
     RollHistory applyTo(RollHistory before) {

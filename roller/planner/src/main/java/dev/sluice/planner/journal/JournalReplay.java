@@ -43,52 +43,62 @@ public final class JournalReplay implements Consumer<JournalEntry> {
 
   @Override
   public void accept(JournalEntry entry) {
-    if (entry instanceof JournalEntry.Request(var time, var reason, var nodeIds, var inherited)) {
-      RollHistory history =
-          inherited
-              .map(checkpoint -> checkpoint.applyTo(RollHistory.EMPTY))
-              .orElse(RollHistory.EMPTY);
-      roll =
-          Optional.of(
-              new UnfinishedRoll(
-                  new RollRequest(time, reason, nodeIds), history, time, Optional.empty()));
-    } else if (roll.isPresent()
-        && entry instanceof JournalEntry.Outcome outcome
-        && outcome.endsRoll()) {
-      afterEnd = leftOver(roll.get(), outcome.result().equals(JournalEntry.Outcome.FINISHED));
+    if (entry instanceof JournalEntry.Request request) {
+      roll = Optional.of(begin(request));
+      return;
+    }
+    if (roll.isEmpty()) {
+      return;
+    }
+    if (entry instanceof JournalEntry.Outcome outcome && outcome.endsRoll()) {
+      afterEnd = historyForNextRoll(roll.get(), outcome);
       roll = Optional.empty();
     } else {
-      roll = roll.map(before -> apply(entry, before));
+      roll = Optional.of(apply(entry, roll.get()));
     }
   }
 
+  private static UnfinishedRoll begin(JournalEntry.Request entry) {
+    RollHistory history = RollHistory.EMPTY;
+    if (entry.inherited().isPresent()) {
+      history = entry.inherited().get().applyTo(history);
+    }
+    var request = new RollRequest(entry.time(), entry.reason(), entry.nodeIds());
+    return new UnfinishedRoll(request, history, entry.time(), Optional.empty());
+  }
+
   private static UnfinishedRoll apply(JournalEntry entry, UnfinishedRoll before) {
-    Optional<String> halt =
-        switch (entry) {
-          case JournalEntry.Outcome(_, String result, String message)
-              when result.equals(JournalEntry.Outcome.HALTED) ->
-              Optional.of(message);
-          case JournalEntry.Batch _ -> Optional.empty();
-          default -> before.halt();
-        };
-    RollHistory history =
-        entry instanceof JournalEntry.Checkpoint checkpoint
-            ? checkpoint.applyTo(before.history())
-            : before.history();
+    RollHistory history = before.history();
+    Optional<String> halt = before.halt();
+    if (entry instanceof JournalEntry.Checkpoint checkpoint) {
+      history = checkpoint.applyTo(history);
+    } else if (entry instanceof JournalEntry.Batch) {
+      halt = Optional.empty();
+    } else if (entry instanceof JournalEntry.Outcome outcome
+        && outcome.result().equals(JournalEntry.Outcome.HALTED)) {
+      halt = Optional.of(outcome.message());
+    }
     return new UnfinishedRoll(before.request(), history, entry.time(), halt);
   }
 
   /**
-   * The next roll inherits each change that a rollback has left unverified, and which nodes were
-   * reverted. Once a roll has restarted every node, no node can still hold the reverted change.
+   * Returns what the next roll inherits from a roll that has ended: the changes that a rollback has
+   * left unverified, and which nodes were rolled back.
    */
-  private static RollHistory leftOver(UnfinishedRoll ended, boolean finished) {
-    boolean coveredAll = finished && ended.request().nodeIds().isEmpty();
-    Map<Integer, NodeHistory> nodes = new TreeMap<>(ended.history().nodes());
-    nodes.replaceAll(
-        (_, node) ->
-            node.forNextRoll()
-                .withReverted(node.reverted() && !(coveredAll && node.lastRestart().isPresent())));
-    return RollHistory.EMPTY.withNodes(nodes, Optional.empty());
+  private static RollHistory historyForNextRoll(
+      UnfinishedRoll ended, JournalEntry.Outcome outcome) {
+    boolean finished = outcome.result().equals(JournalEntry.Outcome.FINISHED);
+    boolean rolledAllNodes = finished && ended.request().nodeIds().isEmpty();
+    Map<Integer, NodeHistory> inherited = new TreeMap<>();
+    for (var entry : ended.history().nodes().entrySet()) {
+      NodeHistory node = entry.getValue();
+      NodeHistory next = node.forNextRoll();
+      if (rolledAllNodes && node.lastRestart().isPresent()) {
+        // Every node has passed, so none still has the bad change waiting in its files.
+        next = next.withReverted(false);
+      }
+      inherited.put(entry.getKey(), next);
+    }
+    return RollHistory.EMPTY.withNodes(inherited, Optional.empty());
   }
 }

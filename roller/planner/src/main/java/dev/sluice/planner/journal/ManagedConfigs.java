@@ -11,7 +11,6 @@ import dev.sluice.planner.model.RollDecision;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -43,31 +42,49 @@ public record ManagedConfigs(
     return after(decision, true);
   }
 
-  /** A rollback does not claim what it sets, because an original value may be the operator's. */
+  /**
+   * Adds the configs that a decision is about to set, and drops the configs that were replaced or
+   * deleted.
+   *
+   * @param claimsUpdates false during a rollback, which may restore a value that the operator set
+   */
   ManagedConfigs after(RollDecision decision, boolean claimsUpdates) {
-    Map<Integer, Set<ManagedConfig>> next = new TreeMap<>();
+    Map<Integer, Set<ManagedConfig>> nextConfigs = new TreeMap<>();
     Map<Integer, NodeConfigFingerprint> nextFingerprints = new TreeMap<>();
     for (NodeAssessment node : decision.nodes()) {
-      node.configDiff()
-          .flatMap(ConfigDiff::fingerprint)
-          .or(() -> Optional.ofNullable(fingerprints.get(node.nodeId())))
-          .ifPresent(fingerprint -> nextFingerprints.put(node.nodeId(), fingerprint));
-      Set<ManagedConfig> configs = forNode(node.nodeId());
-      if (node.configDiff().isPresent()) {
-        Set<ManagedConfig> retained = toBeSet(node.configDiff().get().operations());
-        if (!(claimsUpdates
-            && decision instanceof RollDecision.Execute action
-            && action.targets().get(node.nodeId()) instanceof RequiredAction.Reconfigure)) {
-          retained.retainAll(configs); // An earlier update may not have reached the node yet.
-        }
-        retained.addAll(node.configDiff().get().managed());
-        configs = Set.copyOf(retained);
+      int nodeId = node.nodeId();
+      var observed = node.configDiff().flatMap(ConfigDiff::fingerprint);
+      if (observed.isPresent()) {
+        nextFingerprints.put(nodeId, observed.get());
+      } else if (fingerprints.containsKey(nodeId)) {
+        nextFingerprints.put(nodeId, fingerprints.get(nodeId));
       }
+      boolean updatesNode =
+          decision instanceof RollDecision.Execute batch
+              && batch.targets().get(nodeId) instanceof RequiredAction.Reconfigure;
+      Set<ManagedConfig> configs = managedConfigsOf(node, claimsUpdates && updatesNode);
       if (!configs.isEmpty()) {
-        next.put(node.nodeId(), configs);
+        nextConfigs.put(nodeId, configs);
       }
     }
-    return new ManagedConfigs(next, nextFingerprints);
+    return new ManagedConfigs(nextConfigs, nextFingerprints);
+  }
+
+  /** Returns the configs from Sluice that the node still has, or that are on their way to it. */
+  private Set<ManagedConfig> managedConfigsOf(NodeAssessment node, boolean claimsNewValues) {
+    Set<ManagedConfig> recorded = forNode(node.nodeId());
+    if (node.configDiff().isEmpty()) {
+      return recorded;
+    }
+    ConfigDiff diff = node.configDiff().get();
+    Set<ManagedConfig> configs = new HashSet<>(diff.managed());
+    for (ManagedConfig config : toBeSet(diff.operations())) {
+      // A recorded value that the node lacks is from an update that may still arrive.
+      if (claimsNewValues || recorded.contains(config)) {
+        configs.add(config);
+      }
+    }
+    return Set.copyOf(configs);
   }
 
   private static Set<ManagedConfig> toBeSet(List<ConfigOperation> operations) {

@@ -78,9 +78,14 @@ public record NodeHistory(
     return change.pending().flatMap(Change::restart);
   }
 
+  public boolean hasPendingRestart() {
+    return pendingRestart().isPresent();
+  }
+
   /** Returns whether the node has yet to pass a dynamic config update. */
   public boolean hasPendingUpdate() {
-    return change.pending().filter(Change::isUpdate).isPresent();
+    Optional<Change> pending = change.pending();
+    return pending.isPresent() && pending.get().isUpdate();
   }
 
   /** Returns whether the node has failed its pending change. */
@@ -90,19 +95,36 @@ public record NodeHistory(
 
   /** Returns the latest restart that has replaced the node's process. */
   public Optional<Restart> latestRestart(PlatformStatus platform) {
-    return pendingRestart()
-        .filter(restart -> restart.hasReplacedProcess(platform))
-        .or(() -> lastRestart);
+    Optional<Restart> pending = pendingRestart();
+    if (pending.isPresent() && pending.get().hasReplacedProcess(platform)) {
+      return pending;
+    }
+    return lastRestart;
+  }
+
+  /** Returns the last accepted restart, counting a restart that the node has only just passed. */
+  public Optional<Restart> lastPassedRestart(NodeAssessment node) {
+    return node.hasPassed() && hasPendingRestart() ? pendingRestart() : lastRestart;
+  }
+
+  /**
+   * Returns whether a restart of this node is a valid trial of the change for other nodes. It is
+   * not if the node was unhealthy before, or was rolled back and so may lack the change. A retry,
+   * which resets the attempts, also voids the trial, because the operator may have edited the
+   * change.
+   */
+  public boolean isValidTrial(Restart restart) {
+    boolean restartedSinceRetry = !attempts.restarts().isEmpty();
+    return restart.replacesHealthyProcess() && !reverted && restartedSinceRetry;
   }
 
   /** Returns whether a pending restart has yet to replace the process with this start time. */
   public boolean isReplacing(Optional<Instant> processStartedAt) {
-    return pendingRestart()
-        .filter(restart -> restart.processStartedAt().equals(processStartedAt))
-        .isPresent();
+    Optional<Restart> pending = pendingRestart();
+    return pending.isPresent() && pending.get().processStartedAt().equals(processStartedAt);
   }
 
-  /** Returns the part that stays valid while no roller observes the node. */
+  /** Returns the history without its timers, which are valid only while a roller is watching. */
   public NodeHistory withoutProgress() {
     return new NodeHistory(
         change.withoutProgress(), attempts, Progress.NONE, lastRestart, reverted, originalConfigs);
@@ -124,60 +146,78 @@ public record NodeHistory(
     return with(new Attempts(attempts.restarts(), updates, updatedAt));
   }
 
+  /** Returns the pending change if the node has failed it in a way that the operator can accept. */
   Optional<Change> waivableChange() {
-    return change
-        .pending()
-        .filter(pending -> pending.failure().filter(Failure::isWaivable).isPresent());
+    Optional<Failure> failure = change.pending().flatMap(Change::failure);
+    if (failure.isPresent() && failure.get().isWaivable()) {
+      return change.pending();
+    }
+    return Optional.empty();
   }
 
   NodeHistory after(NodeEvent event) {
     return with(NodeStateMachine.next(change, event));
   }
 
+  /** Returns the history that includes an observation of the node. */
   NodeHistory after(NodeAssessment node, Instant time) {
+    Attempts newAttempts = attemptsAt(node);
+    boolean updateInEffect = node.configDiff().isPresent() && !node.needsConfigUpdate();
+    if (updateInEffect) {
+      newAttempts = new Attempts(newAttempts.restarts(), newAttempts.updates(), Optional.empty());
+    }
+    Progress newStartup = startupAfter(node, time);
+    return new NodeHistory(
+        node.change(), newAttempts, newStartup, lastPassedRestart(node), reverted, originalConfigs);
+  }
+
+  /** Tracks a node that starts without the roll's doing. A pending change has its own progress. */
+  private Progress startupAfter(NodeAssessment node, Instant time) {
+    if (node.isReady() || node.change().pending().isPresent()) {
+      return Progress.NONE;
+    }
     Progress.Milestone milestone = node.state().milestone();
-    Progress nextStartup =
-        milestone.equals(Progress.Milestone.NONE) ? startup : startup.after(milestone, 0, time);
-    boolean accepted = node.hasPassed();
-    var next =
-        new NodeHistory(
-            node.change(),
-            attemptsAt(node),
-            node.isReady() || node.change().pending().isPresent() ? Progress.NONE : nextStartup,
-            accepted ? pendingRestart().or(() -> lastRestart) : lastRestart,
-            reverted,
-            originalConfigs);
-    boolean updateInEffect = node.operations().map(List::isEmpty).orElse(false);
-    return updateInEffect ? next.withUpdates(next.attempts.updates(), Optional.empty()) : next;
+    if (milestone.equals(Progress.Milestone.NONE)) {
+      return startup;
+    }
+    return startup.after(milestone, 0, time);
   }
 
   /**
-   * Returns the attempts that count against a node as it was observed. A correction of a change
-   * that did not work gets new attempts, however many corrections came before it.
+   * Returns the attempts that count toward the node's limits, given its latest assessment. The
+   * count begins anew each time that the operator corrects a change that did not work.
    */
   public Attempts attemptsAt(NodeAssessment node) {
-    Optional<Change> superseded = node.change().pending().filter(Change::isSuperseded);
-    if (superseded.isEmpty() || node.isChanging()) {
+    Optional<Change> pending = node.change().pending();
+    boolean corrected = pending.isPresent() && pending.get().isSuperseded();
+    if (!corrected || node.isChanging()) {
       return attempts;
     }
-    // Once the steps of a repair have begun, a further update no longer replaces the superseded
-    // change, so it would get new attempts forever.
-    return superseded.get().isUpdate() && node.change().steps().isEmpty()
-        ? Attempts.NONE
-        : new Attempts(new TreeMap<>(), attempts.updates(), attempts.updatedAt());
+    boolean repairHasBegun = !node.change().steps().isEmpty();
+    if (pending.get().isUpdate() && !repairHasBegun) {
+      return Attempts.NONE;
+    }
+    // Reset only the restarts. The change stays superseded until the node restarts, so resetting
+    // the updates too would allow any number of them.
+    return new Attempts(new TreeMap<>(), attempts.updates(), attempts.updatedAt());
   }
 
+  /** Begins a restart, which counts as one attempt for each kind of reason that it has. */
   NodeHistory afterRestart(Restart restart, Baseline current) {
     SortedMap<String, Integer> counts = new TreeMap<>(attempts.restarts());
-    restart.reasons().stream()
-        .map(RestartReason::kind)
-        .distinct()
-        .forEach(kind -> counts.merge(kind, 1, Integer::sum));
-    return with(new Attempts(counts, attempts.updates(), attempts.updatedAt()))
-        .after(new NodeEvent.RestartBegan(restart, current));
+    List<String> kinds = restart.reasons().stream().map(RestartReason::kind).distinct().toList();
+    for (String kind : kinds) {
+      counts.merge(kind, 1, Integer::sum);
+    }
+    NodeHistory counted = with(new Attempts(counts, attempts.updates(), attempts.updatedAt()));
+    return counted.after(new NodeEvent.RestartBegan(restart, current));
   }
 
-  /** Records an update, with the values that it replaces and that no node has recorded yet. */
+  /**
+   * Begins a dynamic config update, which counts as one attempt.
+   *
+   * @param originals the values that the update replaces, for a rollback to restore
+   */
   NodeHistory afterUpdate(Instant time, Baseline current, List<OriginalConfig> originals) {
     var allOriginals = Stream.concat(originalConfigs.stream(), originals.stream()).toList();
     return new NodeHistory(change, attempts, startup, lastRestart, reverted, allOriginals)

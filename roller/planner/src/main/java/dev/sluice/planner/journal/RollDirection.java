@@ -35,14 +35,12 @@ public record RollDirection(SortedMap<Integer, String> rollbackCauses) {
     return isForward() ? policy : policy.forRollback();
   }
 
-  /**
-   * Returns the harm that holds the roll up. Harm is what a rollback is for, so none holds it up.
-   */
+  /** Incidents block a forward roll, but never a rollback, whose purpose is to end the harm. */
   public List<Incident> blocking(List<Incident> incidents) {
     return isForward() ? incidents : List.of();
   }
 
-  /** Adds to the reason for a halt that it leaves a rollback unfinished, if it does. */
+  /** During a rollback, wraps the reason for a halt to say that the rollback is unfinished. */
   public HaltReason explain(HaltReason reason) {
     return isForward() ? reason : new HaltReason.RollbackIncomplete(rollbackCauses, reason);
   }

@@ -10,8 +10,10 @@ import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
+import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
@@ -71,161 +73,97 @@ public record RollHistory(
   }
 
   public RollHistory withHealth(HealthHistory newHealth) {
-    return new RollHistory(
-        nodes,
-        lastActionAt,
-        blockedSince,
-        managedConfigs,
-        steps,
-        direction,
-        actionFailures,
-        newHealth,
-        waivers);
+    var next = new Builder(this);
+    next.health = newHealth;
+    return next.build();
   }
 
   /** Returns a copy in which the given nodes have the given histories. */
   public RollHistory withNodes(
       Map<Integer, NodeHistory> changed, Optional<Instant> newLastActionAt) {
-    var next = new TreeMap<>(nodes);
-    next.putAll(changed);
-    next.values().removeIf(NodeHistory.EMPTY::equals);
-    return new RollHistory(
-        next,
-        newLastActionAt,
-        blockedSince,
-        managedConfigs,
-        steps,
-        direction,
-        actionFailures,
-        health,
-        waivers);
+    var next = new Builder(this);
+    next.nodes.putAll(changed);
+    next.nodes.values().removeIf(NodeHistory.EMPTY::equals);
+    next.lastActionAt = newLastActionAt;
+    return next.build();
   }
 
   public RollHistory withManagedConfigs(ManagedConfigs configs) {
-    return new RollHistory(
-        nodes,
-        lastActionAt,
-        blockedSince,
-        configs,
-        steps,
-        direction,
-        actionFailures,
-        health,
-        waivers);
+    var next = new Builder(this);
+    next.managedConfigs = configs;
+    return next.build();
   }
 
   public RollHistory withSteps(List<MaintenanceStep> newSteps) {
-    return new RollHistory(
-        nodes,
-        lastActionAt,
-        blockedSince,
-        managedConfigs,
-        newSteps,
-        direction,
-        actionFailures,
-        health,
-        waivers);
+    var next = new Builder(this);
+    next.steps = newSteps;
+    return next.build();
   }
 
   public RollHistory withActionFailure(int nodeId, String message) {
-    var failures = new HashMap<>(actionFailures);
-    failures.put(nodeId, message);
-    return new RollHistory(
-        nodes,
-        lastActionAt,
-        blockedSince,
-        managedConfigs,
-        steps,
-        direction,
-        failures,
-        health,
-        waivers);
+    var next = new Builder(this);
+    next.actionFailures.put(nodeId, message);
+    return next.build();
   }
 
-  /**
-   * Gives every node new attempts and timeouts, and allows the repair of those that have failed.
-   */
+  /** Gives every node new attempts and timeouts, and allows the repair of the failed nodes. */
   public RollHistory afterRetry() {
-    var next = new TreeMap<>(nodes);
-    next.replaceAll(
-        (_, node) ->
-            node.withoutProgress().with(NodeHistory.Attempts.NONE).after(new NodeEvent.Retried()));
-    var unwatched = new HealthHistory(health.baseline(), Optional.empty(), health.incidents());
-    return new RollHistory(
-        next,
-        lastActionAt,
-        Optional.empty(),
-        managedConfigs,
-        steps,
-        direction,
-        actionFailures,
-        unwatched,
-        waivers);
+    var next = new Builder(this);
+    for (int nodeId : nodes.keySet()) {
+      NodeHistory reset = forNode(nodeId).withoutProgress().with(NodeHistory.Attempts.NONE);
+      next.nodes.put(nodeId, reset.after(new NodeEvent.Retried()));
+    }
+    next.blockedSince = Optional.empty();
+    // Forget the latest health, so that what happened during the halt is no incident of the roll.
+    next.health = new HealthHistory(health.baseline(), Optional.empty(), health.incidents());
+    return next.build();
   }
 
   /** Returns a description of each failure and incident that the operator can waive, by its ID. */
   public SortedMap<String, String> waivable() {
     SortedMap<String, String> descriptions = new TreeMap<>();
-    nodes.forEach(
-        (id, node) ->
-            node.waivableChange()
-                .ifPresent(
-                    change ->
-                        descriptions.put(
-                            change.failureId(id),
-                            "node " + id + " " + change.failure().orElseThrow().cause())));
-    health.incidents().forEach(incident -> descriptions.put(incident.id(), incident.message()));
+    for (int nodeId : nodes.keySet()) {
+      Optional<Change> change = forNode(nodeId).waivableChange();
+      if (change.isPresent()) {
+        String cause = change.get().failure().orElseThrow().cause();
+        descriptions.put(change.get().failureId(nodeId), "node " + nodeId + " " + cause);
+      }
+    }
+    for (Incident incident : health.incidents()) {
+      descriptions.put(incident.id(), incident.message());
+    }
     return descriptions;
   }
 
   /** Accepts the failures and incidents that have the given IDs. Other IDs have no effect. */
   public RollHistory afterWaivers(Set<String> ids) {
-    List<String> accepted = new ArrayList<>(waivers);
-    waivable()
-        .forEach(
-            (id, description) -> {
-              if (ids.contains(id)) {
-                accepted.add(description);
-              }
-            });
-    var next = new TreeMap<>(nodes);
-    next.replaceAll(
-        (id, node) ->
-            node.waivableChange().filter(change -> ids.contains(change.failureId(id))).isPresent()
-                ? node.after(new NodeEvent.Waived())
-                : node);
-    HealthHistory rest = health.without(incident -> ids.contains(incident.id()));
-    return new RollHistory(
-        next,
-        lastActionAt,
-        blockedSince,
-        managedConfigs,
-        steps,
-        direction,
-        actionFailures,
-        rest,
-        accepted);
+    var next = new Builder(this);
+    SortedMap<String, String> waived = waivable();
+    waived.keySet().retainAll(ids);
+    next.waivers.addAll(waived.values());
+    for (int nodeId : nodes.keySet()) {
+      Optional<Change> change = forNode(nodeId).waivableChange();
+      if (change.isPresent() && ids.contains(change.get().failureId(nodeId))) {
+        next.nodes.put(nodeId, forNode(nodeId).after(new NodeEvent.Waived()));
+      }
+    }
+    next.health = health.without(incident -> ids.contains(incident.id()));
+    return next.build();
   }
 
   /**
-   * Returns the history that a different roll starts with. Starting anew accepts nothing: the roll
-   * inherits every change that was never accepted, and all harm that was never waived.
+   * Returns the history that a different roll starts with. The new roll inherits every change that
+   * has not passed its checks and every incident that was not waived, so that starting a new roll
+   * is no way around a failure.
    */
   public RollHistory forNextRoll() {
-    var inherited = new TreeMap<>(nodes);
-    inherited.replaceAll((_, node) -> node.forNextRoll());
-    var harm = new HealthHistory(Optional.empty(), Optional.empty(), health.incidents());
-    return new RollHistory(
-            new TreeMap<>(),
-            Optional.empty(),
-            Optional.empty(),
-            managedConfigs,
-            List.of(),
-            RollDirection.FORWARD,
-            Map.of(),
-            harm,
-            waivers)
-        .withNodes(inherited, Optional.empty());
+    var next = new Builder(EMPTY);
+    nodes.forEach((nodeId, node) -> next.nodes.put(nodeId, node.forNextRoll()));
+    next.nodes.values().removeIf(NodeHistory.EMPTY::equals);
+    next.managedConfigs = managedConfigs;
+    next.health = new HealthHistory(Optional.empty(), Optional.empty(), health.incidents());
+    next.waivers.addAll(waivers);
+    return next.build();
   }
 
   /**
@@ -233,9 +171,11 @@ public record RollHistory(
    */
   public RollHistory withoutNodes(Set<Integer> nodeIds) {
     Map<Integer, NodeHistory> forgotten = new TreeMap<>();
-    for (int id : nodeIds) {
-      if (forNode(id).change().pending().filter(Change::hasLostStorage).isEmpty()) {
-        forgotten.put(id, NodeHistory.EMPTY.withReverted(forNode(id).reverted()));
+    for (int nodeId : nodeIds) {
+      Optional<Change> pending = forNode(nodeId).change().pending();
+      boolean lostStorage = pending.isPresent() && pending.get().hasLostStorage();
+      if (!lostStorage) {
+        forgotten.put(nodeId, NodeHistory.EMPTY.withReverted(forNode(nodeId).reverted()));
       }
     }
     return withNodes(forgotten, lastActionAt);
@@ -243,26 +183,21 @@ public record RollHistory(
 
   /** Returns the history that includes an event of one node. */
   public RollHistory after(int nodeId, NodeEvent event) {
-    // Restoring a config gets as many attempts as changing it.
-    boolean turnsBack = event instanceof NodeEvent.RollbackBegan && direction.isForward();
-    var next = new TreeMap<>((turnsBack ? withoutUpdateAttempts() : this).nodes());
-    NodeHistory node = next.getOrDefault(nodeId, NodeHistory.EMPTY).after(event);
-    next.put(nodeId, node);
-    RollDirection newDirection = direction;
     if (event instanceof NodeEvent.RollbackBegan rollback) {
-      newDirection = direction.rollingBack(nodeId, rollback.cause());
-      next.put(nodeId, node.withReverted(true));
+      return afterRollbackBegan(nodeId, rollback);
     }
-    return new RollHistory(
-        next,
-        lastActionAt,
-        blockedSince,
-        managedConfigs,
-        steps,
-        newDirection,
-        actionFailures,
-        health,
-        waivers);
+    var next = new Builder(this);
+    next.nodes.put(nodeId, forNode(nodeId).after(event));
+    return next.build();
+  }
+
+  private RollHistory afterRollbackBegan(int nodeId, NodeEvent.RollbackBegan rollback) {
+    // The first rollback resets the count, so that restoring a config gets all its attempts.
+    RollHistory before = direction.isForward() ? withoutUpdateAttempts() : this;
+    var next = new Builder(before);
+    next.nodes.put(nodeId, before.forNode(nodeId).after(rollback).withReverted(true));
+    next.direction = direction.rollingBack(nodeId, rollback.cause());
+    return next.build();
   }
 
   /** Returns a copy in which no dynamic update counts against any node. */
@@ -272,7 +207,7 @@ public record RollHistory(
     return withNodes(next, lastActionAt);
   }
 
-  /** Returns the state of each node that is owed a step, by node ID. */
+  /** Returns the state of each node for which a command or hook must still run, by node ID. */
   public SortedMap<Integer, NodeChange> inMaintenance() {
     SortedMap<Integer, NodeChange> states = new TreeMap<>();
     nodes.forEach((id, node) -> states.put(id, node.change()));
@@ -281,15 +216,17 @@ public record RollHistory(
   }
 
   /**
-   * Returns the node's pending change, compared with the desired state that an observation shows. A
-   * rollback is never superseded, nor is a change whose steps have yet to end: a hook may be
-   * working on the node's disk.
+   * Returns the node's pending change, marked as superseded if the observation shows that the
+   * desired state has changed since the change was applied.
    */
   public Optional<Change> pendingChange(NodeStatus node) {
     NodeChange state = forNode(node.id()).change();
-    return direction.isForward() && state.steps().isEmpty()
-        ? state.pending().map(change -> change.withDesiredStateOf(node))
-        : state.pending();
+    // A rollback ignores the desired state. Steps that have begun must end before a correction
+    // takes over, because a hook may be working on the node's disk.
+    if (!direction.isForward() || !state.steps().isEmpty()) {
+      return state.pending();
+    }
+    return state.pending().map(change -> change.withDesiredStateOf(node));
   }
 
   /** Returns whether the node is being rolled back and has yet to be stopped for that. */
@@ -300,32 +237,44 @@ public record RollHistory(
         && !state.steps().isEmpty();
   }
 
-  /** Returns the harm that keeps the roll from changing another healthy node. */
+  /** Returns the incidents that keep the roll from changing another healthy node. */
   public List<Incident> blockingIncidents() {
     return direction.blocking(health.incidents());
   }
 
-  /** Returns the steps of a rollback after its hook. The other hooks may apply the change. */
+  /**
+   * Returns the steps that restart a node after its rollback hook. They include no other hook,
+   * because such a hook could apply the bad change again.
+   */
   public List<MaintenanceStep> rollbackSteps() {
     return steps.stream().filter(step -> !step.isHook()).toList();
   }
 
+  /** Returns the commands and hooks that the node's next restart runs. */
   private List<MaintenanceStep> restartSteps(NodeAssessment node) {
-    if (node.change().steps().awaitsBatch()) {
-      return node.change().steps().remaining();
+    Steps begun = node.change().steps();
+    if (begun.awaitsBatch()) {
+      return begun.remaining();
     }
-    // A node that exited during its startup has had its hooks, and needs only another start.
-    // A correction may depend on the hooks to reach it.
-    List<MaintenanceStep> failedSteps =
-        node.change().pending().map(Change::steps).orElse(List.of());
-    if (node.state() instanceof NodeState.NotRunning
-        && node.change().pending().filter(Change::isSuperseded).isEmpty()
-        && failedSteps.stream().anyMatch(MaintenanceStep::isStartCommand)) {
+    if (needsOnlyAnotherStart(node)) {
       return List.of(MaintenanceStep.START);
     }
-    return direction.rollsBack(node.nodeId())
-        ? rollbackSteps()
-        : steps.stream().filter(step -> step != MaintenanceStep.ROLLBACK).toList();
+    if (direction.rollsBack(node.nodeId())) {
+      return rollbackSteps();
+    }
+    return steps.stream().filter(step -> step != MaintenanceStep.ROLLBACK).toList();
+  }
+
+  /**
+   * Returns whether the node exited after its start command, so that its hooks have already run.
+   * After a correction the hooks run again, because they may be what deploys the correction.
+   */
+  private static boolean needsOnlyAnotherStart(NodeAssessment node) {
+    Optional<Change> pending = node.change().pending();
+    if (pending.isEmpty() || !(node.state() instanceof NodeState.NotRunning)) {
+      return false;
+    }
+    return pending.get().hasStartCommand() && !pending.get().isSuperseded();
   }
 
   /**
@@ -356,109 +305,129 @@ public record RollHistory(
 
   /** Returns the history that includes the decision. Call this before executing the decision. */
   public RollHistory after(RollDecision decision) {
-    SortedMap<Integer, NodeHistory> next = new TreeMap<>();
-    Map<Integer, String> failures = new HashMap<>(actionFailures);
-    boolean progressed = false;
+    var next = new Builder(this);
+    next.nodes.clear();
+    boolean anyNodeProgressed = false;
     for (NodeAssessment node : decision.nodes()) {
       NodeHistory before = forNode(node.nodeId());
-      NodeHistory after = before.after(node, decision.time());
-      progressed |= hasProgressed(before, after);
-      if (decision instanceof RollDecision.Execute batch
-          && batch.targets().containsKey(node.nodeId())) {
-        after = afterAction(after, node, batch);
-      }
-      if (decision instanceof RollDecision.Halt halt && isAccessError(halt.reason())) {
-        after = after.after(new NodeEvent.AccessLost(unconfirmed(node)));
-      }
-      if (node.isReady() && node.requiredAction() instanceof RequiredAction.None) {
-        failures.remove(node.nodeId());
-      }
-      if (!after.equals(NodeHistory.EMPTY)) {
-        next.put(node.nodeId(), after);
+      NodeHistory observed = before.after(node, decision.time());
+      anyNodeProgressed |= hasProgressed(before, observed);
+      next.nodes.put(node.nodeId(), applyDecision(observed, node, decision));
+      if (node.isReady() && node.isUpToDate()) {
+        next.actionFailures.remove(node.nodeId());
       }
     }
-    Optional<Instant> newLastActionAt =
-        decision instanceof RollDecision.Execute ? Optional.of(decision.time()) : lastActionAt;
-    boolean blocked =
-        decision instanceof RollDecision.Wait wait && wait.reason().isBlocked() && !progressed;
+    next.nodes.values().removeIf(NodeHistory.EMPTY::equals);
 
-    // A baseline that is first observed after a serving node was changed could include the damage.
-    boolean changesBlindly =
-        health.baseline().isEmpty()
-            && decision instanceof RollDecision.Execute batch
-            && batch.nodes().stream()
-                .anyMatch(node -> node.isActive() && batch.targets().containsKey(node.nodeId()));
-    return new RollHistory(
-        next,
-        newLastActionAt,
-        blocked ? blockedSince.or(() -> Optional.of(decision.time())) : Optional.empty(),
-        managedConfigs.after(decision, direction.isForward()),
-        steps,
-        direction,
-        failures,
-        changesBlindly
-            ? new HealthHistory(
-                Optional.of(ClusterHealth.PERFECT), health.latest(), health.incidents())
-            : health.without(incident -> isExplained(incident, decision)),
-        waivers);
+    if (decision instanceof RollDecision.Execute) {
+      next.lastActionAt = Optional.of(decision.time());
+    }
+    boolean blocked = decision instanceof RollDecision.Wait wait && wait.reason().isBlocked();
+    if (!blocked || anyNodeProgressed) {
+      next.blockedSince = Optional.empty();
+    } else if (blockedSince.isEmpty()) {
+      next.blockedSince = Optional.of(decision.time());
+    }
+    next.managedConfigs = managedConfigs.after(decision, direction.isForward());
+    next.health = healthAfter(decision);
+    return next.build();
+  }
+
+  private NodeHistory applyDecision(
+      NodeHistory before, NodeAssessment node, RollDecision decision) {
+    if (decision instanceof RollDecision.Execute batch
+        && batch.targets().containsKey(node.nodeId())) {
+      return beginAction(before, node, batch);
+    }
+    if (decision instanceof RollDecision.Halt halt && isAccessError(halt.reason())) {
+      return before.after(new NodeEvent.AccessLost(unconfirmedFailure(node)));
+    }
+    return before;
+  }
+
+  private HealthHistory healthAfter(RollDecision decision) {
+    if (health.baseline().isEmpty() && changesServingNode(decision)) {
+      // The cluster's health could not be observed before this change. A later baseline could
+      // include damage from the change, so the roll must end with a fully healthy cluster.
+      return new HealthHistory(
+          Optional.of(ClusterHealth.PERFECT), health.latest(), health.incidents());
+    }
+    if (decision instanceof RollDecision.Halt halt
+        && halt.reason().condition() instanceof HaltReason.RestartFailed failure) {
+      return health.without(incident -> isExplainedBy(failure, incident));
+    }
+    return health;
+  }
+
+  private static boolean changesServingNode(RollDecision decision) {
+    if (!(decision instanceof RollDecision.Execute batch)) {
+      return false;
+    }
+    Set<Integer> targetIds = batch.targets().keySet();
+    return batch.nodes().stream()
+        .anyMatch(node -> node.isActive() && targetIds.contains(node.nodeId()));
   }
 
   /**
-   * Harm during the restart of a node that has failed needs no waiver of its own, because that
-   * failure already keeps the change from spreading. A kill says something about the stop command.
+   * Returns whether an incident occurred during the restart of a node that turned out to be broken.
+   * Such an incident needs no waiver, because the node's failure already halts the roll.
    */
-  private static boolean isExplained(Incident incident, RollDecision decision) {
-    return decision instanceof RollDecision.Halt(_, _, HaltReason reason)
-        && reason.condition() instanceof HaltReason.RestartFailed failed
-        && (failed.type() == Failure.Type.DEFECT || failed.type() == Failure.Type.STORAGE_LOST)
-        && incident.nodeIds().contains(failed.nodeId())
-        && incident.type() != Incident.Type.UNCLEAN_SHUTDOWN;
+  private static boolean isExplainedBy(HaltReason.RestartFailed failure, Incident incident) {
+    if (incident.type() == Incident.Type.UNCLEAN_SHUTDOWN) {
+      return false; // The stop command is at fault, and would kill the next node too.
+    }
+    boolean nodeIsBroken =
+        failure.type() == Failure.Type.DEFECT || failure.type() == Failure.Type.STORAGE_LOST;
+    return nodeIsBroken && incident.nodeIds().contains(failure.nodeId());
   }
 
-  /** Progress resets the blocked timeout. */
+  /** Returns whether a node has just been accepted, or has come closer to being ready. */
   private static boolean hasProgressed(NodeHistory before, NodeHistory after) {
-    return (after.change() instanceof NodeChange.Accepted
-            && !after.change().equals(before.change()))
-        || (!after.progress().equals(Progress.NONE)
-            && !after.progress().progressAt().equals(before.progress().progressAt()));
+    if (after.change() instanceof NodeChange.Accepted && !after.change().equals(before.change())) {
+      return true;
+    }
+    boolean tracked = !after.progress().equals(Progress.NONE);
+    return tracked && !after.progress().progressAt().equals(before.progress().progressAt());
   }
 
-  private NodeHistory afterAction(
+  /** Records the start of a node's restart or update, with the baseline that it must return to. */
+  private NodeHistory beginAction(
       NodeHistory before, NodeAssessment node, RollDecision.Execute batch) {
-    boolean voter =
-        health.latest().filter(latest -> latest.voters().contains(node.nodeId())).isPresent();
-    Baseline baseline = Baseline.of(node.checks(), voter);
-    return switch (batch.actionFor(node.nodeId())) {
-      case RequiredAction.Restart(List<RestartReason> reasons) ->
-          before.afterRestart(
-              new Restart(
-                  batch.time(),
-                  node.processStartedAt(),
-                  reasons,
-                  node.isActive(),
-                  !batch.outages().isEmpty(),
-                  restartSteps(node)),
-              baseline);
-      case RequiredAction.Reconfigure(List<ConfigOperation> operations) ->
-          before.afterUpdate(
-              batch.time(),
-              baseline,
-              operations.stream()
-                  .filter(operation -> !hasOriginal(node.nodeId(), operation))
-                  .map(node.configDiff().orElseThrow()::originalOf)
-                  .toList());
-      case RequiredAction.None _, RequiredAction.Undetermined _ -> before;
-    };
+    Set<Integer> voterIds = health.latest().map(ClusterHealth::voters).orElse(Set.of());
+    Baseline baseline = Baseline.of(node.checks(), voterIds.contains(node.nodeId()));
+    RequiredAction action = batch.actionFor(node.nodeId());
+    Instant now = batch.time();
+    if (action instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
+      boolean causesOutage = !batch.outages().isEmpty();
+      Optional<Instant> oldProcess = node.processStartedAt();
+      var restart =
+          new Restart(now, oldProcess, reasons, node.isActive(), causesOutage, restartSteps(node));
+      return before.afterRestart(restart, baseline);
+    }
+    if (action instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations)) {
+      List<OriginalConfig> originals = new ArrayList<>();
+      for (ConfigOperation operation : operations) {
+        if (!hasRecordedOriginal(node.nodeId(), operation)) {
+          originals.add(node.configDiff().orElseThrow().originalOf(operation));
+        }
+      }
+      return before.afterUpdate(now, baseline, originals);
+    }
+    return before;
   }
 
-  /** Any node may hold the original of a cluster-wide config. */
-  private boolean hasOriginal(int nodeId, ConfigOperation operation) {
-    return (operation.scope() == ConfigUpdateMode.CLUSTER_WIDE
-            ? nodes.values()
-            : List.of(forNode(nodeId)))
-        .stream()
-            .flatMap(node -> node.originalConfigs().stream())
-            .anyMatch(original -> original.isChangedBy(operation));
+  /**
+   * Returns whether an earlier update has recorded the value that the config had before the roll. A
+   * cluster-wide config is recorded with whichever node changed it first.
+   */
+  private boolean hasRecordedOriginal(int nodeId, ConfigOperation operation) {
+    List<OriginalConfig> recorded = new ArrayList<>();
+    if (operation.scope() == ConfigUpdateMode.CLUSTER_WIDE) {
+      nodes.values().forEach(node -> recorded.addAll(node.originalConfigs()));
+    } else {
+      recorded.addAll(forNode(nodeId).originalConfigs());
+    }
+    return recorded.stream().anyMatch(original -> original.isChangedBy(operation));
   }
 
   private static boolean isAccessError(HaltReason reason) {
@@ -466,7 +435,7 @@ public record RollHistory(
         || reason.condition() instanceof HaltReason.MissingAcls;
   }
 
-  private static Failure unconfirmed(NodeAssessment node) {
+  private static Failure unconfirmedFailure(NodeAssessment node) {
     return new Failure(
         Failure.Type.UNCONFIRMED,
         Check.REGISTRATION,
@@ -475,19 +444,16 @@ public record RollHistory(
         Optional.empty());
   }
 
-  /**
-   * Returns whether a node has passed verification after a restart by this roll. A retry voids that
-   * proof, because the operator may have altered the change.
-   */
+  /** Returns whether the node has passed a restart that shows that the change works. */
   public boolean hasProvenRestart(int nodeId) {
     NodeHistory node = forNode(nodeId);
-    return !node.reverted()
-        && !node.attempts().restarts().isEmpty()
-        && node.pendingRestart().isEmpty()
-        && node.lastRestart().filter(Restart::replacesHealthyProcess).isPresent();
+    if (node.hasPendingRestart() || node.lastRestart().isEmpty()) {
+      return false;
+    }
+    return node.isValidTrial(node.lastRestart().get());
   }
 
-  /** Like {@link #hasProvenRestart}, for a dynamic config update. */
+  /** Returns whether the node has passed a dynamic config update since the last retry. */
   public boolean hasProvenUpdate(int nodeId) {
     return forNode(nodeId).attempts().updates() > 0
         && forNode(nodeId).change() instanceof NodeChange.Accepted;
@@ -500,5 +466,43 @@ public record RollHistory(
       return Optional.empty();
     }
     return node.pendingRestart().or(node::lastRestart).map(Restart::startedAt);
+  }
+
+  /** A mutable copy of a history, so that each method above names only what it changes. */
+  private static final class Builder {
+    final SortedMap<Integer, NodeHistory> nodes;
+    final Map<Integer, String> actionFailures;
+    final List<String> waivers;
+    Optional<Instant> lastActionAt;
+    Optional<Instant> blockedSince;
+    ManagedConfigs managedConfigs;
+    List<MaintenanceStep> steps;
+    RollDirection direction;
+    HealthHistory health;
+
+    Builder(RollHistory history) {
+      nodes = new TreeMap<>(history.nodes);
+      actionFailures = new HashMap<>(history.actionFailures);
+      waivers = new ArrayList<>(history.waivers);
+      lastActionAt = history.lastActionAt;
+      blockedSince = history.blockedSince;
+      managedConfigs = history.managedConfigs;
+      steps = history.steps;
+      direction = history.direction;
+      health = history.health;
+    }
+
+    RollHistory build() {
+      return new RollHistory(
+          nodes,
+          lastActionAt,
+          blockedSince,
+          managedConfigs,
+          steps,
+          direction,
+          actionFailures,
+          health,
+          List.copyOf(waivers));
+    }
   }
 }

@@ -1,13 +1,12 @@
 package dev.sluice.planner.journal;
 
-import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
+import java.util.TreeSet;
 
 /**
  * A roll that can be resumed.
@@ -20,15 +19,14 @@ public record UnfinishedRoll(
 
   /** Returns the nodes that have had their beforeStop hook at most, and were never stopped. */
   public Set<Integer> preparedNodes() {
-    SortedMap<Integer, NodeChange> nodes = history.inMaintenance();
-    nodes.values().removeIf(state -> !state.steps().awaitsBatch());
-    nodes
-        .values()
-        .removeIf(
-            state ->
-                state instanceof NodeChange.Preparing
-                    && state.unaccepted().flatMap(Change::restart).isPresent());
-    return nodes.keySet();
+    Set<Integer> nodeIds = new TreeSet<>();
+    for (var node : history.inMaintenance().entrySet()) {
+      NodeChange state = node.getValue();
+      if (state.steps().awaitsBatch() && !state.isRetryingStop()) {
+        nodeIds.add(node.getKey());
+      }
+    }
+    return nodeIds;
   }
 
   /**
@@ -39,9 +37,9 @@ public record UnfinishedRoll(
   public Optional<String> findConflictWithNewRoll(Set<Integer> abandonedIds) {
     for (var node : history.inMaintenance().entrySet()) {
       NodeChange state = node.getValue();
-      if (!abandonedIds.contains(node.getKey())
-          && (state.steps().isRunning()
-              || state.steps().remaining().stream().anyMatch(MaintenanceStep::isHook))) {
+      boolean hasHookLeft = state.steps().remaining().stream().anyMatch(MaintenanceStep::isHook);
+      boolean mustFinish = state.steps().isRunning() || hasHookLeft;
+      if (mustFinish && !abandonedIds.contains(node.getKey())) {
         return Optional.of(describe(node.getKey(), state) + ", so a new roll cannot start");
       }
     }

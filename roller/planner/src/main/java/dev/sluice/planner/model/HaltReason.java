@@ -3,13 +3,13 @@ package dev.sluice.planner.model;
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.RestartReason;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The reason why a roll halted. */
 public sealed interface HaltReason {
@@ -17,16 +17,13 @@ public sealed interface HaltReason {
   /** Describes the problem, without the remedies. */
   String message();
 
-  /** Returns the ways out, with the one that accepts nothing first. */
+  /** Returns what the operator can do about the halt. A waiver comes last, as the last resort. */
   default List<Remedy> remedies() {
     return switch (this) {
       case Incidents(var incidents) ->
           List.of(new Remedy.Waive(incidents.stream().map(Incident::id).toList()));
       case ActionsFailed failed -> failed.condition().remedies();
-      case RollbackIncomplete incomplete ->
-          Stream.concat(incomplete.obstacle().remedies().stream(), Stream.of(new Remedy.NewRoll()))
-              .sorted(Comparator.comparing(remedy -> remedy instanceof Remedy.Waive))
-              .toList();
+      case RollbackIncomplete incomplete -> remediesDuringRollback(incomplete.obstacle());
       case RolledBack _ -> List.of();
       case StepsFailed _,
           NodeDownAfterRestart _,
@@ -36,6 +33,14 @@ public sealed interface HaltReason {
           List.of(new Remedy.Retry());
       default -> List.of(new Remedy.EndCause());
     };
+  }
+
+  private static List<Remedy> remediesDuringRollback(HaltReason obstacle) {
+    List<Remedy> remedies = new ArrayList<>(obstacle.remedies());
+    remedies.add(new Remedy.NewRoll());
+    Comparator<Remedy> waiversLast = Comparator.comparing(Remedy.Waive.class::isInstance);
+    remedies.sort(waiversLast);
+    return remedies;
   }
 
   /** Returns the condition that halted the roll, without the errors that preceded it. */
@@ -160,16 +165,15 @@ public sealed interface HaltReason {
       implements HaltReason {
     @Override
     public String message() {
+      String otherNodes = "No other node was restarted.";
+      if (!changedNodeIds.isEmpty()) {
+        String changed = PlannerMessageFormat.nodes(changedNodeIds);
+        otherNodes = "The roll had already changed " + changed + ", which it did not roll back.";
+      }
+      String rolledBack = PlannerMessageFormat.nodes(causes.keySet());
+      String configs = restoredConfigs ? ", restored the dynamic configs" : "";
       return "%s. Rolled back %s%s, and the cluster is as healthy as before the roll. %s Revert the change wherever else it is waiting for a restart."
-          .formatted(
-              String.join("; ", causes.values()),
-              PlannerMessageFormat.nodes(causes.keySet()),
-              restoredConfigs ? ", restored the dynamic configs" : "",
-              changedNodeIds.isEmpty()
-                  ? "No other node was restarted."
-                  : "The roll had already changed "
-                      + PlannerMessageFormat.nodes(changedNodeIds)
-                      + ", which it did not roll back.");
+          .formatted(String.join("; ", causes.values()), rolledBack, configs, otherNodes);
     }
   }
 

@@ -45,14 +45,32 @@ public record NodeAssessment(
     NodeChecks checks,
     Optional<String> failedCheck) {
 
-  /**
-   * Returns whether the roll must wait for the node. An update that is incomplete is retried
-   * instead.
-   */
+  /** Returns whether the roll must wait for the node to complete a restart or a config update. */
   public boolean isChanging() {
-    return change instanceof NodeChange.Verifying
-        || (change instanceof NodeChange.Applying(Change applied, _, _)
-            && !(applied.isUpdate() && !operations().orElse(List.of()).isEmpty()));
+    if (change instanceof NodeChange.Applying(Change applied, _, _)) {
+      // The roll does not wait for an incomplete update, but sends the update again.
+      boolean incompleteUpdate = applied.isUpdate() && needsConfigUpdate();
+      return !incompleteUpdate;
+    }
+    return change instanceof NodeChange.Verifying;
+  }
+
+  /** Returns whether the node is known to need a dynamic config update. */
+  public boolean needsConfigUpdate() {
+    return configDiff.isPresent() && !configDiff.get().operations().isEmpty();
+  }
+
+  public boolean needsRestart() {
+    return requiredAction instanceof RequiredAction.Restart;
+  }
+
+  /** Returns whether the node is known to need neither a restart nor a config update. */
+  public boolean isUpToDate() {
+    return requiredAction instanceof RequiredAction.None;
+  }
+
+  public static List<Integer> ids(List<NodeAssessment> nodes) {
+    return nodes.stream().map(NodeAssessment::nodeId).toList();
   }
 
   /** Returns whether the node is waiting for the given check. */
@@ -104,6 +122,7 @@ public record NodeAssessment(
     return change instanceof NodeChange.Accepted || change instanceof NodeChange.Finishing;
   }
 
+  /** Returns whether the node has failed its change, and is due for another restart. */
   public boolean needsRepair() {
     return change instanceof NodeChange.AwaitingRepair;
   }
@@ -172,6 +191,6 @@ public record NodeAssessment(
 
   /** Returns whether the node is known to have no desired configuration. */
   public boolean lacksDesiredConfig() {
-    return configDiff.filter(diff -> !diff.compared()).isPresent();
+    return configDiff.isPresent() && !configDiff.get().compared();
   }
 }

@@ -51,10 +51,11 @@ public record PartitionSet(Set<String> names, int count) {
   }
 
   /**
-   * Returns the partitions that are not in the other set. Compares only sizes if that is too large.
+   * Returns the partitions that are not in the other set. If the other set is too large to know all
+   * its names, the result is only the difference between the counts.
    */
   public PartitionSet minus(PartitionSet other) {
-    if (other.count > other.names.size()) {
+    if (!other.isComplete()) {
       return count > other.count ? new PartitionSet(Set.of(), count - other.count) : EMPTY;
     }
     Set<String> added = new TreeSet<>(names);

@@ -3,11 +3,11 @@ package dev.sluice.planner.model;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /** The next step of a roll and the reason for it. */
 public sealed interface RollDecision {
@@ -93,16 +93,11 @@ public sealed interface RollDecision {
 
     /** Returns a copy whose nodes get their baselines from a later observation. */
     public Execute withChecksFrom(ClusterSnapshot snapshot) {
-      return new Execute(
-          time,
-          nodes.stream()
-              .map(node -> node.withChecks(snapshot.node(node.nodeId()).checks()))
-              .toList(),
-          stage,
-          targets,
-          warnings,
-          exempted,
-          blocked);
+      List<NodeAssessment> updated = new ArrayList<>();
+      for (NodeAssessment node : nodes) {
+        updated.add(node.withChecks(snapshot.node(node.nodeId()).checks()));
+      }
+      return new Execute(time, updated, stage, targets, warnings, exempted, blocked);
     }
 
     /**
@@ -113,7 +108,7 @@ public sealed interface RollDecision {
       boolean repairDue = false;
       for (NodeAssessment node : nodes) {
         if (node.isBrokenByRoll()) {
-          repairDue |= node.selected() && !(node.requiredAction() instanceof RequiredAction.None);
+          repairDue |= node.selected() && !node.isUpToDate();
         } else if (targets.containsKey(node.nodeId()) && !node.isConfirmedDown()) {
           return false;
         }
@@ -122,13 +117,13 @@ public sealed interface RollDecision {
     }
 
     public List<Outage> outages() {
-      return warnings.stream()
-          .flatMap(
-              warning ->
-                  warning instanceof AvailabilityWarning.ExpectedOutage expected
-                      ? Stream.of(expected.outage())
-                      : Stream.empty())
-          .toList();
+      List<Outage> outages = new ArrayList<>();
+      for (AvailabilityWarning warning : warnings) {
+        if (warning instanceof AvailabilityWarning.ExpectedOutage(Outage outage)) {
+          outages.add(outage);
+        }
+      }
+      return outages;
     }
 
     public RequiredAction actionFor(int nodeId) {

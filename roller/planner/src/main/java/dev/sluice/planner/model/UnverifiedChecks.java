@@ -43,29 +43,26 @@ public final class UnverifiedChecks {
     return describe(nodes, UnverifiedChecks::skippedChecks);
   }
 
+  /** Returns one clause for each distinct finding, which names all the nodes that have it. */
   private static List<String> describe(
-      List<NodeAssessment> nodes, Function<NodeAssessment, Map<Finding, String>> findings) {
+      List<NodeAssessment> nodes, Function<NodeAssessment, Map<Finding, String>> findingsOfNode) {
     Map<Finding, List<Integer>> nodeIds = new LinkedHashMap<>();
     Map<Finding, String> examples = new HashMap<>();
-    for (NodeAssessment node : nodes.stream().filter(NodeAssessment::selected).toList()) {
-      findings
-          .apply(node)
-          .forEach(
-              (finding, detail) -> {
-                nodeIds.computeIfAbsent(finding, _ -> new ArrayList<>()).add(node.nodeId());
-                examples.putIfAbsent(finding, detail);
-              });
+    for (NodeAssessment node : nodes) {
+      if (!node.selected()) {
+        continue;
+      }
+      for (var finding : findingsOfNode.apply(node).entrySet()) {
+        nodeIds.computeIfAbsent(finding.getKey(), _ -> new ArrayList<>()).add(node.nodeId());
+        examples.putIfAbsent(finding.getKey(), finding.getValue());
+      }
     }
     List<String> clauses = new ArrayList<>();
-    nodeIds.forEach(
-        (finding, ids) ->
-            clauses.add(
-                "%s of %s: %s%s"
-                    .formatted(
-                        finding.subject(),
-                        PlannerMessageFormat.nodes(ids),
-                        finding.problem(),
-                        examples.get(finding))));
+    for (var entry : nodeIds.entrySet()) {
+      Finding finding = entry.getKey();
+      String subject = finding.subject() + " of " + PlannerMessageFormat.nodes(entry.getValue());
+      clauses.add(subject + ": " + finding.problem() + examples.get(finding));
+    }
     return clauses;
   }
 

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -27,16 +28,12 @@ public sealed interface WaitReason {
 
     @Override
     public String message() {
-      return "restart in progress: "
-          + nodes.stream()
-              .map(
-                  node ->
-                      "node "
-                          + node.nodeId()
-                          + (node.isReady()
-                              ? " has not stopped yet"
-                              : " is " + node.stateMessage()))
-              .collect(Collectors.joining("; "));
+      var message = new StringJoiner("; ", "restart in progress: ", "");
+      for (NodeAssessment node : nodes) {
+        String status = node.isReady() ? "has not stopped yet" : "is " + node.stateMessage();
+        message.add("node " + node.nodeId() + " " + status);
+      }
+      return message.toString();
     }
   }
 

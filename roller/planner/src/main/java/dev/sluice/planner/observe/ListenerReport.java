@@ -78,16 +78,13 @@ public record ListenerReport(
     if (ofListener.isEmpty()) {
       return "its listener %s is no longer advertised".formatted(lost.listener());
     }
-    return "its listener %s at %s no longer %s%s"
-        .formatted(
-            lost.listener(),
-            ofListener.getFirst().address(),
-            lost.predicate(),
-            ofListener.stream()
-                .filter(check -> check.property().equals(lost))
-                .flatMap(check -> check.failure().stream())
-                .findFirst()
-                .map(" (%s)"::formatted)
-                .orElse(""));
+    String listener = lost.listener() + " at " + ofListener.getFirst().address();
+    String loss = "its listener " + listener + " no longer " + lost.predicate();
+    for (Check check : ofListener) {
+      if (check.property().equals(lost) && check.failure().isPresent()) {
+        return loss + " (" + check.failure().get() + ")";
+      }
+    }
+    return loss;
   }
 }

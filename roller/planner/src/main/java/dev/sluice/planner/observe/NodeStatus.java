@@ -89,7 +89,18 @@ public record NodeStatus(
 
   /** Returns whether Kafka shows that the node serves, even if its platform cannot be read. */
   public boolean servesRequests() {
-    return responds() && !(isBroker() && fenced.toOptional().orElse(true));
+    return responds() && (!isBroker() || isUnfenced());
+  }
+
+  /** Returns whether the node is a broker that is known not to be fenced. */
+  public boolean isUnfenced() {
+    return isBroker() && fenced instanceof Observed.Known<Boolean>(Boolean value, _) && !value;
+  }
+
+  /** Returns whether the node's process is known to have started, or stopped, after a time. */
+  public boolean processChangedAfter(Instant time) {
+    return platform instanceof Observed.Known<PlatformStatus>(PlatformStatus status, _)
+        && status.localSince().isAfter(time);
   }
 
   public boolean isBroker() {

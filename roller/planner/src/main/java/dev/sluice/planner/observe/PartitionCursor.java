@@ -86,9 +86,12 @@ public final class PartitionCursor {
    * all of them are serving. That points at the leader.
    */
   public boolean hasIsolatedLeader(IntPredicate serving) {
-    return !isOffline()
-        && isrSize() < Math.min(Math.max(2, minIsr()), replicaCount)
-        && !hasReplica(serving.negate());
+    int expectedIsrSize = Math.min(Math.max(2, minIsr()), replicaCount);
+    return !isOffline() && isrSize() < expectedIsrSize && allReplicasMatch(serving);
+  }
+
+  public boolean allReplicasMatch(IntPredicate nodeIdMatches) {
+    return !hasReplica(nodeIdMatches.negate());
   }
 
   public boolean hasReplica(IntPredicate nodeIdMatches) {

@@ -106,7 +106,7 @@ public record PlatformStatus(
         recoveryCpuTime);
   }
 
-  /** Returns a copy in which the platform rejects a restart for the given reason. */
+  /** Returns a copy with another explanation of why the process does not start. */
   public PlatformStatus withReason(String newReason) {
     return new PlatformStatus(
         processState,
@@ -121,6 +121,7 @@ public record PlatformStatus(
         recoveryCpuTime);
   }
 
+  /** Returns a copy in which the platform rejects a restart for the given reason. */
   public PlatformStatus withForbiddenReason(String forbidden) {
     return new PlatformStatus(
         processState,

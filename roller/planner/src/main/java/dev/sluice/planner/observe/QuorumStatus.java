@@ -59,13 +59,14 @@ public record QuorumStatus(
 
   /** Returns whether a node keeps up with the leader, from a directory that has no vote. */
   public boolean hasCaughtUpObserver(int nodeId) {
-    Optional<UUID> voting = voter(nodeId).map(Replica::directoryId);
-    return observers.stream()
-        .anyMatch(
-            observer ->
-                observer.id() == nodeId
-                    && isCaughtUp(observer)
-                    && !voting.equals(Optional.of(observer.directoryId())));
+    Optional<Replica> voter = voter(nodeId);
+    for (Replica observer : observers) {
+      boolean votes = voter.isPresent() && voter.get().directoryId().equals(observer.directoryId());
+      if (observer.id() == nodeId && !votes && isCaughtUp(observer)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns whether a node is known to fetch the metadata log, and to have fallen behind. */
