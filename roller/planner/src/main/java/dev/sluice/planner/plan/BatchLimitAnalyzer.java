@@ -60,12 +60,8 @@ final class BatchLimitAnalyzer {
     forEachConflict(
         (partition, node, batch) -> {
           Conflict conflict = conflicts.get(batch).get(node);
-          if (conflict != null && conflict.exampleCount < MAX_PARTITIONS_PER_NODE) {
-            conflict.exampleCount++;
-            conflict
-                .topics
-                .computeIfAbsent(partition.topic(), _ -> new ArrayList<>())
-                .add(partition.partition());
+          if (conflict != null) {
+            conflict.addExample(partition);
           }
         });
     return conflicts.stream().map(this::toBatchConflicts).toList();
@@ -77,27 +73,27 @@ final class BatchLimitAnalyzer {
 
   /** Visits every partition that prevents a node from joining an earlier batch. */
   private void forEachConflict(ConflictVisitor visitor) {
-    safety
-        .table()
-        .forEach(
-            partition -> {
-              if (partition.replicaCount() > 1) {
-                int count = safety.collectIsrCandidates(partition, candidateIndexes, isrCandidates);
-                int slack = safety.liveIsrSize(partition) - safety.requiredIsrSize(partition);
-                if (count > slack) {
-                  visitConflicts(partition, count, slack, visitor);
-                }
-              }
-            });
+    safety.table().forEach(partition -> visitConflicts(partition, visitor));
   }
 
-  private void visitConflicts(
-      PartitionCursor partition, int count, int slack, ConflictVisitor visitor) {
+  /**
+   * Finds each batch that stops all the replicas that the partition can spare. The partition keeps
+   * its replicas in later batches from joining such a batch.
+   */
+  private void visitConflicts(PartitionCursor partition, ConflictVisitor visitor) {
+    if (partition.replicaCount() == 1) {
+      return;
+    }
+    int count = safety.collectIsrCandidates(partition, candidateIndexes, isrCandidates);
+    int spareReplicas = safety.liveIsrSize(partition) - safety.requiredIsrSize(partition);
+    if (count <= spareReplicas) {
+      return;
+    }
     for (int i = 0; i < count; i++) {
       int batch = batchOf[isrCandidates[i]];
-      if (batchSizes[batch] == maxBatchSize
-          || countInBatch(batch, 0, i) > 0
-          || countInBatch(batch, 0, count) < slack) {
+      boolean batchIsFull = batchSizes[batch] == maxBatchSize;
+      boolean alreadyVisited = countInBatch(batch, i) > 0;
+      if (batchIsFull || alreadyVisited || countInBatch(batch, count) < spareReplicas) {
         continue;
       }
       for (int j = 0; j < count; j++) {
@@ -108,10 +104,13 @@ final class BatchLimitAnalyzer {
     }
   }
 
-  private int countInBatch(int batch, int from, int to) {
+  /** Returns how many of the first {@code length} nodes in {@link #isrCandidates} a batch has. */
+  private int countInBatch(int batch, int length) {
     int count = 0;
-    for (int i = from; i < to; i++) {
-      count += batchOf[isrCandidates[i]] == batch ? 1 : 0;
+    for (int i = 0; i < length; i++) {
+      if (batchOf[isrCandidates[i]] == batch) {
+        count++;
+      }
     }
     return count;
   }
@@ -146,6 +145,15 @@ final class BatchLimitAnalyzer {
 
     Conflict(int partitionCount) {
       this.partitionCount = partitionCount;
+    }
+
+    void addExample(PartitionCursor partition) {
+      if (exampleCount < MAX_PARTITIONS_PER_NODE) {
+        exampleCount++;
+        topics
+            .computeIfAbsent(partition.topic(), _ -> new ArrayList<>())
+            .add(partition.partition());
+      }
     }
   }
 }

@@ -9,14 +9,14 @@ import dev.sluice.planner.journal.RollDirection;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.Remedy;
-import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
 
 /** Rejects config changes that are invalid, or that go beyond what the operator asked for. */
@@ -36,37 +36,37 @@ final class ConfigApprovalChecks {
     this.direction = direction;
     this.snapshot = snapshot;
     this.nodes = nodes;
-    this.selected =
-        nodes.stream().filter(node -> !policy.skippedNodes().contains(node.nodeId())).toList();
+    this.selected = nodes.stream().filter(NodeAssessment::selected).toList();
     this.policy = policy;
   }
 
-  /** Returns the reason why no action may be taken, if there is one. */
-  Optional<HaltReason> beforeAction() {
-    return invalidValue()
-        .or(this::clusterWideChange)
-        .or(() -> destructiveChange(selected))
-        .or(this::uncheckedStart)
-        .or(this::restartDropsDynamicConfigs)
+  /** Returns why the desired configuration forbids every action, or empty if it is acceptable. */
+  Optional<HaltReason> findRejection() {
+    return findInvalidValue()
+        .or(this::findUnsafeClusterWideChange)
+        .or(() -> findUnapprovedChanges(selected))
+        .or(this::findUnsafeStart)
+        .or(this::findRestartThatDropsDynamicConfigs)
         .map(HaltReason.ConfigRejected::new);
   }
 
-  /** Returns the reason why a roll with nothing left to do has not succeeded, if there is one. */
-  Optional<HaltReason> beforeCompletion() {
-    String keys = String.join(",", NodeAssessment.configKeys(selected, Action.CONFLICT));
-    return keys.isEmpty()
-        ? unverifiedKeys()
-        : Optional.of(
-            new HaltReason.ConfigRejected(
-                "The desired value of "
-                    + keys
-                    + " was not applied because a dynamic config overrides it."
-                    + " Change the dynamic config with kafka-configs, or pass --overwrite-dynamic-config "
-                    + keys
-                    + " (not possible for secrets, plugin configs and placeholders; add those to configuration.ignored)."));
+  /** At the end of a roll, finds desired values that are not, or may not be, in effect. */
+  Optional<HaltReason> findUnappliedConfig() {
+    return findOverriddenKeys().or(this::findUnverifiedKeys);
   }
 
-  private Optional<String> invalidValue() {
+  private Optional<HaltReason> findOverriddenKeys() {
+    String keys = String.join(",", NodeAssessment.configKeys(selected, Action.CONFLICT));
+    if (keys.isEmpty()) {
+      return Optional.empty();
+    }
+    String message =
+        "The desired value of %s was not applied because a dynamic config overrides it. Change the dynamic config with kafka-configs, or pass --overwrite-dynamic-config %s (not possible for secrets, plugin configs and placeholders; add those to configuration.ignored)."
+            .formatted(keys, keys);
+    return Optional.of(new HaltReason.ConfigRejected(message));
+  }
+
+  private Optional<String> findInvalidValue() {
     if (!direction.isForward()) {
       return Optional.empty(); // A rollback does not apply the desired configuration.
     }
@@ -81,67 +81,78 @@ final class ConfigApprovalChecks {
     return Optional.empty();
   }
 
-  private Optional<HaltReason> unverifiedKeys() {
-    List<Integer> nodeIds =
-        selected.stream()
-            .filter(node -> !NodeAssessment.configKeys(List.of(node), Action.UNVERIFIED).isEmpty())
-            .map(NodeAssessment::nodeId)
-            .toList();
-    return nodeIds.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            new HaltReason.ConfigRejected(
-                "Cannot verify that nodes "
-                    + nodeIds
-                    + " use the desired value of "
-                    + String.join(", ", NodeAssessment.configKeys(selected, Action.UNVERIFIED))
-                    + ". Kafka does not report these values, and it is unknown whether they changed after the nodes started."
-                    + " Add the keys to configuration.ignored, or restart the nodes once.",
-                List.of(new Remedy.RequestRestart(nodeIds))));
+  private Optional<HaltReason> findUnverifiedKeys() {
+    List<Integer> nodeIds = new ArrayList<>();
+    for (NodeAssessment node : selected) {
+      if (node.configChanges().stream().anyMatch(change -> change.action() == Action.UNVERIFIED)) {
+        nodeIds.add(node.nodeId());
+      }
+    }
+    if (nodeIds.isEmpty()) {
+      return Optional.empty();
+    }
+    String keys = String.join(", ", NodeAssessment.configKeys(selected, Action.UNVERIFIED));
+    String message =
+        "Cannot verify that nodes %s use the desired value of %s. Kafka does not report these values, and it is unknown whether they changed after the nodes started. Add the keys to configuration.ignored, or restart the nodes once."
+            .formatted(nodeIds, keys);
+    List<Remedy> remedies = List.of(new Remedy.RequestRestart(nodeIds));
+    return Optional.of(new HaltReason.ConfigRejected(message, remedies));
   }
 
-  private Optional<String> destructiveChange(List<NodeAssessment> candidates) {
-    Set<String> keys = new TreeSet<>();
-    List<String> examples = new ArrayList<>();
+  /** Describes the destructive changes that lack an approval, with one example for each key. */
+  private Optional<String> findUnapprovedChanges(List<NodeAssessment> candidates) {
+    Map<String, String> examplesByKey = new LinkedHashMap<>();
     for (NodeAssessment node : candidates) {
       for (ConfigChange change : changesOf(node)) {
-        boolean unresolved = change.current() == null && change.desired() == null;
-        if (change.destructive()
-            && (!unresolved || node.requiredAction() instanceof RequiredAction.Restart)
-            && !policy.configApprovals().allowsDestructive(change.key())
-            && keys.add(change.key())) {
-          String values =
-              unresolved
-                  ? "to a value that cannot be compared"
-                  : "from %s to %s"
-                      .formatted(
-                          Objects.toString(change.current(), "unset"),
-                          Objects.toString(
-                              change.action() == Action.SKIPPED
-                                  ? change.desired()
-                                  : change.resulting(),
-                              "unset"));
-          examples.add("%s %s on node %d".formatted(change.key(), values, node.nodeId()));
+        if (lacksApproval(change, node)) {
+          String example = change.key() + " " + describeValues(change);
+          examplesByKey.putIfAbsent(change.key(), example + " on node " + node.nodeId());
         }
       }
     }
-    return keys.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "Changing %s can delete data, or weaken durability or security. To proceed, pass --allow-destructive-config %s."
-                .formatted(String.join(" and ", examples), String.join(",", keys)));
+    if (examplesByKey.isEmpty()) {
+      return Optional.empty();
+    }
+    String examples = String.join(" and ", examplesByKey.values());
+    String keys = String.join(",", new TreeSet<>(examplesByKey.keySet()));
+    return Optional.of(
+        "Changing %s can delete data, or weaken durability or security. To proceed, pass --allow-destructive-config %s."
+            .formatted(examples, keys));
   }
 
+  private boolean lacksApproval(ConfigChange change, NodeAssessment node) {
+    // An unknown value, such as a placeholder, can change only when the node restarts.
+    if (hasUnknownValues(change) && !node.needsRestart()) {
+      return false;
+    }
+    return change.destructive() && !policy.configApprovals().allowsDestructive(change.key());
+  }
+
+  private static boolean hasUnknownValues(ConfigChange change) {
+    return change.current() == null && change.desired() == null;
+  }
+
+  private static String describeValues(ConfigChange change) {
+    if (hasUnknownValues(change)) {
+      return "to a value that cannot be compared";
+    }
+    String from = Objects.toString(change.current(), "unset");
+    String to = change.action() == Action.SKIPPED ? change.desired() : change.resulting();
+    return "from " + from + " to " + Objects.toString(to, "unset");
+  }
+
+  /** Returns the node's config changes, estimated from its peers if the node cannot be asked. */
   private List<ConfigChange> changesOf(NodeAssessment node) {
-    return node.configDiff().isEmpty() && node.requiredAction() instanceof RequiredAction.Restart
-        ? snapshot.node(node.nodeId()).startupConfig().estimatedChanges()
-        : node.configChanges();
+    if (node.configDiff().isEmpty() && node.needsRestart()) {
+      return snapshot.node(node.nodeId()).startupConfig().estimatedChanges();
+    }
+    return node.configChanges();
   }
 
-  private Optional<String> restartDropsDynamicConfigs() {
+  private Optional<String> findRestartThatDropsDynamicConfigs() {
     for (NodeAssessment node : selected) {
       var keys = node.configDiff().map(ConfigDiff::rejectedAtStartup).orElse(List.of());
-      if (node.requiredAction() instanceof RequiredAction.Restart && !keys.isEmpty()) {
+      if (node.needsRestart() && !keys.isEmpty()) {
         return Optional.of(
             "Cannot restart node "
                 + node.nodeId()
@@ -155,49 +166,58 @@ final class ConfigApprovalChecks {
     return Optional.empty();
   }
 
-  /** A node that is down cannot be compared, so the unselected nodes are checked in its place. */
-  private Optional<String> uncheckedStart() {
-    return selected.stream()
-        .filter(node -> node.isConfirmedDown() && node.configDiff().isEmpty())
-        .filter(
-            node -> node.requiredAction() instanceof RequiredAction.Restart && !node.isChanging())
-        .findFirst()
-        .flatMap(
-            node ->
-                destructiveChange(nodes)
-                    .map(
-                        message ->
-                            "Node %d is down and may start with a change that is pending on other nodes. %s"
-                                .formatted(node.nodeId(), message)));
+  /**
+   * Finds a node that is down and may start with an unapproved change. Its configuration cannot be
+   * read, so the changes pending on all other nodes stand in for it, even on excluded nodes.
+   */
+  private Optional<String> findUnsafeStart() {
+    for (NodeAssessment node : selected) {
+      boolean aboutToStart = node.isConfirmedDown() && node.needsRestart() && !node.isChanging();
+      if (aboutToStart && node.configDiff().isEmpty()) {
+        String risk =
+            "Node %d is down and may start with a change that is pending on other nodes."
+                .formatted(node.nodeId());
+        return findUnapprovedChanges(nodes).map(changes -> risk + " " + changes);
+      }
+    }
+    return Optional.empty();
   }
 
-  private Optional<String> clusterWideChange() {
+  /** A cluster default affects every broker, so all brokers must be in the roll and agree on it. */
+  private Optional<String> findUnsafeClusterWideChange() {
     for (NodeAssessment node : selected) {
       for (ConfigOperation operation : node.operations().orElse(List.of())) {
         if (operation.scope() != ConfigUpdateMode.CLUSTER_WIDE) {
           continue;
         }
-        String key = operation.key();
         if (selected.size() < nodes.size()) {
           return Optional.of(
               "Cannot change the cluster-wide config %s in a roll that excludes nodes %s."
-                  .formatted(key, policy.skippedNodes()));
+                  .formatted(operation.key(), policy.skippedNodes()));
         }
-        for (NodeAssessment other : nodes) {
-          if (other.isBroker()
-              && other.configDiff().isPresent()
-              && !desiredValue(other, key).equals(desiredValue(node, key))) {
-            return Optional.of(
-                "Nodes %d and %d have different desired values for the cluster-wide config %s."
-                    .formatted(node.nodeId(), other.nodeId(), key));
-          }
+        Optional<String> disagreement = findDisagreement(node, operation.key());
+        if (disagreement.isPresent()) {
+          return disagreement;
         }
       }
     }
     return Optional.empty();
   }
 
-  private static Optional<String> desiredValue(NodeAssessment node, String key) {
+  private Optional<String> findDisagreement(NodeAssessment node, String key) {
+    for (NodeAssessment other : nodes) {
+      boolean comparable = other.isBroker() && other.configDiff().isPresent();
+      if (comparable
+          && !desiredClusterDefault(other, key).equals(desiredClusterDefault(node, key))) {
+        return Optional.of(
+            "Nodes %d and %d have different desired values for the cluster-wide config %s."
+                .formatted(node.nodeId(), other.nodeId(), key));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> desiredClusterDefault(NodeAssessment node, String key) {
     return node.configDiff().map(config -> config.desiredClusterDefaults().get(key));
   }
 }

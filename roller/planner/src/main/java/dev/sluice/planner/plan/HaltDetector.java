@@ -18,8 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.function.Function;
 
 /** Detects the conditions that halt a roll. */
 public final class HaltDetector {
@@ -35,6 +34,7 @@ public final class HaltDetector {
     this.policy = policy;
   }
 
+  /** Returns the most important reason for which a node halts the roll, if there is one. */
   Optional<HaltReason> detect() {
     return checkFailedSteps()
         .or(() -> findFirst(this::checkRestartFailed))
@@ -44,145 +44,150 @@ public final class HaltDetector {
         .or(() -> findFirst(this::checkReconfigurationLimit));
   }
 
-  private Optional<HaltReason> findFirst(
-      java.util.function.Function<NodeAssessment, Optional<HaltReason>> check) {
-    return nodes.stream().map(check).flatMap(Optional::stream).findFirst();
+  private Optional<HaltReason> findFirst(Function<NodeAssessment, Optional<HaltReason>> check) {
+    for (NodeAssessment node : nodes) {
+      Optional<HaltReason> reason = check.apply(node);
+      if (reason.isPresent()) {
+        return reason;
+      }
+    }
+    return Optional.empty();
   }
 
   private Optional<HaltReason> checkFailedSteps() {
-    SortedMap<Integer, String> failures = new TreeMap<>();
-    for (NodeAssessment node : nodes) {
-      if (node.change().steps().isFailed()) {
-        failures.put(node.nodeId(), describeFailedStep(node));
-      }
+    List<NodeAssessment> failed =
+        nodes.stream().filter(node -> node.change().steps().isFailed()).toList();
+    if (failed.isEmpty()) {
+      return Optional.empty();
     }
-    return failures.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            new HaltReason.StepsFailed(
-                List.copyOf(failures.keySet()), List.copyOf(failures.values())));
+    List<String> messages = failed.stream().map(HaltDetector::describeFailedStep).toList();
+    return Optional.of(new HaltReason.StepsFailed(NodeAssessment.ids(failed), messages));
   }
 
   private static String describeFailedStep(NodeAssessment node) {
     Steps steps = node.change().steps();
-    String message = steps.describe(node.nodeId(), steps.error());
+    String failure = steps.describe(node.nodeId(), steps.error());
     if (!node.change().expectsDowntime()) {
-      return message;
+      return failure;
     }
-    return message
-        + "; node "
-        + node.nodeId()
-        + (node.state() instanceof NodeState.NotRunning
-            ? " was left stopped"
-            : " was stopped by this roll and is now " + node.state().message());
+    if (node.state() instanceof NodeState.NotRunning) {
+      return "%s; node %d was left stopped".formatted(failure, node.nodeId());
+    }
+    return "%s; node %d was stopped by this roll and is now %s"
+        .formatted(failure, node.nodeId(), node.state().message());
   }
 
   private Optional<HaltReason> checkRestartFailed(NodeAssessment node) {
-    return node.change() instanceof NodeChange.Failed || (node.needsRepair() && isSkipped(node))
-        ? Optional.of(restartFailure(node))
-        : Optional.empty();
+    boolean excludedFromRepair = node.needsRepair() && !node.selected();
+    if (node.change() instanceof NodeChange.Failed || excludedFromRepair) {
+      return Optional.of(restartFailure(node));
+    }
+    return Optional.empty();
   }
 
+  /** Describes a node that has failed its change, or that awaits a repair that it cannot get. */
   public static HaltReason.RestartFailed restartFailure(NodeAssessment node) {
-    int id = node.nodeId();
-    if (!(node.change() instanceof NodeChange.Failed failed)) {
-      String cause =
-          node.state() instanceof NodeState.Faulty(String defect)
-              ? "failed verification: " + defect
-              : "did not become ready after its change; it is " + node.state().message();
-      return new HaltReason.RestartFailed(
-          id, node.state(), Failure.Type.DEFECT, cause, List.of(new Remedy.SelectNode(id)));
+    int nodeId = node.nodeId();
+    NodeState state = node.state();
+    if (node.change() instanceof NodeChange.Failed failed) {
+      Failure failure = failed.failure();
+      List<Remedy> remedies = remediesFor(node, failed);
+      return new HaltReason.RestartFailed(nodeId, state, failure.type(), failure.cause(), remedies);
     }
-    Failure failure = failed.failure();
-    List<Remedy> remedies =
-        new ArrayList<>(
-            switch (failure.type()) {
-              case DEFECT ->
-                  node.selected()
-                      ? List.of(new Remedy.Correct(), new Remedy.Retry())
-                      : List.of(new Remedy.SelectNode(id));
-              case UNCONFIRMED -> List.of(new Remedy.Retry());
-              case STORAGE_LOST -> List.of(new Remedy.RestoreStorage(id));
-              case CHECK_MISSING, NOT_A_VOTER -> List.of(new Remedy.EndCause());
-            });
-    if (failure.isWaivable()) {
-      remedies.add(new Remedy.Waive(List.of(failed.change().failureId(id))));
+    String cause = "did not become ready after its change; it is " + state.message();
+    if (state instanceof NodeState.Faulty(String defect)) {
+      cause = "failed verification: " + defect;
     }
-    return new HaltReason.RestartFailed(
-        id, node.state(), failure.type(), failure.cause(), remedies);
+    List<Remedy> remedies = List.of(new Remedy.SelectNode(nodeId));
+    return new HaltReason.RestartFailed(nodeId, state, Failure.Type.DEFECT, cause, remedies);
   }
 
+  private static List<Remedy> remediesFor(NodeAssessment node, NodeChange.Failed failed) {
+    List<Remedy> remedies = new ArrayList<>();
+    switch (failed.failure().type()) {
+      case DEFECT -> {
+        if (node.selected()) {
+          remedies.add(new Remedy.Correct());
+          remedies.add(new Remedy.Retry());
+        } else {
+          remedies.add(new Remedy.SelectNode(node.nodeId()));
+        }
+      }
+      case UNCONFIRMED -> remedies.add(new Remedy.Retry());
+      case STORAGE_LOST -> remedies.add(new Remedy.RestoreStorage(node.nodeId()));
+      case CHECK_MISSING, NOT_A_VOTER -> remedies.add(new Remedy.EndCause());
+    }
+    if (failed.failure().isWaivable()) {
+      remedies.add(new Remedy.Waive(List.of(failed.change().failureId(node.nodeId()))));
+    }
+    return remedies;
+  }
+
+  /** Halts if a node has passed a restart, and needs another restart for the same reason. */
   private Optional<HaltReason> checkRestartLoop(NodeAssessment node) {
     NodeHistory nodeHistory = history.forNode(node.nodeId());
-    // A halt resets the attempts, after which the same reason may be tried once more.
-    if (nodeHistory.attemptsAt(node).restarts().isEmpty()) {
+    Optional<Restart> lastRestart = nodeHistory.lastPassedRestart(node);
+    // A retry resets the attempts, after which the same reason may be tried once more.
+    boolean attemptsWereReset = nodeHistory.attemptsAt(node).restarts().isEmpty();
+    if (lastRestart.isEmpty() || attemptsWereReset) {
       return Optional.empty();
     }
-    Optional<Restart> lastRestart =
-        node.hasPassed()
-            ? nodeHistory.pendingRestart().or(nodeHistory::lastRestart)
-            : nodeHistory.lastRestart();
-    List<RestartReason> lastRestartReasons = lastRestart.map(Restart::reasons).orElse(List.of());
-    if (isSkipped(node)
-        || !(node.requiredAction()
-            instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
-      return Optional.empty();
+    for (RestartReason reason : reasonsForNextRestart(node)) {
+      if (lastRestart.get().reasons().stream().anyMatch(reason::repeats)) {
+        if (node.state().isServing() || node.state() instanceof NodeState.Unknown) {
+          return Optional.of(new HaltReason.RestartLoop(node.nodeId(), reason));
+        }
+        return Optional.of(new HaltReason.NodeDownAfterRestart(node.nodeId(), node.state()));
+      }
     }
-    return reasons.stream()
-        .filter(
-            reason -> !node.isChanging() && lastRestartReasons.stream().anyMatch(reason::repeats))
-        .findFirst()
-        .map(
-            reason ->
-                node.state().isServing() || node.state() instanceof NodeState.Unknown
-                    ? new HaltReason.RestartLoop(node.nodeId(), reason)
-                    : new HaltReason.NodeDownAfterRestart(node.nodeId(), node.state()));
+    return Optional.empty();
   }
 
   private Optional<HaltReason> checkRestartLimit(NodeAssessment node) {
-    if (isSkipped(node)
-        || node.isChanging()
-        || !(node.requiredAction()
-            instanceof RequiredAction.Restart(List<RestartReason> reasons))) {
-      return Optional.empty();
+    Map<String, Integer> attemptsByKind =
+        history.forNode(node.nodeId()).attemptsAt(node).restarts();
+    for (RestartReason reason : reasonsForNextRestart(node)) {
+      int attempts = attemptsByKind.getOrDefault(reason.kind(), 0);
+      if (attempts >= RollPolicy.MAX_ATTEMPTS) {
+        return Optional.of(new HaltReason.TooManyRestarts(node.nodeId(), reason, attempts));
+      }
     }
-    Map<String, Integer> restarts = history.forNode(node.nodeId()).attemptsAt(node).restarts();
-    return reasons.stream()
-        .filter(reason -> restarts.getOrDefault(reason.kind(), 0) >= RollPolicy.MAX_ATTEMPTS)
-        .findFirst()
-        .map(
-            reason ->
-                new HaltReason.TooManyRestarts(
-                    node.nodeId(), reason, restarts.getOrDefault(reason.kind(), 0)));
+    return Optional.empty();
   }
 
+  /** Returns why the roll would restart the node, or no reasons if it would not do so now. */
+  private static List<RestartReason> reasonsForNextRestart(NodeAssessment node) {
+    boolean mayRestart = node.selected() && !node.isChanging();
+    if (mayRestart && node.requiredAction() instanceof RequiredAction.Restart(var reasons)) {
+      return reasons;
+    }
+    return List.of();
+  }
+
+  /**
+   * Halts if a node is down and has no pending change that could fix it. The desired state may be
+   * what keeps the node down, and would then break the other nodes too.
+   */
   private Optional<HaltReason> checkNodeDown(NodeAssessment node) {
-    boolean down = node.state() instanceof NodeState.NotRunning;
-    boolean shouldHalt =
-        down
-            && !(node.requiredAction() instanceof RequiredAction.Restart)
-            && !node.isChanging()
-            && !isSkipped(node)
-            && !policy.continueWithNodesDown();
-    return shouldHalt
-        ? Optional.of(new HaltReason.UpToDateNodeDown(node.nodeId(), node.state()))
-        : Optional.empty();
+    if (!node.selected() || policy.continueWithNodesDown()) {
+      return Optional.empty();
+    }
+    boolean rollWillStartIt = node.needsRestart() || node.isChanging();
+    if (node.state() instanceof NodeState.NotRunning && !rollWillStartIt) {
+      return Optional.of(new HaltReason.UpToDateNodeDown(node.nodeId(), node.state()));
+    }
+    return Optional.empty();
   }
 
   private Optional<HaltReason> checkReconfigurationLimit(NodeAssessment node) {
     int attempts = history.forNode(node.nodeId()).attemptsAt(node).updates();
-    if (isSkipped(node)
-        || attempts < RollPolicy.MAX_ATTEMPTS
-        || !(node.requiredAction()
-            instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations))) {
+    if (!node.selected() || attempts < RollPolicy.MAX_ATTEMPTS) {
       return Optional.empty();
     }
-    return Optional.of(
-        new HaltReason.TooManyReconfigurations(
-            node.nodeId(), operations.stream().map(ConfigOperation::key).toList(), attempts));
-  }
-
-  private boolean isSkipped(NodeAssessment node) {
-    return policy.skippedNodes().contains(node.nodeId());
+    if (node.requiredAction() instanceof RequiredAction.Reconfigure(var operations)) {
+      List<String> keys = operations.stream().map(ConfigOperation::key).toList();
+      return Optional.of(new HaltReason.TooManyReconfigurations(node.nodeId(), keys, attempts));
+    }
+    return Optional.empty();
   }
 }

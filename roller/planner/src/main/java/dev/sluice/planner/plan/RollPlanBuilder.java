@@ -1,6 +1,7 @@
 package dev.sluice.planner.plan;
 
 import dev.sluice.planner.batching.BatchSolver;
+import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
@@ -18,6 +19,7 @@ import dev.sluice.planner.safety.SafetyChecks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,9 +66,7 @@ public final class RollPlanBuilder {
     blocked.addAll(planner.unmanagedNodes());
     addSteps(RollStage.NOT_RUNNING, stages.candidatesFor(RollStage.NOT_RUNNING));
     addAllowedSteps(RollStage.NOT_READY);
-    stages
-        .candidatesFor(RollStage.RECONFIGURE)
-        .forEach(node -> addStep(RollStage.RECONFIGURE, List.of(node)));
+    addSteps(RollStage.RECONFIGURE, stages.candidatesFor(RollStage.RECONFIGURE));
     addAllowedSteps(RollStage.CONTROLLER);
     addAllowedSteps(RollStage.COMBINED);
     addAllowedSteps(RollStage.ACTIVE_CONTROLLER);
@@ -77,49 +77,46 @@ public final class RollPlanBuilder {
     return new RollPlan(nextDecision, steps, blocked, hint, planner.health().warnings());
   }
 
-  /** The steps assume that nodes recover, whereas the next batch is one that is safe right now. */
+  /**
+   * Makes the batch that a roll would start now the first step of the plan. It can differ from the
+   * predicted first step, because the prediction assumes that unhealthy nodes recover.
+   */
   private void moveToFront(RollDecision.Execute next) {
+    Set<Integer> nextIds = next.targets().keySet();
     if (next.stage() != RollStage.RECONFIGURE) {
-      blocked.removeIf(node -> next.targets().containsKey(node.nodeId()));
+      blocked.removeIf(node -> nextIds.contains(node.nodeId()));
     }
-    if (!steps.isEmpty() && steps.getFirst().targets().equals(next.targets())) {
-      steps.set(
-          0, new Step(next.stage(), next.targets(), steps.getFirst().conflicts(), next.outages()));
-      return;
+    List<BatchConflict> conflicts = List.of();
+    boolean predicted = !steps.isEmpty() && steps.getFirst().targets().equals(next.targets());
+    if (predicted) {
+      conflicts = steps.removeFirst().conflicts();
+    } else {
+      steps.replaceAll(step -> step.stage() == next.stage() ? withoutNodes(step, nextIds) : step);
+      steps.removeIf(step -> step.targets().isEmpty());
     }
-    steps.replaceAll(
-        step -> {
-          SortedMap<Integer, RequiredAction> rest = new TreeMap<>(step.targets());
-          return step.stage() == next.stage() && rest.keySet().removeAll(next.targets().keySet())
-              ? new Step(step.stage(), rest, List.of(), step.outages())
-              : step;
-        });
-    steps.removeIf(step -> step.targets().isEmpty());
-    steps.addFirst(new Step(next.stage(), next.targets(), List.of(), next.outages()));
+    steps.addFirst(new Step(next.stage(), next.targets(), conflicts, next.outages()));
   }
 
+  private static Step withoutNodes(Step step, Set<Integer> nodeIds) {
+    if (Collections.disjoint(step.targets().keySet(), nodeIds)) {
+      return step;
+    }
+    SortedMap<Integer, RequiredAction> remaining = new TreeMap<>(step.targets());
+    remaining.keySet().removeAll(nodeIds);
+    return new Step(step.stage(), remaining, List.of(), step.outages());
+  }
+
+  /** Returns safety checks that count the nodes that are expected to recover as in sync. */
   private static SafetyChecks projectedSafetyChecks(NextStepPlanner planner, RollPolicy policy) {
+    // A repair is expected to bring the followers of the failed node back in sync too.
+    boolean repairIsDue = planner.nodes().stream().anyMatch(NodeAssessment::needsRepair);
     Set<Integer> assumedInSync = new TreeSet<>();
     Map<Integer, NodeAssessment> nodes = new HashMap<>();
     for (NodeAssessment node : planner.nodes()) {
       nodes.put(node.nodeId(), node);
-      boolean expectedToRecover =
-          switch (node.state()) {
-            case NodeState.NotRunning _, NodeState.NotReady _, NodeState.Faulty _ ->
-                node.requiredAction() instanceof RequiredAction.Restart;
-            case NodeState.Stopping _, NodeState.Starting _, NodeState.CatchingUp _ -> true;
-            case NodeState.Recovering(_, Optional<Duration> stalled) -> stalled.isEmpty();
-            case NodeState.Unknown _, NodeState.Ready _ -> false;
-          };
-      if (expectedToRecover) {
+      if (isExpectedToRecover(node) || (repairIsDue && node.isActive())) {
         assumedInSync.add(node.nodeId());
       }
-    }
-    if (planner.nodes().stream().anyMatch(NodeAssessment::needsRepair)) {
-      // The repair is expected to bring the followers of the failed node back in sync.
-      planner.nodes().stream()
-          .filter(NodeAssessment::isActive)
-          .forEach(node -> assumedInSync.add(node.nodeId()));
     }
     if (assumedInSync.isEmpty()) {
       return planner.safety();
@@ -127,63 +124,77 @@ public final class RollPlanBuilder {
     return new SafetyChecks(planner.snapshot(), nodes, planner.quorum(), policy, assumedInSync);
   }
 
+  private static boolean isExpectedToRecover(NodeAssessment node) {
+    return switch (node.state()) {
+      case NodeState.NotRunning _, NodeState.NotReady _, NodeState.Faulty _ -> node.needsRestart();
+      case NodeState.Stopping _, NodeState.Starting _, NodeState.CatchingUp _ -> true;
+      case NodeState.Recovering(_, Optional<Duration> stalledFor) -> stalledFor.isEmpty();
+      case NodeState.Unknown _, NodeState.Ready _ -> false;
+    };
+  }
+
   private void addSteps(RollStage stage, List<NodeAssessment> nodes) {
     List<NodeAssessment> remaining = new ArrayList<>(nodes);
     while (!remaining.isEmpty()) {
-      List<NodeAssessment> batch = List.copyOf(planner.selectBatch(stage, remaining));
+      List<NodeAssessment> batch = List.copyOf(planner.batchSelector().select(stage, remaining));
       addStep(stage, batch);
       remaining.removeAll(batch);
     }
   }
 
   private void addAllowedSteps(RollStage stage) {
-    addSteps(stage, filterAllowed(stage));
+    addSteps(stage, setAsideBlocked(stage));
   }
 
+  /** Adds the restarts of dedicated brokers, and returns a hint if batches would be faster. */
   private Optional<ParallelismHint> addBrokerSteps() {
-    List<NodeAssessment> allowed = filterAllowed(RollStage.BROKER);
-    if (allowed.isEmpty() || safety.partitions().isEmpty()) {
-      addSteps(RollStage.BROKER, allowed);
+    List<NodeAssessment> brokers = setAsideBlocked(RollStage.BROKER);
+    if (brokers.isEmpty() || safety.partitions().isEmpty()) {
+      addSteps(RollStage.BROKER, brokers);
       return Optional.empty();
     }
-    int trialCount = planner.needsTrialBroker() ? 1 : 0;
-    addSteps(RollStage.BROKER, allowed.subList(0, trialCount));
-    return allowed.size() == trialCount
-        ? Optional.empty()
-        : addParallelSteps(allowed.subList(trialCount, allowed.size()))
-            .map(
-                hint ->
-                    new ParallelismHint(
-                        hint.maxParallel(),
-                        hint.brokerCount() + trialCount,
-                        hint.batchCount() + trialCount));
+    int trialCount = planner.batchSelector().needsTrialBroker() ? 1 : 0;
+    addSteps(RollStage.BROKER, brokers.subList(0, trialCount));
+    List<NodeAssessment> remaining = brokers.subList(trialCount, brokers.size());
+    if (remaining.isEmpty()) {
+      return Optional.empty();
+    }
+    PartitionSafety partitions = safety.partitions().get();
+    addParallelSteps(partitions, remaining);
+    if (policy.maxParallel() > 1) {
+      return Optional.empty();
+    }
+    return suggestParallelism(partitions, NodeAssessment.ids(remaining), trialCount);
   }
 
-  private Optional<ParallelismHint> addParallelSteps(List<NodeAssessment> allowed) {
-    PartitionSafety partitions = safety.partitions().orElseThrow();
-    List<Integer> ids = allowed.stream().map(NodeAssessment::nodeId).toList();
+  private void addParallelSteps(PartitionSafety partitions, List<NodeAssessment> brokers) {
+    List<Integer> ids = NodeAssessment.ids(brokers);
     List<int[]> batches = predictBatches(partitions, ids, policy.maxParallel());
     List<List<BatchConflict>> conflicts =
         new BatchLimitAnalyzer(partitions, ids, batches, policy.maxParallel()).analyze();
     for (int i = 0; i < batches.size(); i++) {
-      List<NodeAssessment> batch = new ArrayList<>();
-      for (int index : batches.get(i)) {
-        batch.add(allowed.get(index));
-      }
+      List<NodeAssessment> batch = Arrays.stream(batches.get(i)).mapToObj(brokers::get).toList();
       addStep(RollStage.BROKER, batch, conflicts.get(i));
     }
-    return policy.maxParallel() == 1 ? suggestParallelism(partitions, ids) : Optional.empty();
   }
 
+  /**
+   * Returns a value for {@code maxParallel} that restarts the brokers in fewer batches, if any
+   * does.
+   *
+   * @param trialCount the number of other brokers that restart alone before these brokers
+   */
   private Optional<ParallelismHint> suggestParallelism(
-      PartitionSafety partitions, List<Integer> ids) {
+      PartitionSafety partitions, List<Integer> ids, int trialCount) {
     int brokerCount = (int) planner.nodes().stream().filter(NodeAssessment::isBroker).count();
-    int limit = Math.ceilDiv(brokerCount, TYPICAL_RACK_COUNT);
-    int maxParallel = BatchSolver.solve(partitions.batchConstraints(ids, limit)).getFirst().length;
-    int batchCount = predictBatches(partitions, ids, maxParallel).size();
-    return batchCount < ids.size()
-        ? Optional.of(new ParallelismHint(maxParallel, ids.size(), batchCount))
-        : Optional.empty();
+    int rackSize = Math.ceilDiv(brokerCount, TYPICAL_RACK_COUNT);
+    int[] largestBatch = BatchSolver.solve(partitions.batchConstraints(ids, rackSize)).getFirst();
+    int batchCount = predictBatches(partitions, ids, largestBatch.length).size();
+    if (batchCount >= ids.size()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new ParallelismHint(largestBatch.length, trialCount + ids.size(), trialCount + batchCount));
   }
 
   /**
@@ -201,8 +212,9 @@ public final class RollPlanBuilder {
       List<Integer> candidates = List.copyOf(remaining);
       List<int[]> solution =
           BatchSolver.solve(partitions.batchConstraints(candidates, maxParallel));
-      boolean last = batches.size() + 1 >= maxSolutions;
-      for (int[] batch : last ? solution : solution.subList(0, 1)) {
+      boolean atCostLimit = batches.size() + 1 >= maxSolutions;
+      List<int[]> batchesToKeep = atCostLimit ? solution : solution.subList(0, 1);
+      for (int[] batch : batchesToKeep) {
         List<Integer> batchIds = Arrays.stream(batch).mapToObj(candidates::get).toList();
         batches.add(batchIds.stream().mapToInt(ids::indexOf).toArray());
         remaining.removeAll(batchIds);
@@ -211,17 +223,18 @@ public final class RollPlanBuilder {
     return batches;
   }
 
-  private List<NodeAssessment> filterAllowed(RollStage stage) {
+  /** Returns the stage's candidates that may restart, and adds the rest to the blocked nodes. */
+  private List<NodeAssessment> setAsideBlocked(RollStage stage) {
     List<NodeAssessment> candidates = planner.stages().candidatesFor(stage);
-    List<BlockedNode> blocking =
-        new ArrayList<>(planner.withoutExempt(safety.checkEach(candidates)));
-    candidates.forEach(
-        node ->
-            planner
-                .checkPlatform(node)
-                .ifPresent(reason -> blocking.add(new BlockedNode(node.nodeId(), reason))));
-    blocked.addAll(blocking);
-    return NextStepPlanner.without(candidates, blocking);
+    var blockedInStage = new ArrayList<>(planner.withoutExempt(safety.checkEach(candidates)));
+    for (NodeAssessment node : candidates) {
+      Optional<BlockReason> reason = planner.actionChecks().checkPlatform(node);
+      if (reason.isPresent()) {
+        blockedInStage.add(new BlockedNode(node.nodeId(), reason.get()));
+      }
+    }
+    blocked.addAll(blockedInStage);
+    return NextStepPlanner.withoutBlocked(candidates, blockedInStage);
   }
 
   private void addStep(RollStage stage, List<NodeAssessment> nodes) {

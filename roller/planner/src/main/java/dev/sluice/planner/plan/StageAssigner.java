@@ -48,28 +48,26 @@ final class StageAssigner {
     this.brokerWithUnknownConfig =
         nodes.stream().filter(node -> node.isBroker() && node.configDiff().isEmpty()).findFirst();
     nodes.forEach(this::assign);
-    candidates
-        .values()
-        .forEach(
-            list ->
-                list.sort(
-                    Comparator.comparingInt(StageAssigner::roleOrder)
-                        .thenComparingInt(NodeAssessment::nodeId)));
-    // A node may have failed only because of another one, so the repairs must take turns.
-    if (candidates.containsKey(RollStage.NOT_READY)) {
-      candidatesFor(RollStage.NOT_READY).sort(Comparator.comparing(this::failedRestartTime));
-    }
+    candidates.forEach((stage, stageNodes) -> stageNodes.sort(orderWithin(stage)));
   }
 
-  private Instant failedRestartTime(NodeAssessment node) {
-    if (!node.needsRepair()) {
-      return Instant.MIN;
+  private Comparator<NodeAssessment> orderWithin(RollStage stage) {
+    Comparator<NodeAssessment> byRoleAndId =
+        Comparator.comparingInt(StageAssigner::roleOrder).thenComparingInt(NodeAssessment::nodeId);
+    if (stage != RollStage.NOT_READY) {
+      return byRoleAndId;
     }
-    return history
-        .forNode(node.nodeId())
-        .pendingRestart()
-        .map(Restart::startedAt)
-        .orElse(Instant.MIN);
+    // A node may have failed only because another node is broken. Repairing the least recently
+    // restarted node first gives every broken node a turn.
+    return Comparator.comparing(this::failedRestartTime).thenComparing(byRoleAndId);
+  }
+
+  /**
+   * Returns when the restart began that the node failed, or the earliest time if it failed none.
+   */
+  private Instant failedRestartTime(NodeAssessment node) {
+    Optional<Restart> restart = history.forNode(node.nodeId()).pendingRestart();
+    return node.needsRepair() && restart.isPresent() ? restart.get().startedAt() : Instant.MIN;
   }
 
   /** Returns the nodes of a stage whose own state allows the action. */
@@ -94,102 +92,104 @@ final class StageAssigner {
    * Returns whether a running broker is a candidate for a restart, regardless of the safety checks.
    */
   boolean restartsBrokers() {
-    return !brokersToStop().isEmpty();
-  }
-
-  /** Returns the running brokers that are candidates for a restart. */
-  private List<NodeAssessment> brokersToStop() {
-    return nodesToStop().stream().filter(NodeAssessment::isBroker).toList();
+    return nodesToStop().stream().anyMatch(NodeAssessment::isBroker);
   }
 
   /** Returns the running nodes that are candidates for a restart. */
   List<NodeAssessment> nodesToStop() {
-    return candidates.entrySet().stream()
-        .filter(
-            entry ->
-                entry.getKey() != RollStage.RECONFIGURE && entry.getKey() != RollStage.NOT_RUNNING)
-        .flatMap(entry -> entry.getValue().stream())
-        .toList();
+    List<NodeAssessment> nodes = new ArrayList<>();
+    for (RollStage stage : RollStage.values()) {
+      if (stage != RollStage.RECONFIGURE && stage != RollStage.NOT_RUNNING) {
+        nodes.addAll(candidatesFor(stage));
+      }
+    }
+    return nodes;
   }
 
+  /**
+   * Records a node as a candidate, as blocked or as skipped. A node that needs both a config update
+   * and a restart is a candidate of two stages.
+   */
   private void assign(NodeAssessment node) {
-    boolean reconfigurable = canReconfigure(node);
-    if (node.requiredAction() instanceof RequiredAction.None && !reconfigurable) {
+    boolean updateIsDue =
+        node.requiredAction() instanceof RequiredAction.Reconfigure || canTakeUpdateNow(node);
+    boolean stateUnknown = node.state() instanceof NodeState.Unknown;
+    if (node.isUpToDate() && !updateIsDue) {
       // An unknown node may turn out to need a restart, so the roll is not complete.
-      if (node.selected()
-          && node.state() instanceof NodeState.Unknown
-          && !policy.isExempt(node.nodeId(), SafetyRule.UNKNOWN)) {
-        block(node, stateBlockReason(node));
+      if (stateUnknown && node.selected() && !policy.isExempt(node.nodeId(), SafetyRule.UNKNOWN)) {
+        blockByState(node);
       }
       return;
     }
-    if (policy.skippedNodes().contains(node.nodeId())) {
+    if (!node.selected()) {
       skippedNodes.add(new BlockedNode(node.nodeId(), new BlockReason.Skipped()));
       return;
     }
-    if (reconfigurable) {
-      assignReconfiguration(node);
+    if (updateIsDue) {
+      assignUpdate(node);
     }
-    switch (node.requiredAction()) {
-      case RequiredAction.Restart _ -> assignRestart(node);
-      case RequiredAction.Undetermined _ when node.state() instanceof NodeState.Unknown ->
-          block(node, stateBlockReason(node));
-      case RequiredAction.Undetermined(String reason) ->
-          block(node, new BlockReason.RequiredActionUnknown(reason));
-      case RequiredAction.Reconfigure _ when !reconfigurable -> assignReconfiguration(node);
-      case RequiredAction.Reconfigure _, RequiredAction.None _ -> {}
+    if (node.needsRestart()) {
+      assignRestart(node);
+    } else if (node.requiredAction() instanceof RequiredAction.Undetermined(String reason)) {
+      if (stateUnknown) {
+        blockByState(node);
+      } else {
+        block(node, new BlockReason.RequiredActionUnknown(reason));
+      }
     }
   }
 
-  private boolean canReconfigure(NodeAssessment node) {
-    List<ConfigOperation> operations = node.operations().orElse(List.of());
+  /** Returns whether the node lacks dynamic configs, and can get them ahead of any restart. */
+  private boolean canTakeUpdateNow(NodeAssessment node) {
+    if (!node.needsConfigUpdate() || !node.state().isServing()) {
+      return false;
+    }
     // A node whose restart has begun gets its update afterward.
-    boolean restartBegan =
-        node.change() instanceof NodeChange.Preparing
-            && node.requiredAction() instanceof RequiredAction.Restart;
-    return !operations.isEmpty()
-        && !restartBegan
-        && node.state().isServing()
-        && history.forNode(node.nodeId()).attemptsAt(node).updates() < RollPolicy.MAX_ATTEMPTS;
+    boolean restartBegan = node.change() instanceof NodeChange.Preparing && node.needsRestart();
+    int attempts = history.forNode(node.nodeId()).attemptsAt(node).updates();
+    return !restartBegan && attempts < RollPolicy.MAX_ATTEMPTS;
   }
 
-  private void assignReconfiguration(NodeAssessment node) {
-    Optional<Instant> reconfiguredAt = history.forNode(node.nodeId()).attemptsAt(node).updatedAt();
-    Duration timeout = policy.timeouts().reconfigurationTimeout();
+  private void assignUpdate(NodeAssessment node) {
     if (!node.state().isServing()) {
-      block(node, stateBlockReason(node));
-    } else if (reconfiguredAt.isPresent() && now.isBefore(reconfiguredAt.get().plus(timeout))) {
+      blockByState(node);
+    } else if (lastUpdateMayStillArrive(node)) {
       block(node, new BlockReason.ReconfigurationInProgress());
-    } else if (brokerWithUnknownConfig.isPresent()
-        && node.operations().orElseThrow().stream()
-            .anyMatch(operation -> operation.scope() == ConfigUpdateMode.CLUSTER_WIDE)) {
-      block(
-          node,
-          new BlockReason.ConfigUnknown(
-              brokerWithUnknownConfig.get().nodeId(),
-              "a cluster-wide change affects every broker"));
+    } else if (brokerWithUnknownConfig.isPresent() && needsClusterWideUpdate(node)) {
+      int brokerId = brokerWithUnknownConfig.get().nodeId();
+      String reason = "a cluster-wide change affects every broker";
+      block(node, new BlockReason.ConfigUnknown(brokerId, reason));
     } else {
       add(RollStage.RECONFIGURE, node);
     }
   }
 
+  private boolean lastUpdateMayStillArrive(NodeAssessment node) {
+    Optional<Instant> updatedAt = history.forNode(node.nodeId()).attemptsAt(node).updatedAt();
+    Duration timeout = policy.timeouts().reconfigurationTimeout();
+    return updatedAt.isPresent() && now.isBefore(updatedAt.get().plus(timeout));
+  }
+
+  private static boolean needsClusterWideUpdate(NodeAssessment node) {
+    List<ConfigOperation> updates = node.operations().orElseThrow();
+    return updates.stream().anyMatch(update -> update.scope() == ConfigUpdateMode.CLUSTER_WIDE);
+  }
+
   private void assignRestart(NodeAssessment node) {
-    Optional<BlockReason> unsafe =
-        BlockReason.UnsafeState.of(node)
-            .filter(reason -> !policy.isExempt(node.nodeId(), reason.rule()));
-    if (unsafe.isPresent()) {
-      block(node, unsafe.get());
+    Optional<BlockReason> unsafeState = BlockReason.UnsafeState.of(node);
+    if (unsafeState.isPresent() && !policy.isExempt(node.nodeId(), unsafeState.get().rule())) {
+      block(node, unsafeState.get());
     } else if (node.state() instanceof NodeState.NotRunning) {
       add(RollStage.NOT_RUNNING, node);
+    } else if (!node.isReady() || node.needsRepair()) {
+      add(RollStage.NOT_READY, node);
     } else {
-      add(
-          node.isReady() && !node.needsRepair() ? stageForReadyNode(node) : RollStage.NOT_READY,
-          node);
+      add(stageForReadyNode(node), node);
     }
   }
 
-  private static BlockReason stateBlockReason(NodeAssessment node) {
-    return new BlockReason.UnsafeState(node.state());
+  private void blockByState(NodeAssessment node) {
+    block(node, new BlockReason.UnsafeState(node.state()));
   }
 
   private RollStage stageForReadyNode(NodeAssessment node) {

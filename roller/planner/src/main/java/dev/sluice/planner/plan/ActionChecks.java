@@ -1,0 +1,186 @@
+package dev.sluice.planner.plan;
+
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.BlockReason;
+import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.PartitionSet;
+import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.safety.QuorumSafety;
+import dev.sluice.planner.safety.SafetyChecks;
+import dev.sluice.planner.verify.ClientChecks;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides whether the roller may restart or update nodes now. It applies {@link SafetyChecks},
+ * which bind everyone who stops a node, and adds the rules that bind only the roller.
+ */
+final class ActionChecks {
+
+  private final ClusterSnapshot snapshot;
+  private final List<NodeAssessment> nodes;
+  private final RollHistory history;
+  private final RollPolicy policy;
+  private final QuorumSafety quorum;
+  private final SafetyChecks safety;
+  private final StageAssigner stages;
+
+  ActionChecks(
+      ClusterSnapshot snapshot,
+      List<NodeAssessment> nodes,
+      RollHistory history,
+      RollPolicy policy,
+      QuorumSafety quorum,
+      SafetyChecks safety,
+      StageAssigner stages) {
+    this.snapshot = snapshot;
+    this.nodes = nodes;
+    this.history = history;
+    this.policy = policy;
+    this.quorum = quorum;
+    this.safety = safety;
+    this.stages = stages;
+  }
+
+  /** Returns the rules that acting on each node alone would violate, before exemptions. */
+  List<BlockedNode> checkEach(RollStage stage, List<NodeAssessment> candidates) {
+    return check(stage, candidates.stream().map(List::of).toList());
+  }
+
+  /** Returns the rules that acting on all the nodes at once would violate, before exemptions. */
+  List<BlockedNode> checkBatch(RollStage stage, List<NodeAssessment> batch) {
+    return check(stage, List.of(batch));
+  }
+
+  private List<BlockedNode> check(RollStage stage, List<List<NodeAssessment>> batches) {
+    List<BlockedNode> violations = new ArrayList<>();
+    if (stage != RollStage.RECONFIGURE) {
+      violations.addAll(safety.checkStop(batches));
+    }
+    for (List<NodeAssessment> batch : batches) {
+      for (NodeAssessment node : batch) {
+        for (BlockReason reason : checkRollerRules(stage, node)) {
+          violations.add(new BlockedNode(node.nodeId(), reason));
+        }
+      }
+    }
+    return violations;
+  }
+
+  private List<BlockReason> checkRollerRules(RollStage stage, NodeAssessment node) {
+    List<BlockReason> reasons = new ArrayList<>();
+    checkLockHeld(node).ifPresent(reasons::add);
+    if (stage == RollStage.ACTIVE_CONTROLLER) {
+      checkOtherControllersDone(node).ifPresent(reasons::add);
+    }
+    if (stage != RollStage.RECONFIGURE) {
+      checkPlatform(node).ifPresent(reasons::add);
+      checkMetadataLog(node).ifPresent(reasons::add);
+    }
+    checkVerifiable(node).ifPresent(reasons::add);
+    return reasons;
+  }
+
+  private Optional<BlockReason> checkLockHeld(NodeAssessment node) {
+    // The lock is stored in Kafka, so it may be unavailable until the nodes that are down start.
+    if (node.isConfirmedDown()) {
+      return Optional.empty();
+    }
+    return snapshot.obstacles().lockFailure().map(BlockReason.LockNotHeld::new);
+  }
+
+  /** The active controller restarts after the other controllers, so that one election is enough. */
+  private Optional<BlockReason> checkOtherControllersDone(NodeAssessment activeController) {
+    // A node that became the active controller during its beforeStop hook keeps its turn.
+    if (activeController.change().steps().awaitsBatch()) {
+      return Optional.empty();
+    }
+    List<NodeAssessment> pending = new ArrayList<>(stages.candidatesFor(RollStage.CONTROLLER));
+    pending.addAll(stages.candidatesFor(RollStage.COMBINED));
+    if (pending.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(new BlockReason.OtherControllersPending(NodeAssessment.ids(pending)));
+  }
+
+  /**
+   * Blocks a restart that the platform would reject, or that would erase the only copy of a log.
+   */
+  Optional<BlockReason> checkPlatform(NodeAssessment node) {
+    if (policy.verify().ephemeralStorage() && node.isActive() && holdsOnlyCopy(node.nodeId())) {
+      return Optional.of(new BlockReason.OnlyCopy());
+    }
+    Optional<PlatformStatus> platform = snapshot.node(node.nodeId()).platform().toOptional();
+    Optional<String> forbiddenReason = platform.flatMap(PlatformStatus::forbiddenReason);
+    return forbiddenReason.map(BlockReason.ForbiddenByPlatform::new);
+  }
+
+  /** Returns whether the node is the only voter, or the only in-sync replica of a partition. */
+  private boolean holdsOnlyCopy(int nodeId) {
+    if (quorum.isOnlyVoter(nodeId)) {
+      return true;
+    }
+    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    PartitionSet unreplicated =
+        PartitionSet.of(table, partition -> partition.isLedBy(nodeId) && partition.isrSize() == 1);
+    return !unreplicated.isEmpty();
+  }
+
+  /**
+   * Blocks the start of a controller while a majority of the controllers is down. If they have lost
+   * their logs, they can elect a leader with an empty log, which erases the cluster's metadata.
+   */
+  private Optional<BlockReason> checkMetadataLog(NodeAssessment node) {
+    // If this roll has stopped the node, its storage is compared with its baseline instead.
+    if (node.change().pending().isPresent()) {
+      return Optional.empty();
+    }
+    if (node.isController() && node.isConfirmedDown() && quorum.hasMajorityDown()) {
+      return Optional.of(new BlockReason.MetadataLogUnknown());
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Blocks the change of a healthy node while its checks do not work. If a check fails before the
+   * change, its failure afterward would say nothing about the change.
+   */
+  private Optional<BlockReason> checkVerifiable(NodeAssessment node) {
+    boolean alreadyChanged =
+        node.needsRepair() || history.forNode(node.nodeId()).hasPendingUpdate();
+    if (alreadyChanged || !node.state().isServing() || !history.direction().isForward()) {
+      return Optional.empty();
+    }
+    if (node.checks().listeners() instanceof Observed.Missing<?>(String reason)) {
+      return Optional.of(new BlockReason.Unverifiable("its listeners cannot be listed: " + reason));
+    }
+    if (node.checks().storage() instanceof Observed.Missing<?>(String reason)) {
+      return Optional.of(new BlockReason.Unverifiable("its storage cannot be read: " + reason));
+    }
+    Optional<String> canaryFailure = ClientChecks.findCanaryFailure(snapshot, Duration.ZERO);
+    if (canaryFailure.isPresent()) {
+      return Optional.of(new BlockReason.Unverifiable(canaryFailure.get()));
+    }
+    return findHookFailure().map(BlockReason.Unverifiable::new);
+  }
+
+  /** Describes a failure of the verify hook on any node that has no pending change. */
+  Optional<String> findHookFailure() {
+    for (NodeAssessment node : nodes) {
+      Optional<String> failure = node.checks().hookFailure();
+      if (failure.isPresent() && node.change().pending().isEmpty()) {
+        return Optional.of(
+            "the verify hook already fails for node " + node.nodeId() + ": " + failure.get());
+      }
+    }
+    return Optional.empty();
+  }
+}
