@@ -5,13 +5,11 @@ import dev.sluice.planner.observe.ListenerProperty;
 import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.StorageReport;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * What a node had just before its first change, and must have again.
@@ -37,13 +35,11 @@ public record Baseline(
 
   public static Baseline of(NodeChecks checks, boolean voter) {
     ListenerReport listeners = checks.listeners().toOptional().orElse(ListenerReport.EMPTY);
-    SortedMap<String, CanaryStatus.Counts> canaries = new TreeMap<>();
-    checks.canaries().forEach(canary -> canaries.put(canary.name(), canary.counts()));
     return new Baseline(
         listeners.confirmed(),
         listeners.replicationEndpoint(),
         checks.storage().toOptional().orElse(StorageReport.EMPTY),
-        Collections.unmodifiableSortedMap(canaries),
+        checks.canaryCounts(),
         checks.hook().isPresent(),
         listeners.security(),
         voter);

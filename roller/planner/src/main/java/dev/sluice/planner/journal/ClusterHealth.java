@@ -71,6 +71,11 @@ public record ClusterHealth(
     return outOfSync.getOrDefault(nodeId, PartitionSet.EMPTY);
   }
 
+  public ClusterHealth withQuorum(Set<Integer> newVoters, Set<Integer> newLaggingVoters) {
+    return new ClusterHealth(
+        activeNodes, newVoters, newLaggingVoters, outOfSync, offline, underMinIsr);
+  }
+
   /**
    * Returns the number of partitions whose ISR lacks the node in the table, but did not lack it
    * when this health was observed. If only counts can be compared, the result may be negative.

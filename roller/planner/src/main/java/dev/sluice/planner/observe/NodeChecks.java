@@ -1,8 +1,11 @@
 package dev.sluice.planner.observe;
 
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * The observations of one node that only a change to it needs.
@@ -50,6 +53,13 @@ public record NodeChecks(
   /** Returns why the latest run of the verify hook failed, if it did. */
   public Optional<String> hookFailure() {
     return hook.flatMap(Observed::toOptional).flatMap(HookResult::failure);
+  }
+
+  /** Returns the round trips of each canary so far, by the canary's name. */
+  public SortedMap<String, CanaryStatus.Counts> canaryCounts() {
+    SortedMap<String, CanaryStatus.Counts> counts = new TreeMap<>();
+    canaries.forEach(canary -> counts.put(canary.name(), canary.counts()));
+    return Collections.unmodifiableSortedMap(counts);
   }
 
   /** Returns a copy with other results of the checks that clients make. */

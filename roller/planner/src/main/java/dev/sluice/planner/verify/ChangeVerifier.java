@@ -1,10 +1,8 @@
 package dev.sluice.planner.verify;
 
-import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
-import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
@@ -12,6 +10,7 @@ import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RecoveryEvidence;
@@ -22,7 +21,6 @@ import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
-import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
@@ -37,17 +35,21 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Judges one observation of a node that has yet to pass a change.
+ * Judges one observation of a node that has yet to pass a restart or a config update. It runs the
+ * checks, updates the node's timers, and returns the event for the node's state machine.
  *
  * <p>A node passes only if every {@link Check} passes or is listed as not verifiable. It fails only
  * on a result that describes its current process, or after a time without any progress.
+ *
+ * <p>A failed node is <em>repaired</em> by another restart, but only after the operator has
+ * corrected the change or asked for a retry. Otherwise, the restart would fail in the same way.
  */
 public final class ChangeVerifier {
 
-  /** How long a node that may be repaired can make no progress before it is. */
+  /** If a repair is allowed, it is due once the node has made no progress for this long. */
   public static final Duration REPAIR_DELAY = Duration.ofSeconds(30);
 
-  /** The checks that a part of an incomplete update can already have broken. */
+  /** The checks that run during an incomplete update, which can already have broken clients. */
   private static final Set<Check> CLIENT_CHECKS =
       EnumSet.of(Check.LISTENERS, Check.SECURITY, Check.CANARY, Check.HOOK);
 
@@ -55,12 +57,18 @@ public final class ChangeVerifier {
   private final RollHistory history;
   private final RollPolicy policy;
   private final NodeStatus node;
-  private final NodeState observed;
-  private final NodeChange before;
   private final Instant now;
-  private final Optional<Instant> process;
   private final Effect effect;
   private final Change change;
+
+  /** The node's state as the platform and Kafka report it, without the results of any check. */
+  private final NodeState observed;
+
+  /** What the roll was doing to the node before this observation. */
+  private final NodeChange previous;
+
+  /** Identifies the node's current process. Empty if the platform cannot be read. */
+  private final Optional<Instant> processStartedAt;
 
   /** How much of the change the node has. */
   private enum Effect {
@@ -87,6 +95,10 @@ public final class ChangeVerifier {
     boolean hasReached(Check other) {
       return check.compareTo(other) >= 0;
     }
+
+    boolean hasPassed(Check other) {
+      return check.compareTo(other) > 0;
+    }
   }
 
   /**
@@ -110,17 +122,16 @@ public final class ChangeVerifier {
     this.policy = policy;
     this.node = node;
     this.observed = observed;
-    this.before = history.forNode(node.id()).change();
+    this.previous = history.forNode(node.id()).change();
     this.now = snapshot.now();
-    this.process = node.platform().toOptional().map(PlatformStatus::since);
-    Change journaled = history.pendingChange(node).orElseThrow();
-    this.effect = findEffect(journaled, operations);
-    // No earlier result is known to follow an update that has just taken effect.
-    boolean justUpdated =
-        journaled.isUpdate() && effect == Effect.FULL && before instanceof NodeChange.Applying;
-    this.change =
-        (justUpdated ? journaled.withSince(now) : journaled)
-            .withShutdown(findShutdown(node, observed, before));
+    this.processStartedAt = node.platform().toOptional().map(PlatformStatus::since);
+    Change pending = history.pendingChange(node).orElseThrow();
+    this.effect = findEffect(pending, operations);
+    if (pending.isUpdate() && effect == Effect.FULL && previous instanceof NodeChange.Applying) {
+      // The update has just become visible, so earlier check results may predate it.
+      pending = pending.withSince(now);
+    }
+    this.change = pending.withShutdown(findShutdown(node, observed, previous));
   }
 
   /**
@@ -135,252 +146,326 @@ public final class ChangeVerifier {
       NodeStatus node,
       NodeState observed,
       Optional<List<ConfigOperation>> operations) {
-    return history.forNode(node.id()).change().pending().isEmpty()
-        ? new Verdict(Optional.empty(), observed, Optional.empty())
-        : new ChangeVerifier(snapshot, history, policy, node, observed, operations).verify();
-  }
-
-  private Effect findEffect(Change journaled, Optional<List<ConfigOperation>> operations) {
-    if (!journaled.isUpdate()) {
-      boolean replaced =
-          node.platform()
-              .toOptional()
-              .filter(journaled.restart().orElseThrow()::hasReplacedProcess)
-              .isPresent();
-      return replaced ? Effect.FULL : Effect.UNSEEN;
+    if (history.forNode(node.id()).change().pending().isEmpty()) {
+      return new Verdict(Optional.empty(), observed, Optional.empty());
     }
-    if (operations.isEmpty()) {
-      return before instanceof NodeChange.Applying ? Effect.UNSEEN : Effect.FULL;
-    }
-    return operations.get().isEmpty() ? Effect.FULL : Effect.PARTIAL;
+    return new ChangeVerifier(snapshot, history, policy, node, observed, operations).verify();
   }
 
   private Verdict verify() {
-    Findings findings = check();
-    NodeState state = describe(findings);
-    Progress progress = track(findings, state);
+    Findings findings = checkNode();
+    NodeState state = stateAfterChecks(findings);
+    Progress progress = trackProgress(findings, state);
     Optional<Failure> failure = findFailure(findings, progress);
-    Optional<String> failedCheck =
-        findings.result() instanceof CheckResult.Failing(String cause)
-            ? Optional.of(cause)
-            : Optional.empty();
-    if (failure.isPresent()
-        && failedCheck.isPresent()
-        && !(state instanceof NodeState.NotRunning)) {
-      state = new NodeState.Faulty(failedCheck.get());
+
+    Optional<String> failedCheck = Optional.empty();
+    if (findings.result() instanceof CheckResult.Failing(String cause)) {
+      failedCheck = Optional.of(cause);
+      if (failure.isPresent() && !(state instanceof NodeState.NotRunning)) {
+        state = new NodeState.Faulty(cause); // The check has failed for the whole check timeout.
+      }
     }
-    NodeEvent event = judge(findings, state, progress, failure);
-    if (before instanceof NodeChange.Failed failed
-        && !endsFailure(failed.failure(), event, state, failure)) {
-      // The failure stands, but late evidence of a kill must still reach the journal.
-      event =
-          new NodeEvent.CheckFailed(
-              failed.change().withShutdown(change.shutdown()), failed.failure());
+
+    NodeEvent event = chooseEvent(findings, state, progress, failure);
+    if (previous instanceof NodeChange.Failed failed
+        && !isFailureOutdated(failed.failure(), event, state, failure)) {
+      // The earlier failure stands, but late evidence of a kill must still reach the journal.
+      Change failedChange = failed.change().withShutdown(change.shutdown());
+      event = new NodeEvent.CheckFailed(failedChange, failed.failure());
     }
     return new Verdict(Optional.of(event), state, failedCheck);
   }
 
   /**
-   * Returns whether a failed node is judged anew although nobody has asked for a retry. That takes
-   * a new fact, so that an unattended roller does not try the same thing again and again.
+   * Returns how much of a change has reached the node.
+   *
+   * @param missingUpdates the dynamic updates that the node still needs; empty if unknown
    */
-  private boolean endsFailure(
+  private Effect findEffect(Change pending, Optional<List<ConfigOperation>> missingUpdates) {
+    if (pending.restart().isPresent()) {
+      Restart restart = pending.restart().get();
+      Optional<PlatformStatus> platform = node.platform().toOptional();
+      boolean runsNewProcess = platform.isPresent() && restart.hasReplacedProcess(platform.get());
+      return runsNewProcess ? Effect.FULL : Effect.UNSEEN;
+    }
+    if (missingUpdates.isEmpty()) {
+      // The configuration cannot be read now, so go by what earlier observations have shown.
+      return previous instanceof NodeChange.Applying ? Effect.UNSEEN : Effect.FULL;
+    }
+    return missingUpdates.get().isEmpty() ? Effect.FULL : Effect.PARTIAL;
+  }
+
+  /**
+   * Returns whether a new fact lets a failed node be judged again without a retry. Requiring a new
+   * fact keeps an unattended roller from trying the same thing again and again.
+   *
+   * @param event what this observation would lead to if the node had not failed earlier
+   * @param current the failure that this observation shows, if any
+   */
+  private boolean isFailureOutdated(
       Failure earlier, NodeEvent event, NodeState state, Optional<Failure> current) {
-    if (isServing() && !isSameProcess(earlier)) {
+    boolean newProcessServes = isServing() && !isCurrentProcess(earlier.process());
+    if (newProcessServes) {
       return true;
     }
+    boolean failsInSameWay = current.isPresent() && current.get().type() == earlier.type();
+    boolean progressResumed = earlier.isOvercomeAt(state.milestone());
+    boolean corrected = change.isSuperseded();
+    boolean repairDue = event instanceof NodeEvent.RepairDue;
     return switch (earlier.type()) {
       case STORAGE_LOST -> false;
-      case CHECK_MISSING, NOT_A_VOTER ->
-          current.filter(failure -> failure.type() == earlier.type()).isEmpty();
-      case DEFECT, UNCONFIRMED ->
-          earlier.isOvercomeAt(state.milestone())
-              || (change.isSuperseded()
-                  && (event instanceof NodeEvent.RepairDue
-                      || (isServing() && earlier.type() == Failure.Type.DEFECT)));
+      case CHECK_MISSING, NOT_A_VOTER -> !failsInSameWay;
+      case DEFECT -> progressResumed || (corrected && (repairDue || isServing()));
+      case UNCONFIRMED -> progressResumed || (corrected && repairDue);
     };
   }
 
-  private boolean isSameProcess(Failure earlier) {
-    return process.equals(Optional.of(earlier.process()));
-  }
-
-  private NodeEvent judge(
+  /** Decides whether the node has passed, has failed, is due for a repair, or needs more time. */
+  private NodeEvent chooseEvent(
       Findings findings, NodeState state, Progress progress, Optional<Failure> failure) {
-    Optional<Failure> loss = failure.filter(found -> found.type() == Failure.Type.STORAGE_LOST);
-    if (!before.steps().isEmpty()) {
-      // The steps finish first. A loss is noted now, because its evidence goes as the node catches
-      // up.
-      Change noted = loss.map(change::withFailure).orElse(change);
-      return before instanceof NodeChange.AwaitingRepair
-          ? new NodeEvent.RepairDue(noted, progress)
-          : new NodeEvent.Unfinished(noted, progress, false);
+    if (!previous.steps().isEmpty()) {
+      return eventWhileStepsRemain(progress, failure);
     }
     if (isServing() && effect == Effect.FULL && findings.result().allowsNextCheck()) {
       return new NodeEvent.Passed(change, new NodeChange.Accepted(findings.unverified()));
     }
-    if (loss.isPresent()) {
-      return new NodeEvent.CheckFailed(change, loss.get());
+    if (isStorageLoss(failure)) {
+      return new NodeEvent.CheckFailed(change, failure.orElseThrow());
     }
-    var unfinished = new NodeEvent.Unfinished(change, progress, effect == Effect.FULL);
-    if (!change.isUpdate() && effect == Effect.UNSEEN && hasNotBegun()) {
-      Instant lastStepAt = Collections.max(List.of(before.steps().since(), change.startedAt()));
-      return hasElapsed(lastStepAt, policy.timeouts().actionStartTimeout())
-          ? new NodeEvent.NeverBegan(change, progress)
-          : unfinished;
+    if (restartHasHadNoEffect()) {
+      return eventForRestartWithoutEffect(progress);
     }
     if (effect == Effect.PARTIAL) {
-      // The update is sent again. That may also correct a bad update.
-      boolean retried = change.allowsRepair() && !policy.skippedNodes().contains(node.id());
-      Optional<Failure> cause =
-          failure.or(
-              () -> change.failure().filter(earlier -> earlier.type() == Failure.Type.DEFECT));
-      return cause.isPresent() && !retried
-          ? new NodeEvent.CheckFailed(change, cause.get())
-          : unfinished;
+      return eventForIncompleteUpdate(progress, failure);
     }
     if (failure.isPresent()) {
-      return mayRepair() && failure.get().type() == Failure.Type.DEFECT
-          ? new NodeEvent.RepairDue(change, progress)
-          : new NodeEvent.CheckFailed(change, failure.get());
+      if (mayRepair() && failure.get().type() == Failure.Type.DEFECT) {
+        return new NodeEvent.RepairDue(change, progress);
+      }
+      return new NodeEvent.CheckFailed(change, failure.get());
     }
-    return findings.hasReached(Check.READY_TIME)
-        ? unfinished
-        : judgeWait(findings, state, progress).orElse(unfinished);
+    if (findings.hasReached(Check.READY_TIME)) {
+      return keepWaiting(progress); // The node is healthy and only being watched, so no timeout.
+    }
+    if (isRepairDue(findings, state, progress)) {
+      return new NodeEvent.RepairDue(change, progress);
+    }
+    if (hasElapsed(progress.progressAt(), policy.timeouts().restartProgressTimeout())) {
+      return new NodeEvent.CheckFailed(change, timeoutFailure(findings, state, progress));
+    }
+    return keepWaiting(progress);
   }
 
-  /** Decides on a node that is not healthy yet. Returns empty if it may go on trying. */
-  private Optional<NodeEvent> judgeWait(Findings findings, NodeState state, Progress progress) {
-    // Without the end offsets, a replica that catches up slowly looks like one that is stuck.
-    boolean unobserved =
-        findings.result() instanceof CheckResult.Unconfirmed
-            || (isCatchingUp(findings) && node.checks().lag().isEmpty());
+  /** Keeps the node in its state, because it gets no verdict until its commands and hooks end. */
+  private NodeEvent eventWhileStepsRemain(Progress progress, Optional<Failure> failure) {
+    // Record a loss of storage now, because the evidence disappears as the replicas catch up.
+    Change updated = isStorageLoss(failure) ? change.withFailure(failure.orElseThrow()) : change;
+    if (previous instanceof NodeChange.AwaitingRepair) {
+      return new NodeEvent.RepairDue(updated, progress);
+    }
+    return new NodeEvent.Unfinished(updated, progress, /* inEffect= */ false);
+  }
+
+  /** Returns whether a node that the roll has restarted is still exactly as it was before. */
+  private boolean restartHasHadNoEffect() {
+    if (change.isUpdate() || effect != Effect.UNSEEN) {
+      return false;
+    }
+    if (observed instanceof NodeState.NotRunning) {
+      // After a correction, a node that is down is repaired at once instead.
+      boolean downSinceBeforeRestart = history.forNode(node.id()).isReplacing(processStartedAt);
+      return downSinceBeforeRestart && !change.isSuperseded();
+    }
+    return observed instanceof NodeState.Ready; // The old process still serves.
+  }
+
+  private NodeEvent eventForRestartWithoutEffect(Progress progress) {
+    Instant lastStepAt = Collections.max(List.of(previous.steps().since(), change.startedAt()));
+    if (hasElapsed(lastStepAt, policy.timeouts().actionStartTimeout())) {
+      return new NodeEvent.NeverBegan(change, progress);
+    }
+    return keepWaiting(progress);
+  }
+
+  /**
+   * Judges a node that lacks some of its desired dynamic configs. Unless the node fails here, the
+   * planner sends another update.
+   */
+  private NodeEvent eventForIncompleteUpdate(Progress progress, Optional<Failure> failure) {
+    boolean nextUpdateMayRepair =
+        change.allowsRepair() && !policy.skippedNodes().contains(node.id());
+    if (nextUpdateMayRepair) {
+      return keepWaiting(progress);
+    }
+    if (failure.isPresent()) {
+      return new NodeEvent.CheckFailed(change, failure.get());
+    }
+    if (change.hasFailure(Failure.Type.DEFECT)) {
+      return new NodeEvent.CheckFailed(change, change.failure().orElseThrow());
+    }
+    return keepWaiting(progress);
+  }
+
+  private NodeEvent keepWaiting(Progress progress) {
+    return new NodeEvent.Unfinished(change, progress, /* inEffect= */ effect == Effect.FULL);
+  }
+
+  /** Returns whether to restart a node that is not healthy yet, instead of waiting for it. */
+  private boolean isRepairDue(Findings findings, NodeState state, Progress progress) {
+    if (!mayRepair()) {
+      return false;
+    }
+    // A failed observation does not make a repair due, and does not cancel a repair that is due.
+    boolean alreadyDue = previous instanceof NodeChange.AwaitingRepair;
+    if (cannotObserveProgress(findings) && !alreadyDue) {
+      return false;
+    }
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
-    // Once the operator has corrected the change, a node that is still stuck at the check that it
-    // failed gets no second timeout.
-    boolean stillFails =
-        change.isSuperseded()
-            && isServing()
-            && change
-                .failure()
-                .filter(
-                    earlier ->
-                        earlier.type() == Failure.Type.DEFECT
-                            && isSameProcess(earlier)
-                            && earlier.check() == findings.check()
-                            && !earlier.isOvercomeAt(state.milestone()))
-                .isPresent();
-    // A failed observation does not make a repair due, and does not cancel one that is due.
-    if (mayRepair()
-        && (!unobserved || before instanceof NodeChange.AwaitingRepair)
-        && (down || stillFails || hasElapsed(progress.progressAt(), REPAIR_DELAY))) {
-      return Optional.of(new NodeEvent.RepairDue(change, progress));
+    boolean stalled = hasElapsed(progress.progressAt(), REPAIR_DELAY);
+    return down || stalled || isStillStuckAfterCorrection(findings, state);
+  }
+
+  /**
+   * Returns whether the operator has corrected the change, and the process that failed is still at
+   * the check that it failed. That process has had its timeout, and gets no second one.
+   */
+  private boolean isStillStuckAfterCorrection(Findings findings, NodeState state) {
+    if (!change.isSuperseded() || !isServing() || !change.hasFailure(Failure.Type.DEFECT)) {
+      return false;
     }
-    if (!hasElapsed(progress.progressAt(), policy.timeouts().restartProgressTimeout())) {
-      return Optional.empty();
+    Failure earlier = change.failure().orElseThrow();
+    return isCurrentProcess(earlier.process())
+        && earlier.check() == findings.check()
+        && !earlier.isOvercomeAt(state.milestone());
+  }
+
+  /** Returns whether the roll is allowed to restart the node if the node is broken. */
+  private boolean mayRepair() {
+    // During a rollback, a restart would load the bad config from the node's properties file.
+    if (change.isUpdate() && !history.direction().isForward()) {
+      return false;
     }
-    boolean unconfirmed =
-        unobserved || state instanceof NodeState.Unknown || state instanceof NodeState.Recovering;
+    return change.allowsRepair();
+  }
+
+  private boolean cannotObserveProgress(Findings findings) {
+    // Without the end offsets, a replica that catches up slowly looks like one that is stuck.
+    boolean lagUnknown = waitsForReplicas(findings) && node.checks().lag().isEmpty();
+    return lagUnknown || findings.result() instanceof CheckResult.Unconfirmed;
+  }
+
+  /** Describes a node that has made no progress for {@code restartProgressTimeout}. */
+  private Failure timeoutFailure(Findings findings, NodeState state, Progress progress) {
+    String action = change.isUpdate() ? "update" : "restart";
+    String stalledFor = PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now));
     String cause =
         "did not become ready after its %s (no progress for %s); it is %s"
-            .formatted(
-                change.isUpdate() ? "update" : "restart",
-                PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now)),
-                state.message());
-    if (!unconfirmed && isCatchingUp(findings)) {
+            .formatted(action, stalledFor, state.message());
+    boolean mayBeHealthy =
+        cannotObserveProgress(findings)
+            || state instanceof NodeState.Unknown
+            || state instanceof NodeState.Recovering;
+    if (mayBeHealthy) {
+      // Record the furthest milestone, not the current one. Otherwise the next successful
+      // observation would look like progress, and would clear the failure.
+      return newFailure(
+          Failure.Type.UNCONFIRMED, findings, cause, Optional.of(progress.furthest()));
+    }
+    if (waitsForReplicas(findings)) {
       cause += "; check that it can reach the leaders of those partitions, which may be at fault";
     }
-    Failure.Type type = unconfirmed ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT;
-    // A failed observation is no setback, so the next good one must not count as progress.
-    Progress.Milestone stalledAt =
-        isServing() && !unconfirmed ? state.milestone() : progress.furthest();
-    return Optional.of(
-        new NodeEvent.CheckFailed(change, failure(type, findings, cause, Optional.of(stalledAt))));
+    Progress.Milestone stalledAt = isServing() ? state.milestone() : progress.furthest();
+    return newFailure(Failure.Type.DEFECT, findings, cause, Optional.of(stalledAt));
   }
 
-  /** A restart would load an update that a rollback has not undone on this node. */
-  private boolean mayRepair() {
-    return change.allowsRepair() && (!change.isUpdate() || history.direction().isForward());
-  }
-
-  private Findings check() {
+  /** Runs the checks that are possible in the node's current state. */
+  private Findings checkNode() {
     Optional<String> crashLoop = findCrashLoop();
     if (crashLoop.isPresent()) {
       return new Findings(Check.REGISTRATION, CheckResult.defect(crashLoop.get()));
     }
-    if (!isServing() || (effect != Effect.FULL && !change.isUpdate())) {
-      return new Findings(
-          Check.REGISTRATION,
-          findExit()
-              .<CheckResult>map(CheckResult.Failing::new)
-              .orElse(new CheckResult.Pending("not serving", 0)));
+    if (!changedProcessServes()) {
+      Optional<String> startupFailure = findStartupFailure();
+      if (startupFailure.isPresent()) {
+        return new Findings(Check.REGISTRATION, new CheckResult.Failing(startupFailure.get()));
+      }
+      return new Findings(Check.REGISTRATION, new CheckResult.Pending("not serving", 0));
     }
     if (effect == Effect.FULL) {
       return runChecks(EnumSet.allOf(Check.class));
     }
+    // The change is a config update that is not known to be complete.
     Findings findings = runChecks(CLIENT_CHECKS);
-    return effect == Effect.UNSEEN && findings.result().allowsNextCheck()
-        ? new Findings(
-            findings.check(), new CheckResult.Unconfirmed("its configuration cannot be read"))
-        : findings;
+    if (effect == Effect.UNSEEN && findings.result().allowsNextCheck()) {
+      var unconfirmed = new CheckResult.Unconfirmed("its configuration cannot be read");
+      return new Findings(findings.check(), unconfirmed);
+    }
+    return findings;
   }
 
   /** Runs the checks in order, up to the first that does not pass. */
   private Findings runChecks(Set<Check> checks) {
-    var clients = new ClientChecks(node, change, policy);
-    var replication = new ReplicationChecks(snapshot, history, policy, node, change);
-    CheckResult storage = StorageCheck.check(node, change, process.orElseThrow(), policy);
-    // A loss goes first, so that no other failure leads to a rollback or a repair.
-    if (effect == Effect.FULL
-        && storage instanceof CheckResult.Failed(var type, _)
-        && type == Failure.Type.STORAGE_LOST) {
+    // Report a loss of storage ahead of any other failure. Another failure could lead to a rollback
+    // or a repair, whose restart would hide the loss.
+    CheckResult storage = StorageCheck.check(node, change, processStartedAt.orElseThrow(), policy);
+    boolean storageLost =
+        storage instanceof CheckResult.Failed(var type, _) && type == Failure.Type.STORAGE_LOST;
+    if (storageLost && effect == Effect.FULL) {
       return new Findings(Check.STORAGE, storage);
     }
-    SortedMap<Check, String> unverified = new TreeMap<>();
 
+    var clients = new ClientChecks(node, change, policy);
+    var replication = new ReplicationChecks(snapshot, history, policy, node, change);
+    SortedMap<Check, String> unverified = new TreeMap<>();
     for (Check check : checks) {
       if (change.waived().contains(check)) {
         unverified.put(check, "it was waived");
         continue;
       }
-      CheckResult result =
-          switch (check) {
-            case REGISTRATION -> sameProcessAndChecks(clients);
-            case VERSION -> version();
-            case LISTENERS -> clients.listeners();
-            case SECURITY -> clients.security();
-            case STORAGE -> storage;
-            case QUORUM -> replication.quorum();
-            case ISR -> replication.isr(process.orElseThrow());
-            case OFFLINE_PARTITIONS -> replication.offlinePartitions();
-            case LEADERSHIP -> replication.leadership();
-            case FOLLOWERS -> replication.followers();
-            case REPLICATION -> replication.replication();
-            case COORDINATORS -> clients.coordinators();
-            case CANARY -> clients.canary(canaryStart());
-            case HOOK -> clients.hook();
-            case READY_TIME -> readyTime(replication.isIdleLeader(), clients);
-            case SHUTDOWN -> shutdown();
-            case IMPACT -> impact();
-            case SOAK -> soak();
-          };
-      // During an incomplete update, the node must stay ready for a retry or a restart.
-      boolean skipped = effect != Effect.FULL && result instanceof CheckResult.Pending;
-      if (result instanceof CheckResult.NotVerifiable(String reason)) {
-        unverified.put(check, reason);
-      } else if (!result.allowsNextCheck() && !skipped) {
+      CheckResult result = runCheck(check, clients, replication, storage);
+      if (result instanceof CheckResult.Pending && effect != Effect.FULL) {
+        // Waiting for a check would make the node unready, which would block the retry or the
+        // restart that completes its update.
+        continue;
+      }
+      if (!result.allowsNextCheck()) {
         return new Findings(check, result);
       }
+      if (result instanceof CheckResult.NotVerifiable(String reason)) {
+        unverified.put(check, reason);
+      }
     }
-    return new Findings(
-        Collections.max(checks),
-        CheckResult.passed(),
-        Collections.unmodifiableSortedMap(unverified));
+    Check last = Collections.max(checks);
+    return new Findings(last, CheckResult.passed(), Collections.unmodifiableSortedMap(unverified));
+  }
+
+  private CheckResult runCheck(
+      Check check, ClientChecks clients, ReplicationChecks replication, CheckResult storage) {
+    return switch (check) {
+      case REGISTRATION -> checkPreconditions(clients);
+      case VERSION -> checkVersion();
+      case LISTENERS -> clients.listeners();
+      case SECURITY -> clients.security();
+      case STORAGE -> storage;
+      case QUORUM -> replication.quorum();
+      case ISR -> replication.isr(processStartedAt.orElseThrow());
+      case OFFLINE_PARTITIONS -> replication.offlinePartitions();
+      case LEADERSHIP -> replication.leadership();
+      case FOLLOWERS -> replication.followers();
+      case REPLICATION -> replication.replication();
+      case COORDINATORS -> clients.coordinators();
+      case CANARY -> clients.canary(canaryStart());
+      case HOOK -> clients.hook();
+      case READY_TIME -> checkReadyTime(clients, replication);
+      case SHUTDOWN -> checkShutdown();
+      case IMPACT -> checkImpact();
+      case SOAK -> checkSoak();
+    };
   }
 
   /** Returns the node's state, which for a serving node says which check it is at. */
-  private NodeState describe(Findings findings) {
-    if (!isServing() || (effect != Effect.FULL && !change.isUpdate())) {
+  private NodeState stateAfterChecks(Findings findings) {
+    if (!changedProcessServes()) {
       return observed;
     }
     Check check = findings.check();
@@ -390,75 +475,88 @@ public final class ChangeVerifier {
       case CheckResult.Unconfirmed(String condition) ->
           new NodeState.CatchingUp(check, condition, 0);
       case CheckResult.Failing(String cause) -> new NodeState.CatchingUp(check, cause, 0);
-      case CheckResult.Failed(var type, String cause) ->
-          new NodeState.Faulty(type == Failure.Type.DEFECT ? cause : "it " + cause);
+      case CheckResult.Failed failed -> new NodeState.Faulty(failed.asClause());
       case CheckResult.Passed _, CheckResult.NotVerifiable _ ->
           effect == Effect.FULL ? new NodeState.Ready() : observed;
     };
   }
 
-  private CheckResult sameProcessAndChecks(ClientChecks clients) {
-    var missing = clients.findMissing().firstEntry();
-    if (missing != null) {
-      return new CheckResult.Failed(
-          Failure.Type.CHECK_MISSING,
-          "has yet to pass a check that its change began with, which needs " + missing.getValue());
+  /**
+   * Checks what all other checks rely on: this run has the options that the change began with, such
+   * as {@code --canary}, and the node still runs the process that was being watched.
+   */
+  private CheckResult checkPreconditions(ClientChecks clients) {
+    SortedMap<Check, String> missingOptions = clients.findMissingOptions();
+    if (!missingOptions.isEmpty()) {
+      String option = missingOptions.firstEntry().getValue();
+      String cause = "has yet to pass a check that its change began with, which needs " + option;
+      return new CheckResult.Failed(Failure.Type.CHECK_MISSING, cause);
     }
-    return watch().filter(watch -> !process.equals(Optional.of(watch.process()))).isPresent()
-        ? CheckResult.defect("it restarted while it was being verified")
-        : CheckResult.passed();
+    if (watch().isPresent() && !isCurrentProcess(watch().get().process())) {
+      return CheckResult.defect("it restarted while it was being verified");
+    }
+    return CheckResult.passed();
   }
 
-  /** Only the restart that is not a rollback brings the new version. */
-  private CheckResult version() {
-    return change.isUpdate() || history.direction().rollsBack(node.id())
-        ? CheckResult.passed()
-        : findWrongVersion(node, policy).map(CheckResult::defect).orElse(CheckResult.passed());
+  private CheckResult checkVersion() {
+    // Neither a config update nor a rollback is meant to install the expected version.
+    if (change.isUpdate() || history.direction().rollsBack(node.id())) {
+      return CheckResult.passed();
+    }
+    Optional<String> wrongVersion = findWrongVersion(node, policy);
+    return wrongVersion.isPresent() ? CheckResult.defect(wrongVersion.get()) : CheckResult.passed();
   }
 
   /** Returns how the node's Kafka version differs from the expected one, if it does. */
   public static Optional<String> findWrongVersion(NodeStatus node, RollPolicy policy) {
+    Optional<String> expected = policy.expectedVersion();
     Optional<String> actual = node.server().version();
-    if (policy.expectedVersion().isEmpty() || policy.expectedVersion().equals(actual)) {
+    if (expected.isEmpty() || expected.equals(actual)) {
       return Optional.empty();
     }
-    return Optional.of(
-        actual.isPresent()
-            ? "it runs Kafka " + actual.get() + " instead of " + policy.expectedVersion().get()
-            : "its version cannot be read"
-                + (node.isBroker() ? "" : " without --bootstrap-controller"));
-  }
-
-  private CheckResult readyTime(boolean idleLeader, ClientChecks clients) {
-    CheckResult waited =
-        waitUntil(
-            healthySince().plus(policy.timeouts().minReadyTime()),
-            "healthy, and watched for another ");
-    // Writes often arrive within minReadyTime, so the longer wait is announced only after it.
-    if (idleLeader && waited.allowsNextCheck()) {
-      waited =
-          waitUntil(
-              healthySince().plus(policy.timeouts().idleReadyTime()),
-              "healthy, but no write has shown yet that its followers can fetch (--canary would); it passes after a write or another ");
+    if (actual.isPresent()) {
+      return Optional.of("it runs Kafka " + actual.get() + " instead of " + expected.get());
     }
-    return waited.allowsNextCheck()
-            && !change.waived().contains(Check.CANARY)
-            && !clients.hasCanarySample(canaryStart())
-        ? new CheckResult.Pending("healthy, and watched until the canary's error rate is known", 0)
-        : waited;
+    String hint = node.isBroker() ? "" : " without --bootstrap-controller";
+    return Optional.of("its version cannot be read" + hint);
   }
 
-  private CheckResult waitUntil(Instant end, String prefix) {
-    long secondsLeft = Math.ceilDiv(Duration.between(now, end).toMillis(), 1_000);
-    return secondsLeft <= 0
-        ? CheckResult.passed()
-        : new CheckResult.Pending(
-            prefix + PlannerMessageFormat.duration(Duration.ofSeconds(secondsLeft)), secondsLeft);
+  /** Checks that the node has been healthy for long enough to show a fault. */
+  private CheckResult checkReadyTime(ClientChecks clients, ReplicationChecks replication) {
+    long secondsLeft = secondsUntil(healthySince().plus(policy.timeouts().minReadyTime()));
+    if (secondsLeft > 0) {
+      return countdown("healthy, and watched for another ", secondsLeft);
+    }
+    // Writes often arrive within minReadyTime, so the longer wait is announced only after it.
+    long idleSecondsLeft = secondsUntil(healthySince().plus(policy.timeouts().idleReadyTime()));
+    if (idleSecondsLeft > 0 && replication.isIdleLeader()) {
+      return countdown(
+          "healthy, but no write has shown yet that its followers can fetch (--canary would); it passes after a write or another ",
+          idleSecondsLeft);
+    }
+    if (!change.waived().contains(Check.CANARY) && !clients.hasCanarySample(canaryStart())) {
+      return new CheckResult.Pending(
+          "healthy, and watched until the canary's error rate is known", 0);
+    }
+    return CheckResult.passed();
   }
 
-  /** An uncontrolled shutdown is an incident, so that the node recovers before the roll halts. */
-  private CheckResult shutdown() {
-    if (!change.restart().map(Restart::wasActive).orElse(false)) {
+  private long secondsUntil(Instant end) {
+    return Math.ceilDiv(Duration.between(now, end).toMillis(), 1_000);
+  }
+
+  private static CheckResult countdown(String prefix, long secondsLeft) {
+    String timeLeft = PlannerMessageFormat.duration(Duration.ofSeconds(secondsLeft));
+    return new CheckResult.Pending(prefix + timeLeft, secondsLeft);
+  }
+
+  /**
+   * Reports how the old process ended. An uncontrolled shutdown does not fail the new process.
+   * {@link HealthTracker} records it as an incident, which halts the roll once the node has
+   * recovered.
+   */
+  private CheckResult checkShutdown() {
+    if (!change.stoppedServingProcess()) {
       return CheckResult.passed();
     }
     if (change.shutdown().isEmpty()) {
@@ -466,84 +564,93 @@ public final class ChangeVerifier {
           "neither Kafka nor the platform showed how the old process ended");
     }
     ShutdownReport report = change.shutdown().get();
-    return switch (report.outcome()) {
-      case CONTROLLED -> CheckResult.passed();
-      case HANDED_OVER ->
-          new CheckResult.NotVerifiable(
-              report.evidence()
-                  + ", but its exit status is unknown, so it may have been killed while it flushed its logs");
-      case UNCONTROLLED ->
-          new CheckResult.NotVerifiable(
-              "it FAILED, which a waiver or an exemption accepts: " + report.evidence());
-    };
+    if (report.outcome() == ShutdownReport.Outcome.CONTROLLED) {
+      return CheckResult.passed();
+    }
+    if (report.outcome() == ShutdownReport.Outcome.HANDED_OVER) {
+      return new CheckResult.NotVerifiable(
+          report.evidence()
+              + ", but its exit status is unknown, so it may have been killed while it flushed its logs");
+    }
+    return new CheckResult.NotVerifiable(
+        "it FAILED, which a waiver or an exemption accepts: " + report.evidence());
   }
 
   /** Returns how the process that a restart stopped has ended, by all the evidence so far. */
   static Optional<ShutdownReport> findShutdown(
-      NodeStatus node, NodeState state, NodeChange before) {
-    Change change = before.pending().orElseThrow();
-    if (!change.restart().map(Restart::wasActive).orElse(false)) {
+      NodeStatus node, NodeState state, NodeChange previous) {
+    Change change = previous.pending().orElseThrow();
+    if (!change.stoppedServingProcess()) {
       return Optional.empty();
     }
     Optional<ShutdownReport> report =
         ShutdownReport.combine(change.shutdown(), node.checks().shutdown());
+    // Kafka recovers segments only after an unclean shutdown. That points at the old process,
+    // unless a new process has failed or exited in the meantime.
     boolean recoversSegments =
         state instanceof NodeState.Recovering(RecoveryEvidence.Metrics metrics, _)
             && metrics.remainingSegments() > 0;
-    // A new process that has failed leaves logs to recover too.
-    boolean explained =
-        change.failure().isPresent() || (report.isPresent() && hasNewProcessExited(node, before));
-    if (!recoversSegments || explained) {
-      return report;
+    boolean newProcessMayBeCause =
+        change.failure().isPresent() || (report.isPresent() && hasNewProcessExited(node, previous));
+    if (recoversSegments && !newProcessMayBeCause) {
+      var uncontrolled = ShutdownReport.uncontrolled("it had to recover its logs");
+      return ShutdownReport.combine(report, Optional.of(uncontrolled));
     }
-    return ShutdownReport.combine(
-        report, Optional.of(ShutdownReport.uncontrolled("it had to recover its logs")));
+    return report;
   }
 
-  private static boolean hasNewProcessExited(NodeStatus node, NodeChange before) {
-    Optional<Progress.Starts> starts = before.progress().starts();
-    return starts.isPresent()
-        && node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-        && starts.get().after(platform.since()).restarts() > 0;
+  /** Returns whether more than one process has been seen since the roll started the node. */
+  private static boolean hasNewProcessExited(NodeStatus node, NodeChange previous) {
+    Optional<Progress.Starts> starts = previous.progress().starts();
+    Optional<PlatformStatus> platform = node.platform().toOptional();
+    if (starts.isEmpty() || platform.isEmpty()) {
+      return false;
+    }
+    return starts.get().after(platform.get().since()).restarts() > 0;
   }
 
-  private CheckResult impact() {
-    return history.blockingIncidents().stream()
-            .anyMatch(incident -> incident.nodeIds().contains(node.id()))
-        ? new CheckResult.Pending("healthy, but its restart did harm", 0)
-        : CheckResult.passed();
+  /** Keeps the node from passing until the incidents during its restart have been waived. */
+  private CheckResult checkImpact() {
+    for (Incident incident : history.blockingIncidents()) {
+      if (incident.nodeIds().contains(node.id())) {
+        return new CheckResult.Pending("healthy, but its restart did harm", 0);
+      }
+    }
+    return CheckResult.passed();
   }
 
-  private CheckResult soak() {
-    if (!policy.verify().soak().isPositive()
-        || !change.restart().map(Restart::interruptedService).orElse(true)
-        || hasProvenPeer()) {
+  /** Watches the first node that gets the change for the soak time, to catch a late fault. */
+  private CheckResult checkSoak() {
+    Duration soak = policy.verify().soak();
+    if (!soak.isPositive() || !change.nodeServedBefore() || peerHasPassedSameChange()) {
       return CheckResult.passed();
     }
-    Instant since = watch().flatMap(Progress.Watch::soakingSince).orElse(now);
-    return waitUntil(since.plus(policy.verify().soak()), "soaking for another ");
+    Instant soakingSince = watch().flatMap(Progress.Watch::soakingSince).orElse(now);
+    long secondsLeft = secondsUntil(soakingSince.plus(soak));
+    return secondsLeft > 0 ? countdown("soaking for another ", secondsLeft) : CheckResult.passed();
   }
 
-  /**
-   * A change that suits a controller says nothing about a broker, and a peer that is outdated again
-   * has tried an earlier change.
-   */
-  private boolean hasProvenPeer() {
-    for (NodeStatus peer : snapshot.nodes().values()) {
-      ConfigDiff diff = peer.configDiff().toOptional().orElse(ConfigDiff.NONE);
-      boolean proven =
-          change.isUpdate()
-              ? history.hasProvenUpdate(peer.id()) && diff.operations().isEmpty()
-              : history.hasProvenRestart(peer.id())
-                  && diff.restartKeys().isEmpty()
-                  && peer.platform().toOptional().stream()
-                      .allMatch(
-                          status -> status.runningRevision().equals(status.desiredRevision()));
-      if (proven && peer.id() != node.id() && peer.roles().equals(node.roles())) {
+  /** A peer must have the same roles, because a change can suit controllers and break brokers. */
+  private boolean peerHasPassedSameChange() {
+    for (NodeStatus other : snapshot.nodes().values()) {
+      boolean isPeer = other.id() != node.id() && other.roles().equals(node.roles());
+      if (isPeer && hasPassedSameChange(other)) {
         return true;
       }
     }
     return false;
+  }
+
+  /** The peer must still be up to date. Otherwise, what it passed was an earlier change. */
+  private boolean hasPassedSameChange(NodeStatus peer) {
+    ConfigDiff diff = peer.configDiff().toOptional().orElse(ConfigDiff.NONE);
+    if (change.isUpdate()) {
+      return history.hasProvenUpdate(peer.id()) && diff.operations().isEmpty();
+    }
+    boolean runsOldRevision =
+        peer.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
+            && !platform.runningRevision().equals(platform.desiredRevision());
+    return history.hasProvenRestart(peer.id()) && diff.restartKeys().isEmpty() && !runsOldRevision;
   }
 
   /**
@@ -551,156 +658,164 @@ public final class ChangeVerifier {
    * exited since the previous poll, so earlier crashes never count against a process that stays up.
    */
   private Optional<String> findCrashLoop() {
-    Optional<Progress.Starts> earlier = before.progress().starts();
-    if (isServing()
-        || earlier.isEmpty()
-        || !wasStartedByCommand()
-        || !(node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _))) {
+    if (isServing() || !wasStartedByCommand() || previous.progress().starts().isEmpty()) {
       return Optional.empty();
     }
+    if (!(node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _))) {
+      return Optional.empty();
+    }
+    int earlierRestarts = previous.progress().starts().get().restarts();
     Progress.Starts starts = trackStarts().orElseThrow();
-    boolean exitedBefore = earlier.get().restarts() > 0;
     boolean exitedAgain =
-        platform.processState() == ProcessState.CANNOT_START
-            || starts.restarts() > earlier.get().restarts();
-    if (!exitedBefore
-        || !exitedAgain
-        || !hasElapsed(starts.firstSeenAt(), policy.timeouts().checkTimeout())) {
-      return Optional.empty();
+        platform.processState() == ProcessState.CANNOT_START || starts.restarts() > earlierRestarts;
+    boolean hadTimeToSettle = hasElapsed(starts.firstSeenAt(), policy.timeouts().checkTimeout());
+    if (earlierRestarts > 0 && exitedAgain && hadTimeToSettle) {
+      String restarts = PlannerMessageFormat.count(earlierRestarts, "restart");
+      return Optional.of(
+          "it is in a crash loop, and has exited again after at least %s: %s"
+              .formatted(restarts, platform.describeReason()));
     }
-    return Optional.of(
-        "it is in a crash loop, and has exited again after at least %s: %s"
-            .formatted(
-                PlannerMessageFormat.count(earlier.get().restarts(), "restart"),
-                platform.describeReason()));
+    return Optional.empty();
   }
 
-  /** A pod that cannot start gets more time, because it may only be waiting for a volume or DNS. */
+  /**
+   * Returns whether an operator's command has started the node. Only then does an exit count as a
+   * failure. A pod gets more time, because it may only be waiting for a volume or for DNS.
+   */
   private boolean wasStartedByCommand() {
-    return before.steps().isEmpty()
-        && change.steps().stream().anyMatch(MaintenanceStep::isStartCommand);
+    return previous.steps().isEmpty() && change.hasStartCommand();
   }
 
-  /** Returns why a node that does not serve will not begin to. */
-  private Optional<String> findExit() {
+  /** Returns evidence that a node that does not serve is broken, rather than still starting. */
+  private Optional<String> findStartupFailure() {
     if (!(node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _))) {
       return Optional.empty();
     }
     if (platform.processState() == ProcessState.CANNOT_START && wasStartedByCommand()) {
       return Optional.of("it has exited: " + platform.describeReason());
     }
-    // Kafka unfences a broker only after log recovery, so this one has nothing left to wait for.
-    if ((change.isUpdate() || effect == Effect.FULL)
-        && platform.processState() == ProcessState.RUNNING
-        && node.isBroker()
-        && !node.fenced().toOptional().orElse(true)
-        && !node.responds()
-        && !(observed instanceof NodeState.Recovering)) {
-      return Optional.of(
-          "it is unfenced, but does not serve Sluice on its advertised address"
-              + (node.responsive() instanceof Missing<Boolean>(String reason)
-                  ? " (" + reason + ")"
-                  : ""));
+    // Kafka unfences a broker only after log recovery, so an unfenced broker should respond.
+    boolean running = isChangedProcess() && platform.processState() == ProcessState.RUNNING;
+    boolean startupComplete = node.isUnfenced() && !(observed instanceof NodeState.Recovering);
+    if (running && startupComplete && !node.responds()) {
+      String cause = "it is unfenced, but does not serve Sluice on its advertised address";
+      if (node.responsive() instanceof Missing<Boolean>(String reason)) {
+        cause += " (" + reason + ")";
+      }
+      return Optional.of(cause);
     }
     return Optional.empty();
   }
 
-  private Progress track(Findings findings, NodeState state) {
-    Progress earlier = before.progress();
-    // If the old process counted as progress, the new one could never get further.
+  /** Returns the node's milestones and timers after this observation. */
+  private Progress trackProgress(Findings findings, NodeState state) {
+    Progress earlier = previous.progress();
+    // Ignore the milestones of the old process, which the new process would have to pass before it
+    // could show any progress.
     Progress.Milestone milestone =
         effect == Effect.FULL ? state.milestone() : Progress.Milestone.NONE;
-    long fetched =
-        isCatchingUp(findings)
-            ? node.checks().lag().map(ReplicaLag::fetched).orElse(earlier.fetched())
-            : earlier.fetched();
-    Optional<Instant> failingSince = Optional.empty();
-    if (findings.result() instanceof CheckResult.Failing) {
-      failingSince = Optional.of(earlier.failingSince().orElse(now));
-    } else if (state instanceof NodeState.Unknown) {
-      // A failed observation says nothing about whether the check still fails.
-      failingSince = earlier.failingSince();
+    long fetchedRecords = earlier.fetched();
+    if (waitsForReplicas(findings) && node.checks().lag().isPresent()) {
+      fetchedRecords = node.checks().lag().get().fetched();
     }
-    return earlier
-        .after(milestone, fetched, now)
-        .with(failingSince, trackWatch(findings), trackStarts());
+    Progress advanced = earlier.after(milestone, fetchedRecords, now);
+    return advanced.with(trackFailingSince(findings, state), trackWatch(findings), trackStarts());
   }
 
+  /** Returns since when a check has been failing without interruption, if a check is failing. */
+  private Optional<Instant> trackFailingSince(Findings findings, NodeState state) {
+    Optional<Instant> earlier = previous.progress().failingSince();
+    if (findings.result() instanceof CheckResult.Failing) {
+      return Optional.of(earlier.orElse(now));
+    }
+    if (state instanceof NodeState.Unknown) {
+      return earlier; // A failed observation says nothing about whether the check still fails.
+    }
+    return Optional.empty();
+  }
+
+  /** Counts the processes seen since the roll started the node, to detect a crash loop. */
   private Optional<Progress.Starts> trackStarts() {
-    Optional<Progress.Starts> earlier = before.progress().starts();
+    Optional<Progress.Starts> earlier = previous.progress().starts();
     boolean runsNewProcess =
-        !change.isUpdate() && effect == Effect.FULL && before.steps().isEmpty();
+        !change.isUpdate() && effect == Effect.FULL && previous.steps().isEmpty();
     if (!runsNewProcess) {
       return earlier;
     }
     if (earlier.isEmpty()) {
-      return Optional.of(new Progress.Starts(now, process.orElseThrow(), 0));
+      return Optional.of(new Progress.Starts(now, processStartedAt.orElseThrow(), 0));
     }
-    return Optional.of(earlier.get().after(process.orElseThrow()));
+    return Optional.of(earlier.get().after(processStartedAt.orElseThrow()));
   }
 
+  /** Updates the timers that run from the moment when the node first serves with the change. */
   private Optional<Progress.Watch> trackWatch(Findings findings) {
-    if (watch().isEmpty() && !(effect == Effect.FULL && isServing())) {
+    Instant watchedProcess;
+    if (watch().isPresent()) {
+      watchedProcess = watch().get().process();
+    } else if (effect == Effect.FULL && isServing()) {
+      watchedProcess = processStartedAt.orElseThrow();
+    } else {
       return Optional.empty();
     }
+    // Falling back to an earlier check resets minReadyTime, but does not reset the soak.
+    Optional<Instant> healthySince = Optional.empty();
+    if (findings.hasReached(Check.READY_TIME)) {
+      healthySince = Optional.of(healthySince());
+    }
+    Optional<Instant> soakingSince = watch().flatMap(Progress.Watch::soakingSince);
+    if (soakingSince.isEmpty() && findings.hasReached(Check.SOAK)) {
+      soakingSince = Optional.of(now);
+    }
     // The error rate counts from the first round trip that the node served with the change.
-    boolean servesCanary = findings.hasReached(Check.HOOK);
-    return Optional.of(
-        new Progress.Watch(
-            watch().map(Progress.Watch::process).or(() -> process).orElseThrow(),
-            findings.hasReached(Check.READY_TIME) ? Optional.of(healthySince()) : Optional.empty(),
-            watch()
-                .flatMap(Progress.Watch::soakingSince)
-                .or(() -> findings.hasReached(Check.SOAK) ? Optional.of(now) : Optional.empty()),
-            canaryStart().isEmpty() && servesCanary
-                ? Baseline.of(node.checks(), false).canaries()
-                : canaryStart()));
+    Map<String, CanaryStatus.Counts> canaryStart = canaryStart();
+    if (canaryStart.isEmpty() && findings.hasPassed(Check.CANARY)) {
+      canaryStart = node.checks().canaryCounts();
+    }
+    return Optional.of(new Progress.Watch(watchedProcess, healthySince, soakingSince, canaryStart));
   }
 
+  /**
+   * Returns a failure if a check has failed for good, or has kept failing for the check timeout.
+   */
   private Optional<Failure> findFailure(Findings findings, Progress progress) {
-    return switch (findings.result()) {
-      case CheckResult.Failing(String cause)
-          when hasElapsed(
-              progress.failingSince().orElseThrow(), policy.timeouts().checkTimeout()) ->
-          Optional.of(
-              failure(
-                  Failure.Type.DEFECT,
-                  findings,
-                  "failed verification: " + cause,
-                  Optional.empty()));
-      case CheckResult.Failed(var type, String cause) ->
-          Optional.of(
-              failure(
-                  type,
-                  findings,
-                  type == Failure.Type.DEFECT ? "failed verification: " + cause : cause,
-                  Optional.empty()));
-      default -> Optional.empty();
-    };
+    CheckResult result = findings.result();
+    if (result instanceof CheckResult.Failing(String cause)
+        && hasElapsed(progress.failingSince().orElseThrow(), policy.timeouts().checkTimeout())) {
+      result = CheckResult.defect(cause);
+    }
+    if (result instanceof CheckResult.Failed failed) {
+      return Optional.of(
+          newFailure(failed.type(), findings, failed.afterNodeName(), Optional.empty()));
+    }
+    return Optional.empty();
   }
 
-  private Failure failure(
+  /** Creates a failure that names the check and the process that failed. */
+  private Failure newFailure(
       Failure.Type type, Findings findings, String cause, Optional<Progress.Milestone> stalledAt) {
-    Check check =
-        type == Failure.Type.CHECK_MISSING
-            ? new ClientChecks(node, change, policy).findMissing().firstKey()
-            : findings.check();
-    Instant failedProcess = process.orElse(PlatformStatus.UNKNOWN_SINCE);
+    Check check = findings.check();
+    if (type == Failure.Type.CHECK_MISSING) {
+      // Name the check whose option is missing, so that a waiver applies to that check.
+      check = new ClientChecks(node, change, policy).findMissingOptions().firstKey();
+    }
+    Instant failedProcess = processStartedAt.orElse(PlatformStatus.UNKNOWN_SINCE);
     if (findCrashLoop().isPresent()) {
       // Blame the process that exited. If its successor becomes ready, the failure is cleared.
-      failedProcess = before.progress().starts().orElseThrow().latestProcess();
+      failedProcess = previous.progress().starts().orElseThrow().latestProcess();
     }
     return new Failure(type, check, cause, failedProcess, stalledAt);
   }
 
   private Optional<Progress.Watch> watch() {
-    return before.progress().watch();
+    return previous.progress().watch();
   }
 
   private Instant healthySince() {
     return watch().flatMap(Progress.Watch::healthySince).orElse(now);
   }
 
+  /** Returns each canary's counts from when the changed node first served it, by canary name. */
   private Map<String, CanaryStatus.Counts> canaryStart() {
     return watch().map(Progress.Watch::canaryStart).orElse(Map.of());
   }
@@ -709,14 +824,26 @@ public final class ChangeVerifier {
     return observed.isServing() && !node.isFenced();
   }
 
-  private static boolean isCatchingUp(Findings findings) {
-    return findings.check() == Check.ISR || findings.check() == Check.FOLLOWERS;
+  /** Returns whether the node runs the process to verify. After a restart, that is the new one. */
+  private boolean isChangedProcess() {
+    return change.isUpdate() || effect == Effect.FULL;
   }
 
-  private boolean hasNotBegun() {
-    return observed instanceof NodeState.NotRunning
-        ? history.forNode(node.id()).isReplacing(process) && !change.isSuperseded()
-        : observed instanceof NodeState.Ready;
+  private boolean changedProcessServes() {
+    return isChangedProcess() && isServing();
+  }
+
+  private boolean isCurrentProcess(Instant startedAt) {
+    return processStartedAt.isPresent() && processStartedAt.get().equals(startedAt);
+  }
+
+  private static boolean isStorageLoss(Optional<Failure> failure) {
+    return failure.isPresent() && failure.get().type() == Failure.Type.STORAGE_LOST;
+  }
+
+  /** Returns whether the node's replicas, or its followers, have yet to rejoin the ISR. */
+  private static boolean waitsForReplicas(Findings findings) {
+    return findings.check() == Check.ISR || findings.check() == Check.FOLLOWERS;
   }
 
   private boolean hasElapsed(Instant since, Duration duration) {

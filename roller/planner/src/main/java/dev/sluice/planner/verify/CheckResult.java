@@ -23,14 +23,30 @@ sealed interface CheckResult {
    */
   record Pending(String condition, long remaining) implements CheckResult {}
 
-  /** Like {@link Pending}, but a timeout is no evidence against the node. */
+  /** The check has no answer yet. If it gets none, the roll halts without blaming the node. */
   record Unconfirmed(String condition) implements CheckResult {}
 
   /** The node fails if this lasts for {@link RollTimeouts#checkTimeout}, which lets it settle. */
   record Failing(String cause) implements CheckResult {}
 
-  /** Waiting cannot help. */
-  record Failed(Failure.Type type, String cause) implements CheckResult {}
+  /**
+   * The node has failed, and waiting cannot help.
+   *
+   * @param cause for a defect, a clause such as "its log directory is offline"; for the other
+   *     types, a phrase without a subject, such as "lost its storage"
+   */
+  record Failed(Failure.Type type, String cause) implements CheckResult {
+
+    /** Returns the cause as a clause that has its own subject. */
+    String asClause() {
+      return type == Failure.Type.DEFECT ? cause : "it " + cause;
+    }
+
+    /** Returns the cause as a phrase that can follow "node 1". */
+    String afterNodeName() {
+      return type == Failure.Type.DEFECT ? "failed verification: " + cause : cause;
+    }
+  }
 
   static CheckResult defect(String cause) {
     return new Failed(Failure.Type.DEFECT, cause);

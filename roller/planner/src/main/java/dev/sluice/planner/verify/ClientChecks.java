@@ -2,7 +2,7 @@ package dev.sluice.planner.verify;
 
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
-import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.config.SecurityConfigs;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.observe.CanaryStatus;
@@ -11,9 +11,9 @@ import dev.sluice.planner.observe.ListenerProperty;
 import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.NodeStatus;
+import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
-import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,22 +23,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that clients can use a changed node as before. */
+/**
+ * Checks that clients can use a changed node as before. A <em>canary</em> is a client that the
+ * roller runs, which keeps producing and consuming records on one partition for each broker.
+ */
 public final class ClientChecks {
 
-  /** A leader change disturbs a round trip or two. */
+  /** Fewer errors never fail a node, because a leader change disturbs a round trip or two. */
   private static final int MIN_CANARY_ERRORS = 3;
 
   private static final int MIN_CANARY_ROUND_TRIPS = 20;
   private static final double CANARY_RATE_FACTOR = 2;
   private static final double CANARY_RATE_MARGIN = 0.05;
 
-  /** Clients may need other nodes that are still down. */
+  /** Client checks cannot judge a node that was down, because other nodes may still be down. */
   private static final CheckResult WAS_DOWN =
       new CheckResult.NotVerifiable("it was not serving before the change");
 
@@ -52,175 +55,203 @@ public final class ClientChecks {
     this.policy = policy;
   }
 
+  /** Checks that every listener still does what it was confirmed to do before the change. */
   CheckResult listeners() {
-    List<ListenerProperty> expected =
-        change.baseline().listeners().stream()
-            .filter(property -> !policy.verify().ignoredListeners().contains(property.listener()))
-            .toList();
+    List<ListenerProperty> expected = new ArrayList<>(change.baseline().listeners());
+    expected.removeIf(property -> policy.verify().ignoredListeners().contains(property.listener()));
     if (expected.isEmpty()) {
-      return CheckResult.passed(); // UnverifiedChecks lists what could not be confirmed before.
+      // There is nothing to compare. UnverifiedChecks reports the listeners that were unreachable.
+      return CheckResult.passed();
     }
-    return switch (node.checks().listeners()) {
-      case Missing<ListenerReport>(String reason) ->
-          new CheckResult.Failing("its listeners cannot be listed: " + reason);
-      case Known<ListenerReport>(ListenerReport report, Instant at) when isFresh(at) ->
-          report
-              .findLost(expected)
-              .<CheckResult>map(CheckResult.Failing::new)
-              .orElse(CheckResult.passed());
-      case Known<ListenerReport> _ ->
-          new CheckResult.Pending("its listeners are not verified yet", 0);
-    };
+    if (node.checks().listeners() instanceof Missing<ListenerReport>(String reason)) {
+      return new CheckResult.Failing("its listeners cannot be listed: " + reason);
+    }
+    Optional<ListenerReport> report = observedAfterChange(node.checks().listeners());
+    if (report.isEmpty()) {
+      return new CheckResult.Pending("its listeners are not verified yet", 0);
+    }
+    Optional<String> lost = report.get().findLost(expected);
+    return lost.isPresent() ? new CheckResult.Failing(lost.get()) : CheckResult.passed();
   }
 
-  /** Runs after {@link #listeners}, whose report it uses. */
+  /** Checks that no security setting is weaker than before, unless the operator has approved it. */
   CheckResult security() {
     Map<String, String> before = change.baseline().security();
     if (before.isEmpty()) {
-      // UnverifiedChecks says so if the settings could not be read.
-      return servedBefore() ? CheckResult.passed() : WAS_DOWN;
+      // There is nothing to compare. UnverifiedChecks reports settings that could not be read.
+      return change.nodeServedBefore() ? CheckResult.passed() : WAS_DOWN;
     }
-    if (!(node.checks().listeners() instanceof Known<ListenerReport>(var report, Instant at))
-        || !isFresh(at)
-        || report.security().isEmpty()) {
+    Optional<ListenerReport> report = observedAfterChange(node.checks().listeners());
+    if (report.isEmpty() || report.get().security().isEmpty()) {
       return new CheckResult.Unconfirmed("its security settings have not been read yet");
     }
-    Map<String, String> now = report.security();
-    List<String> keys = new ArrayList<>(SecurityConfigs.findWeakened(before, now));
-    keys.removeIf(policy.configApprovals()::allowsDestructive);
-    if (keys.isEmpty()) {
-      List<String> hidden = SecurityConfigs.findHidden(now);
-      return hidden.isEmpty()
-          ? CheckResult.passed()
-          : new CheckResult.NotVerifiable("Kafka hides the value of " + String.join(", ", hidden));
+    Map<String, String> after = report.get().security();
+    List<String> weakenedKeys = new ArrayList<>(SecurityConfigs.findWeakened(before, after));
+    weakenedKeys.removeIf(policy.configApprovals()::allowsDestructive);
+    if (!weakenedKeys.isEmpty()) {
+      return CheckResult.defect(describeWeakening(weakenedKeys, before, after));
     }
-    return CheckResult.defect(
-        "it may protect less than before: %s. If you intend that, pass --allow-destructive-config %s"
-            .formatted(
-                keys.stream()
-                    .map(
-                        key ->
-                            "%s changed from %s to %s"
-                                .formatted(key, describe(before.get(key)), describe(now.get(key))))
-                    .collect(Collectors.joining(", ")),
-                String.join(",", keys)));
+    List<String> hidden = SecurityConfigs.findHidden(after);
+    if (!hidden.isEmpty()) {
+      return new CheckResult.NotVerifiable("Kafka hides the value of " + String.join(", ", hidden));
+    }
+    return CheckResult.passed();
   }
 
-  private static String describe(@Nullable String value) {
+  private static String describeWeakening(
+      List<String> keys, Map<String, String> before, Map<String, String> after) {
+    var changes = new StringJoiner(", ");
+    for (String key : keys) {
+      String from = describeValue(before.get(key));
+      String to = describeValue(after.get(key));
+      changes.add(key + " changed from " + from + " to " + to);
+    }
+    return "it may protect less than before: %s. If you intend that, pass --allow-destructive-config %s"
+        .formatted(changes, String.join(",", keys));
+  }
+
+  private static String describeValue(@Nullable String value) {
     return value == null || value.isBlank() ? "unset" : value;
   }
 
+  /** Checks that the broker's group and transaction coordinators have loaded their state. */
   CheckResult coordinators() {
-    return switch (node.checks().coordinatorsLoaded()) {
-      case Missing<Boolean>(String reason) ->
-          new CheckResult.Unconfirmed("its coordinators cannot be checked: " + reason);
-      case Known<Boolean>(Boolean loaded, _) ->
-          loaded
-              ? CheckResult.passed()
-              : new CheckResult.Unconfirmed("its group or transaction coordinators are loading");
-    };
+    Observed<Boolean> loaded = node.checks().coordinatorsLoaded();
+    if (loaded instanceof Missing<Boolean>(String reason)) {
+      return new CheckResult.Unconfirmed("its coordinators cannot be checked: " + reason);
+    }
+    if (!loaded.toOptional().orElseThrow()) {
+      return new CheckResult.Unconfirmed("its group or transaction coordinators are loading");
+    }
+    return CheckResult.passed();
   }
 
   /**
-   * Checks the latest round trip of each canary, and its error rate since the given counts.
+   * Checks the latest round trip and the error rate of every canary.
    *
-   * @param start by name; empty until the node has served the canaries
+   * @param startCounts each canary's counts from when the changed node first served it, by name
    */
-  CheckResult canary(Map<String, CanaryStatus.Counts> start) {
-    if (!servedBefore()) {
+  CheckResult canary(Map<String, CanaryStatus.Counts> startCounts) {
+    if (!change.nodeServedBefore()) {
       return node.checks().canaries().isEmpty() ? CheckResult.passed() : WAS_DOWN;
     }
-    boolean mustLead = !policy.isExempt(node.id(), SafetyRule.LEADERSHIP);
-    CheckResult result = CheckResult.passed();
+    CheckResult overall = CheckResult.passed();
     for (CanaryStatus canary : node.checks().canaries()) {
-      CanaryStatus.Counts before = before(canary);
-      CanaryStatus.Counts since =
-          canary.counts().minus(start.getOrDefault(canary.name(), canary.counts()));
-      if (since.disturbed() >= MIN_CANARY_ERRORS && isWorse(since, before)) {
-        return CheckResult.defect(
-            "%d of its %d round trips with the canary %s failed or needed a retry, against %d of %d before the change"
-                .formatted(
-                    since.disturbed(),
-                    since.total(),
-                    canary.name(),
-                    before.disturbed(),
-                    before.total()));
-      }
-      if (canary.error().isPresent()) {
-        return new CheckResult.Failing(
-            "it does not serve the canary " + canary.name() + ": " + canary.error().get());
-      }
-      if (canary.route() == CanaryStatus.Route.NO_PARTITION) {
-        return new CheckResult.NotVerifiable(
-            "it is cordoned, so the canary's topic has no partition on it");
-      }
-      if (!isFresh(canary.connectedAt())
-          || (mustLead && canary.route() != CanaryStatus.Route.OWN_BROKER)) {
-        result = new CheckResult.Pending("it has not served the canary as a leader yet", 0);
-      } else if (since.needsKey() && !before.needsKey()) {
-        return CheckResult.defect(
-            "it now rejects the canary's records without a key; check log.cleanup.policy");
+      CheckResult result = checkCanary(canary, countsAfterChange(canary, startCounts));
+      if (result instanceof CheckResult.Pending) {
+        overall = result; // Keep looking, because another canary may already have failed.
+      } else if (!(result instanceof CheckResult.Passed)) {
+        return result;
       }
     }
-    return result;
+    return overall;
+  }
+
+  private CheckResult checkCanary(CanaryStatus canary, CanaryStatus.Counts after) {
+    CanaryStatus.Counts before = countsBeforeChange(canary);
+    if (after.disturbed() >= MIN_CANARY_ERRORS && errorRateRose(before, after)) {
+      return CheckResult.defect(
+          "%d of its %d round trips with the canary %s failed or needed a retry, against %d of %d before the change"
+              .formatted(
+                  after.disturbed(),
+                  after.total(),
+                  canary.name(),
+                  before.disturbed(),
+                  before.total()));
+    }
+    if (canary.error().isPresent()) {
+      return new CheckResult.Failing(
+          "it does not serve the canary " + canary.name() + ": " + canary.error().get());
+    }
+    if (canary.route() == CanaryStatus.Route.NO_PARTITION) {
+      return new CheckResult.NotVerifiable(
+          "it is cordoned, so the canary's topic has no partition on it");
+    }
+    boolean usedOldConnection = !isAfterChange(canary.connectedAt());
+    boolean mustLead = !policy.isExempt(node.id(), SafetyRule.LEADERSHIP);
+    boolean servedByOtherBroker = canary.route() != CanaryStatus.Route.OWN_BROKER;
+    if (usedOldConnection || (mustLead && servedByOtherBroker)) {
+      return new CheckResult.Pending("it has not served the canary as a leader yet", 0);
+    }
+    if (after.needsKey() && !before.needsKey()) {
+      return CheckResult.defect(
+          "it now rejects the canary's records without a key; check log.cleanup.policy");
+    }
+    return CheckResult.passed();
   }
 
   /** Returns whether enough round trips show that the error rates are no worse than before. */
-  boolean hasCanarySample(Map<String, CanaryStatus.Counts> start) {
-    return !servedBefore()
-        || node.checks().canaries().stream()
-            .allMatch(
-                canary -> {
-                  var since =
-                      canary.counts().minus(start.getOrDefault(canary.name(), canary.counts()));
-                  return since.total() >= MIN_CANARY_ROUND_TRIPS && !isWorse(since, before(canary));
-                });
+  boolean hasCanarySample(Map<String, CanaryStatus.Counts> startCounts) {
+    if (!change.nodeServedBefore()) {
+      return true; // There is no earlier error rate to compare with.
+    }
+    for (CanaryStatus canary : node.checks().canaries()) {
+      CanaryStatus.Counts before = countsBeforeChange(canary);
+      CanaryStatus.Counts after = countsAfterChange(canary, startCounts);
+      if (after.total() < MIN_CANARY_ROUND_TRIPS || errorRateRose(before, after)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
-   * A canary that the change did not begin with is held to no errors, and to its own kind of
-   * record.
+   * Returns the canary's round trips before the change. If a later run has added the canary,
+   * assumes that it had no errors, and that its records needed a key if they need one now.
    */
-  private CanaryStatus.Counts before(CanaryStatus canary) {
-    return change
-        .baseline()
-        .canaries()
-        .getOrDefault(canary.name(), new CanaryStatus.Counts(0, 0, canary.counts().needsKey()));
+  private CanaryStatus.Counts countsBeforeChange(CanaryStatus canary) {
+    var assumed = new CanaryStatus.Counts(0, 0, canary.counts().needsKey());
+    return change.baseline().canaries().getOrDefault(canary.name(), assumed);
   }
 
-  private static boolean isWorse(CanaryStatus.Counts since, CanaryStatus.Counts before) {
-    return since.errorRate() > CANARY_RATE_FACTOR * before.errorRate() + CANARY_RATE_MARGIN;
+  /** Returns the round trips since the changed node first served the canary; zero until then. */
+  private static CanaryStatus.Counts countsAfterChange(
+      CanaryStatus canary, Map<String, CanaryStatus.Counts> startCounts) {
+    return canary.counts().minus(startCounts.getOrDefault(canary.name(), canary.counts()));
   }
 
+  private static boolean errorRateRose(CanaryStatus.Counts before, CanaryStatus.Counts after) {
+    return after.errorRate() > CANARY_RATE_FACTOR * before.errorRate() + CANARY_RATE_MARGIN;
+  }
+
+  /** Checks that the operator's verify hook, if there is one, has succeeded since the change. */
   CheckResult hook() {
     if (node.checks().hook().isEmpty()) {
       return CheckResult.passed();
     }
-    if (!servedBefore()) {
+    if (!change.nodeServedBefore()) {
       return WAS_DOWN;
     }
-    if (node.checks().hook().get() instanceof Known<NodeChecks.HookResult>(var run, Instant at)
-        && isFresh(at)) {
-      return run.failure().isEmpty()
-          ? CheckResult.passed()
-          : new CheckResult.Failing("its verify hook fails: " + run.failure().get());
+    Optional<NodeChecks.HookResult> run = observedAfterChange(node.checks().hook().get());
+    if (run.isEmpty()) {
+      return new CheckResult.Pending("the verify hook has not passed yet", 0);
     }
-    return new CheckResult.Pending("the verify hook has not passed yet", 0);
+    Optional<String> failure = run.get().failure();
+    if (failure.isPresent()) {
+      return new CheckResult.Failing("its verify hook fails: " + failure.get());
+    }
+    return CheckResult.passed();
   }
 
-  /** Names the checks that the change began with or failed, and that this run lacks. */
-  SortedMap<Check, String> findMissing() {
+  /**
+   * Returns the command line options that an earlier run used to check this change and that this
+   * run lacks, by check. Leaving out an option must not be a way around a failing check.
+   */
+  SortedMap<Check, String> findMissingOptions() {
     SortedMap<Check, String> missing = new TreeMap<>();
-    Set<String> canaries = new TreeSet<>(change.baseline().canaries().keySet());
-    node.checks().canaries().forEach(canary -> canaries.remove(canary.name()));
-    if (servedBefore() && !canaries.isEmpty()) {
-      missing.put(Check.CANARY, "--canary " + String.join(" and ", canaries));
+    if (change.nodeServedBefore()) {
+      Set<String> missingCanaries = new TreeSet<>(change.baseline().canaries().keySet());
+      node.checks().canaries().forEach(canary -> missingCanaries.remove(canary.name()));
+      if (!missingCanaries.isEmpty()) {
+        missing.put(Check.CANARY, "--canary " + String.join(" and ", missingCanaries));
+      }
+      if (change.baseline().hasHook() && node.checks().hook().isEmpty()) {
+        missing.put(Check.HOOK, "--verify-command");
+      }
     }
-    if (servedBefore() && change.baseline().hasHook() && node.checks().hook().isEmpty()) {
-      missing.put(Check.HOOK, "--verify-command");
-    }
-    if (policy.expectedVersion().isEmpty()
-        && change.failure().filter(failure -> failure.check() == Check.VERSION).isPresent()) {
+    Optional<Failure> failure = change.failure();
+    boolean failedVersionCheck = failure.isPresent() && failure.get().check() == Check.VERSION;
+    if (failedVersionCheck && policy.expectedVersion().isEmpty()) {
       missing.put(Check.VERSION, "--expect-version");
     }
     missing.keySet().removeAll(change.waived());
@@ -229,28 +260,31 @@ public final class ClientChecks {
 
   /** Describes a canary that has failed for at least the given time, on any broker's partition. */
   public static Optional<String> findCanaryFailure(ClusterSnapshot snapshot, Duration duration) {
-    return snapshot.nodes().values().stream()
-        .flatMap(
-            node ->
-                node.checks().canaries().stream()
-                    .filter(canary -> canary.hasFailedFor(duration, snapshot.now()))
-                    .map(canary -> describe(canary, node.id())))
-        .findFirst();
+    for (NodeStatus node : snapshot.nodes().values()) {
+      for (CanaryStatus canary : node.checks().canaries()) {
+        if (canary.hasFailedFor(duration, snapshot.now())) {
+          return Optional.of(describeFailure(canary, node.id()));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
-  static String describe(CanaryStatus canary, int brokerId) {
+  static String describeFailure(CanaryStatus canary, int brokerId) {
     return "the canary %s fails on the partition of node %d: %s"
         .formatted(canary.name(), brokerId, canary.error().orElseThrow());
   }
 
-  private boolean servedBefore() {
-    return change.restart().map(Restart::interruptedService).orElse(true);
+  /** Returns the value of an observation, unless it is missing or predates the change. */
+  private <T> Optional<T> observedAfterChange(Observed<T> observed) {
+    if (observed instanceof Known<T>(T value, Instant observedAt) && isAfterChange(observedAt)) {
+      return Optional.of(value);
+    }
+    return Optional.empty();
   }
 
-  /** Returns whether a check began after both the change and the node's process. */
-  private boolean isFresh(Instant startedAt) {
-    return !startedAt.isBefore(change.since())
-        && !(node.platform() instanceof Known<PlatformStatus>(var process, _)
-            && startedAt.isBefore(process.localSince()));
+  /** Returns whether a time precedes neither the change nor the start of the node's process. */
+  private boolean isAfterChange(Instant time) {
+    return !time.isBefore(change.since()) && !node.processChangedAfter(time);
   }
 }

@@ -4,6 +4,7 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.HealthHistory;
+import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
@@ -11,6 +12,7 @@ import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.SafetyRule;
+import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
@@ -29,12 +31,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Compares the health of the cluster with the previous observation and with the start of the roll.
+ * Watches the health of the whole cluster during a roll.
+ *
+ * <p>An <em>incident</em> is harm that has appeared since the previous observation and that the
+ * roll did not announce, such as an offline partition. It halts the roll even if it passes.
+ *
+ * <p>A <em>regression</em> is a way in which the cluster is less healthy than its baseline from
+ * before the first action. The roll does not finish while there is a regression.
  */
 public final class HealthTracker {
   private final ClusterSnapshot snapshot;
@@ -60,65 +67,89 @@ public final class HealthTracker {
     HealthHistory before = history.health();
     List<Incident> incidents = new ArrayList<>(before.incidents());
     for (Incident incident : findIncidents()) {
-      if (incidents.stream()
-          .noneMatch(
-              earlier ->
-                  earlier.type() == incident.type()
-                      && earlier.nodeIds().equals(incident.nodeIds()))) {
+      if (incidents.stream().noneMatch(earlier -> isSameIncident(earlier, incident))) {
         incidents.add(incident);
       }
     }
-    return new HealthHistory(
-        partitions.map(this::baseline).or(before::baseline),
-        partitions.map(this::latest).or(before::latest),
-        incidents);
+    if (partitions.isEmpty()) {
+      return new HealthHistory(before.baseline(), before.latest(), incidents);
+    }
+    ClusterHealth baseline = updatedBaseline(partitions.get());
+    ClusterHealth latest = healthWithLastKnownQuorum(partitions.get());
+    return new HealthHistory(Optional.of(baseline), Optional.of(latest), incidents);
   }
 
-  /** Keeps the last known state of a quorum that cannot be described, which precedes every loss. */
-  private ClusterHealth latest(PartitionTable table) {
-    ClusterHealth now = health(table, _ -> true, Map.of());
-    if (snapshot.quorum() instanceof Known<QuorumStatus>) {
-      return now;
-    }
-    Optional<ClusterHealth> earlier = history.health().latest();
-    return new ClusterHealth(
-        now.activeNodes(),
-        earlier.map(ClusterHealth::voters).orElse(Set.of()),
-        earlier.map(ClusterHealth::laggingVoters).orElseGet(() -> snapshot.nodes().keySet()),
-        now.outOfSync(),
-        now.offline(),
-        now.underMinIsr());
-  }
-
-  private ClusterHealth baseline(PartitionTable table) {
-    Optional<ClusterHealth> fixed =
-        history.lastActionAt().isPresent() ? history.health().baseline() : Optional.empty();
-    if (fixed.isEmpty()) {
-      Predicate<PartitionCursor> included = partition -> !dependsOnUnverifiedNode(partition);
-      return health(table, included, ClusterHealth.findOutOfSync(table, activeIds(), included));
-    }
-    return table.visibility().equals(PartitionVisibility.COMPLETE)
-        ? fixed.get().withCaughtUp(table)
-        : fixed.get();
+  private static boolean isSameIncident(Incident first, Incident second) {
+    return first.type() == second.type() && first.nodeIds().equals(second.nodeIds());
   }
 
   /**
-   * What an unverified node has broken, or has yet to restore, is not part of the health to return
-   * to. A node that was down cannot restore a partition while another of its replicas is down.
+   * Returns the current health, with the last known voters if the quorum cannot be described. A
+   * quorum stops answering before it reports that it has no leader, and {@link #hasLostQuorum} must
+   * then still know that the quorum worked before.
    */
-  private boolean dependsOnUnverifiedNode(PartitionCursor partition) {
-    IntPredicate unverified = id -> history.forNode(id).pendingRestart().isPresent();
-    IntPredicate up = id -> snapshot.nodes().containsKey(id) && snapshot.node(id).servesRequests();
-    return partition.hasReplica(
-            id ->
-                history
-                    .forNode(id)
-                    .pendingRestart()
-                    .filter(Restart::interruptedService)
-                    .isPresent())
-        || (partition.hasReplica(unverified) && !partition.hasReplica(unverified.or(up).negate()));
+  private ClusterHealth healthWithLastKnownQuorum(PartitionTable table) {
+    ClusterHealth current = currentHealth(table);
+    if (snapshot.quorum() instanceof Known<QuorumStatus>) {
+      return current;
+    }
+    Optional<ClusterHealth> previous = history.health().latest();
+    if (previous.isPresent()) {
+      return current.withQuorum(previous.get().voters(), previous.get().laggingVoters());
+    }
+    // The quorum has never been described, so no node is known to be caught up.
+    return current.withQuorum(Set.of(), snapshot.nodes().keySet());
   }
 
+  /**
+   * Returns the health that the roll must restore. Until the first action, it is the current
+   * health. From then on it only gets stricter: a replica that has caught up must stay in sync.
+   */
+  private ClusterHealth updatedBaseline(PartitionTable table) {
+    Optional<ClusterHealth> baseline = history.health().baseline();
+    if (history.lastActionAt().isEmpty() || baseline.isEmpty()) {
+      Predicate<PartitionCursor> tolerated = partition -> !mayBeHarmedByPendingRestart(partition);
+      return health(table, tolerated, ClusterHealth.findOutOfSync(table, activeIds(), tolerated));
+    }
+    if (!table.visibility().equals(PartitionVisibility.COMPLETE)) {
+      return baseline.get(); // A hidden partition would look as if it had caught up.
+    }
+    return baseline.get().withCaughtUp(table);
+  }
+
+  /**
+   * Returns whether a problem of the partition may be due to a restart that has not been verified,
+   * such as one left by an earlier roll. The baseline must not accept such a problem as normal.
+   */
+  private boolean mayBeHarmedByPendingRestart(PartitionCursor partition) {
+    if (partition.hasReplica(this::restartInterruptedService)) {
+      return true;
+    }
+    // A node that was down before its restart can be expected to restore the partition only if no
+    // other replica stays down.
+    return partition.hasReplica(this::hasPendingRestart)
+        && partition.allReplicasMatch(id -> hasPendingRestart(id) || servesRequests(id));
+  }
+
+  private boolean restartInterruptedService(int nodeId) {
+    Optional<Restart> restart = history.forNode(nodeId).pendingRestart();
+    return restart.isPresent() && restart.get().interruptedService();
+  }
+
+  private boolean hasPendingRestart(int nodeId) {
+    return history.forNode(nodeId).hasPendingRestart();
+  }
+
+  private boolean servesRequests(int nodeId) {
+    return snapshot.nodes().containsKey(nodeId) && snapshot.node(nodeId).servesRequests();
+  }
+
+  /** Returns the health without the lagging replicas, which only a baseline needs to list. */
+  private ClusterHealth currentHealth(PartitionTable table) {
+    return health(table, _ -> true, Map.of());
+  }
+
+  /** Returns the health of the nodes, the quorum and the included partitions. */
   private ClusterHealth health(
       PartitionTable table,
       Predicate<PartitionCursor> included,
@@ -126,16 +157,18 @@ public final class HealthTracker {
     Set<Integer> voters = new HashSet<>();
     Set<Integer> laggingVoters = new HashSet<>();
     if (snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _)) {
-      quorum.voters().forEach(voter -> voters.add(voter.id()));
-      voters.stream().filter(id -> !quorum.isCaughtUp(id)).forEach(laggingVoters::add);
+      for (QuorumStatus.Replica voter : quorum.voters()) {
+        voters.add(voter.id());
+        if (!quorum.isCaughtUp(voter.id())) {
+          laggingVoters.add(voter.id());
+        }
+      }
     }
-    return new ClusterHealth(
-        activeIds(),
-        voters,
-        laggingVoters,
-        outOfSync,
-        PartitionSet.of(table, partition -> partition.isOffline() && included.test(partition)),
-        PartitionSet.of(table, partition -> partition.isUnderMinIsr() && included.test(partition)));
+    PartitionSet offline =
+        PartitionSet.of(table, partition -> partition.isOffline() && included.test(partition));
+    PartitionSet underMinIsr =
+        PartitionSet.of(table, partition -> partition.isUnderMinIsr() && included.test(partition));
+    return new ClusterHealth(activeIds(), voters, laggingVoters, outOfSync, offline, underMinIsr);
   }
 
   private Set<Integer> activeIds() {
@@ -145,98 +178,104 @@ public final class HealthTracker {
         .collect(Collectors.toSet());
   }
 
-  /** A node whose platform cannot be read still counts for the health of the cluster. */
+  /** Returns whether the node serves. If its platform cannot be read, Kafka's answers decide. */
   private boolean isActive(NodeAssessment node) {
-    return node.state() instanceof NodeState.Unknown
-        ? snapshot.node(node.nodeId()).servesRequests()
-        : node.isActive();
+    if (node.state() instanceof NodeState.Unknown) {
+      return servesRequests(node.nodeId());
+    }
+    return node.isActive();
   }
 
   private List<Incident> findIncidents() {
     List<Incident> incidents = new ArrayList<>();
-    List<Integer> restarting = new ArrayList<>();
     for (NodeAssessment node : nodes) {
-      if (history.forNode(node.nodeId()).pendingRestart().isPresent()) {
-        restarting.add(node.nodeId());
+      if (hasPendingRestart(node.nodeId())) {
         findUncleanShutdown(node).ifPresent(incidents::add);
       }
     }
+    // Other harm counts only once the roll has acted, and has an observation to compare with.
     if (history.lastActionAt().isEmpty() || history.health().latest().isEmpty()) {
       return incidents;
     }
-    ClusterHealth latest = history.health().latest().get();
-    String when =
-        " at "
-            + snapshot.now()
-            + (restarting.isEmpty()
-                ? ""
-                : " during the restart of node "
-                    + restarting.stream().map(String::valueOf).collect(Collectors.joining(", ")));
-    nodes.forEach(node -> findCanaryErrors(node, restarting, when).ifPresent(incidents::add));
-    if (hasLostQuorum(latest)) {
-      incidents.add(
-          incident(
-              Incident.Type.QUORUM_LOST,
-              restarting,
-              "the metadata quorum had no leader" + when + describeMissingNodes()));
+    ClusterHealth previous = history.health().latest().get();
+    if (!isOutageAnnounced()) {
+      for (NodeAssessment node : nodes) {
+        findCanaryErrors(node).ifPresent(incidents::add);
+      }
     }
-    partitions.ifPresent(
-        table -> {
-          PartitionSet offline =
-              PartitionSet.of(table, partition -> partition.isOffline() && !wasAnnounced(partition))
-                  .minus(latest.offline());
-          PartitionSet underMinIsr =
-              PartitionSet.of(
-                      table, partition -> partition.isUnderMinIsr() && !wasAnnounced(partition))
-                  .minus(latest.underMinIsr());
-          if (!offline.isEmpty()) {
-            incidents.add(
-                incident(
-                    Incident.Type.OFFLINE,
-                    restarting,
-                    offline.describe() + " went offline" + when + describeMissingNodes()));
-          } else if (!underMinIsr.isEmpty()) {
-            incidents.add(
-                incident(
-                    Incident.Type.UNDER_MIN_ISR,
-                    restarting,
-                    underMinIsr.describe()
-                        + " dropped below min.insync.replicas"
-                        + when
-                        + describeMissingNodes()));
-          }
-        });
+    if (hasLostQuorum(previous)) {
+      incidents.add(outage(Incident.Type.QUORUM_LOST, "the metadata quorum had no leader"));
+    }
+    if (partitions.isPresent()) {
+      findPartitionOutage(partitions.get(), previous).ifPresent(incidents::add);
+    }
     return incidents;
   }
 
-  /**
-   * Errors during an announced outage are expected, and those of a failing node are reported as its
-   * own.
-   */
-  private Optional<Incident> findCanaryErrors(
-      NodeAssessment node, List<Integer> restarting, String when) {
-    if (node.failedCheck().isPresent()
-        || history.nodes().values().stream()
-            .anyMatch(other -> other.pendingRestart().filter(Restart::causesOutage).isPresent())
-        || history.direction().rollsBack(node.nodeId())) {
+  /** Finds partitions that have newly gone offline, or else below min ISR, without warning. */
+  private Optional<Incident> findPartitionOutage(PartitionTable table, ClusterHealth previous) {
+    PartitionSet offline = unannounced(table, PartitionCursor::isOffline).minus(previous.offline());
+    if (!offline.isEmpty()) {
+      return Optional.of(outage(Incident.Type.OFFLINE, offline.describe() + " went offline"));
+    }
+    PartitionSet underMinIsr =
+        unannounced(table, PartitionCursor::isUnderMinIsr).minus(previous.underMinIsr());
+    if (!underMinIsr.isEmpty()) {
+      String problem = underMinIsr.describe() + " dropped below min.insync.replicas";
+      return Optional.of(outage(Incident.Type.UNDER_MIN_ISR, problem));
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the partitions that have a problem that no pending restart was expected to cause. */
+  private PartitionSet unannounced(PartitionTable table, Predicate<PartitionCursor> hasProblem) {
+    Predicate<PartitionCursor> announced =
+        partition -> partition.hasReplica(id -> restartExplainsOutage(id, partition));
+    return PartitionSet.of(table, hasProblem.and(announced.negate()));
+  }
+
+  /** Returns whether the roll has warned that a restart in progress causes an outage. */
+  private boolean isOutageAnnounced() {
+    for (NodeHistory node : history.nodes().values()) {
+      Optional<Restart> restart = node.pendingRestart();
+      if (restart.isPresent() && restart.get().causesOutage()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Finds a canary that worked on the node's partition, and has failed for the check timeout. */
+  private Optional<Incident> findCanaryErrors(NodeAssessment node) {
+    // The errors of a node that is failing or being rolled back are part of that node's failure.
+    if (node.failedCheck().isPresent() || history.direction().rollsBack(node.nodeId())) {
       return Optional.empty();
     }
-    return node.checks().canaries().stream()
-        .filter(
-            canary ->
-                canary.counts().clean() > 0
-                    && canary.hasFailedFor(policy.timeouts().checkTimeout(), snapshot.now()))
-        .findFirst()
-        .map(
-            canary ->
-                incident(
-                    Incident.Type.CANARY_ERRORS,
-                    restarting,
-                    "%s (for %s%s)"
-                        .formatted(
-                            ClientChecks.describe(canary, node.nodeId()),
-                            PlannerMessageFormat.duration(policy.timeouts().checkTimeout()),
-                            when)));
+    Duration timeout = policy.timeouts().checkTimeout();
+    for (CanaryStatus canary : node.checks().canaries()) {
+      boolean workedEarlier = canary.counts().clean() > 0;
+      if (workedEarlier && canary.hasFailedFor(timeout, snapshot.now())) {
+        String failure = ClientChecks.describeFailure(canary, node.nodeId());
+        String message =
+            failure + " (for " + PlannerMessageFormat.duration(timeout) + describeWhen() + ")";
+        return Optional.of(incident(Incident.Type.CANARY_ERRORS, restartingIds(), message));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Incident outage(Incident.Type type, String problem) {
+    return incident(type, restartingIds(), problem + describeWhen() + describeMissingNodes());
+  }
+
+  private List<Integer> restartingIds() {
+    return NodeAssessment.ids(nodes).stream().filter(this::hasPendingRestart).toList();
+  }
+
+  private String describeWhen() {
+    String time = " at " + snapshot.now();
+    List<String> ids = restartingIds().stream().map(String::valueOf).toList();
+    return ids.isEmpty() ? time : time + " during the restart of node " + String.join(", ", ids);
   }
 
   /**
@@ -268,62 +307,70 @@ public final class HealthTracker {
     return new Incident(type, nodeIds, message, snapshot.now());
   }
 
-  /** A quorum of one or two voters is known to be lost during the restart of a voter. */
-  private boolean hasLostQuorum(ClusterHealth latest) {
-    return snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _)
-        && quorum.leader().isEmpty()
-        && quorum.voters().size() > 2
-        && quorum.voters().stream().anyMatch(voter -> !latest.laggingVoters().contains(voter.id()))
-        && history.nodes().entrySet().stream()
-            .noneMatch(
-                node ->
-                    node.getValue().pendingRestart().isPresent()
-                        && policy.isExempt(node.getKey(), SafetyRule.QUORUM));
+  /** Returns whether the quorum has unexpectedly lost its leader since the previous observation. */
+  private boolean hasLostQuorum(ClusterHealth previous) {
+    if (!(snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _))
+        || quorum.leader().isPresent()) {
+      return false;
+    }
+    if (quorum.voters().size() <= 2) {
+      return false; // Such a quorum is lost whenever a voter restarts, which the roll announces.
+    }
+    for (int nodeId : history.nodes().keySet()) {
+      if (hasPendingRestart(nodeId) && policy.isExempt(nodeId, SafetyRule.QUORUM)) {
+        return false; // The operator has accepted the risk.
+      }
+    }
+    // Without a leader, every voter counts as lagging.
+    List<Integer> voterIds = quorum.voters().stream().map(QuorumStatus.Replica::id).toList();
+    boolean wasAlreadyLost = previous.laggingVoters().containsAll(voterIds);
+    return !wasAlreadyLost;
   }
 
-  /** Returns whether a restart in progress was known to take the partition below min ISR. */
-  private boolean wasAnnounced(PartitionCursor partition) {
-    // A partition with several replicas was only expected to stay online with fewer of them.
-    boolean expected =
-        partition.isFragile() && (!partition.isOffline() || partition.replicaCount() == 1);
-    return partition.hasReplica(
-        id ->
-            history
-                .forNode(id)
-                .pendingRestart()
-                .filter(
-                    restart ->
-                        (expected && restart.wasActive())
-                            || (restart.isRepair() && wasLastInSync(partition, id))
-                            || policy.isExempt(id, SafetyRule.MIN_ISR))
-                .isPresent());
+  /** Returns whether the node has a pending restart that was expected to harm the partition. */
+  private boolean restartExplainsOutage(int nodeId, PartitionCursor partition) {
+    Optional<Restart> restart = history.forNode(nodeId).pendingRestart();
+    if (restart.isEmpty()) {
+      return false;
+    }
+    if (policy.isExempt(nodeId, SafetyRule.MIN_ISR)) {
+      return true;
+    }
+    if (restart.get().isRepair() && wasLastInSync(partition, nodeId)) {
+      return true;
+    }
+    // A partition without a spare replica drops below min ISR in any restart. But it should go
+    // offline only if it has a single replica.
+    boolean shouldBeOnline = partition.isOffline() && partition.replicaCount() > 1;
+    return restart.get().wasActive() && partition.isFragile() && !shouldBeOnline;
   }
 
-  /** With eligible leader replicas, the ISR of an offline partition is empty. */
+  /**
+   * Returns whether the partition is offline with no other node in its ISR. Kafka keeps the last
+   * replica in the ISR, or empties the ISR if eligible leader replicas are enabled (KIP-966).
+   */
   private static boolean wasLastInSync(PartitionCursor partition, int nodeId) {
     return partition.isOffline() && partition.isr().stream().allMatch(id -> id == nodeId);
   }
 
-  /** The change keeps the evidence, so that each shutdown is reported once. */
+  /** Returns an incident when the first evidence shows that a restart has killed the node. */
   private Optional<Incident> findUncleanShutdown(NodeAssessment node) {
-    int id = node.nodeId();
-    NodeChange before = history.forNode(id).change();
-    Optional<ShutdownReport> earlier = before.pending().orElseThrow().shutdown();
+    int nodeId = node.nodeId();
+    NodeChange previous = history.forNode(nodeId).change();
+    Optional<ShutdownReport> earlier = previous.pending().orElseThrow().shutdown();
     boolean alreadyReported = earlier.isPresent() && earlier.get().isUncontrolled();
-    Optional<ShutdownReport> report =
-        ChangeVerifier.findShutdown(snapshot.node(id), node.state(), before);
-    if (alreadyReported
-        || report.isEmpty()
-        || !report.get().isUncontrolled()
-        || policy.isExempt(id, SafetyRule.CONTROLLED_SHUTDOWN)) {
+    if (alreadyReported || policy.isExempt(nodeId, SafetyRule.CONTROLLED_SHUTDOWN)) {
       return Optional.empty();
     }
-    return Optional.of(
-        incident(
-            Incident.Type.UNCLEAN_SHUTDOWN,
-            List.of(id),
-            "node %d was not shut down in a controlled way: %s; a controlled shutdown needs controlled.shutdown.enable=true, SIGTERM, and time to exit"
-                .formatted(id, report.get().evidence())));
+    Optional<ShutdownReport> report =
+        ChangeVerifier.findShutdown(snapshot.node(nodeId), node.state(), previous);
+    if (report.isEmpty() || !report.get().isUncontrolled()) {
+      return Optional.empty();
+    }
+    String message =
+        "node %d was not shut down in a controlled way: %s; a controlled shutdown needs controlled.shutdown.enable=true, SIGTERM, and time to exit"
+            .formatted(nodeId, report.get().evidence());
+    return Optional.of(incident(Incident.Type.UNCLEAN_SHUTDOWN, List.of(nodeId), message));
   }
 
   /** Describes how the cluster is, or may be, less healthy than before the roll. */
@@ -337,57 +384,65 @@ public final class HealthTracker {
     if (snapshot.partitions() instanceof Missing<PartitionTable>(String reason)) {
       return List.of("the partitions cannot be described: " + reason);
     }
+    PartitionTable table = partitions.orElseThrow();
     ClusterHealth before = history.health().tolerated();
-    ClusterHealth now = health(partitions.orElseThrow(), _ -> true, Map.of());
+    ClusterHealth current = currentHealth(table);
     List<String> problems = new ArrayList<>();
     for (NodeAssessment node : nodes) {
-      int id = node.nodeId();
-      int outOfSync = isActive(node) ? before.newlyOutOfSync(partitions.orElseThrow(), id) : 0;
-      boolean wasActive =
-          before.activeNodes().contains(id) || history.forNode(id).lastRestart().isPresent();
-      if (wasActive && !isActive(node)) {
-        problems.add("node " + id + " is " + node.state().message());
-      } else if (isActive(node) && mayHidePartitions(partitions.orElseThrow(), id, policy)) {
-        problems.add("the partitions of node " + id + " cannot be checked");
-      } else if (wasActive && outOfSync > 0 && !isReassigning(snapshot, id)) {
-        problems.add(
-            "node "
-                + id
-                + " has left the ISR of "
-                + PlannerMessageFormat.count(outOfSync, "partition"));
+      findNodeRegression(node, table, before).ifPresent(problems::add);
+    }
+    for (int voterId : current.laggingVoters()) {
+      if (!before.laggingVoters().contains(voterId)) {
+        problems.add("voter " + voterId + " is not caught up with the metadata quorum");
       }
     }
-    now.laggingVoters().stream()
-        .filter(id -> !before.laggingVoters().contains(id))
-        .forEach(id -> problems.add("voter " + id + " is not caught up with the metadata quorum"));
-    problems.addAll(
-        describe(
-            now.offline().minus(before.offline()), now.underMinIsr().minus(before.underMinIsr())));
+    PartitionSet newlyOffline = current.offline().minus(before.offline());
+    PartitionSet newlyUnderMinIsr = current.underMinIsr().minus(before.underMinIsr());
+    problems.addAll(describeUnavailable(newlyOffline, newlyUnderMinIsr));
     ClientChecks.findCanaryFailure(snapshot, Duration.ZERO).ifPresent(problems::add);
     return problems;
+  }
+
+  /** A node must serve and be in sync if it served before the roll, or has passed a restart. */
+  private Optional<String> findNodeRegression(
+      NodeAssessment node, PartitionTable table, ClusterHealth before) {
+    int nodeId = node.nodeId();
+    if (isActive(node) && mayHidePartitions(table, nodeId, policy)) {
+      return Optional.of("the partitions of node " + nodeId + " cannot be checked");
+    }
+    boolean mustServe =
+        before.activeNodes().contains(nodeId) || history.forNode(nodeId).lastRestart().isPresent();
+    if (!mustServe) {
+      return Optional.empty();
+    }
+    if (!isActive(node)) {
+      return Optional.of("node " + nodeId + " is " + node.state().message());
+    }
+    int outOfSync = before.newlyOutOfSync(table, nodeId);
+    if (outOfSync > 0 && !isReassigning(snapshot, nodeId)) {
+      String count = PlannerMessageFormat.count(outOfSync, "partition");
+      return Optional.of("node " + nodeId + " has left the ISR of " + count);
+    }
+    return Optional.empty();
   }
 
   /** Describes the offline log directories and unavailable partitions, whatever their cause. */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     for (NodeAssessment node : nodes) {
-      node.server()
-          .knownOfflineLogDirs()
-          .forEach(
-              dir ->
-                  warnings.add(
-                      "log directory " + dir + " of node " + node.nodeId() + " is offline"));
+      for (String dir : node.server().knownOfflineLogDirs()) {
+        warnings.add("log directory " + dir + " of node " + node.nodeId() + " is offline");
+      }
     }
-    partitions.ifPresent(
-        table ->
-            warnings.addAll(
-                describe(
-                    PartitionSet.of(table, PartitionCursor::isOffline),
-                    PartitionSet.of(table, PartitionCursor::isUnderMinIsr))));
+    if (partitions.isPresent()) {
+      PartitionSet offline = PartitionSet.of(partitions.get(), PartitionCursor::isOffline);
+      PartitionSet underMinIsr = PartitionSet.of(partitions.get(), PartitionCursor::isUnderMinIsr);
+      warnings.addAll(describeUnavailable(offline, underMinIsr));
+    }
     return warnings;
   }
 
-  private static List<String> describe(PartitionSet offline, PartitionSet underMinIsr) {
+  private static List<String> describeUnavailable(PartitionSet offline, PartitionSet underMinIsr) {
     PartitionSet readable = underMinIsr.minus(offline);
     List<String> problems = new ArrayList<>();
     if (!offline.isEmpty()) {
@@ -399,7 +454,10 @@ public final class HealthTracker {
     return problems;
   }
 
-  /** Returns whether partitions of the node may be missing for a reason that can pass. */
+  /**
+   * Returns whether the table may temporarily lack partitions of the node, and the operator has not
+   * exempted the node from the visibility rule.
+   */
   static boolean mayHidePartitions(PartitionTable table, int nodeId, RollPolicy policy) {
     return table.visibility().unverifiedBrokers().containsKey(nodeId)
         && !policy.isExempt(nodeId, SafetyRule.VISIBILITY);

@@ -2,7 +2,6 @@ package dev.sluice.planner.verify;
 
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Failure;
-import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.PartitionSet;
@@ -16,7 +15,6 @@ import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
 import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
-import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.planner.observe.ReplicationStatus;
@@ -37,14 +35,26 @@ final class ReplicationChecks {
   private final ClusterSnapshot snapshot;
   private final RollHistory history;
   private final RollPolicy policy;
-  private final ClusterHealth tolerated;
+  private final ClusterHealth healthBeforeRoll;
   private final NodeStatus node;
   private final Change change;
   private final PartitionTable table;
+
+  /**
+   * For each follower, the number of this node's partitions on which it should be in sync but lags.
+   */
   private final Map<Integer, Integer> outOfSyncByFollower = new HashMap<>();
-  private int awaited;
-  private int replicated;
-  private int isolated;
+
+  /** The number of partitions that prefer this node as their leader, but have another leader. */
+  private int awaitingLeadership;
+
+  /** The number of partitions that this node leads with at least one follower in the ISR. */
+  private int ledWithFollowers;
+
+  /**
+   * The number of partitions that this node leads and whose healthy followers have left the ISR.
+   */
+  private int ledInIsolation;
 
   ReplicationChecks(
       ClusterSnapshot snapshot,
@@ -55,149 +65,188 @@ final class ReplicationChecks {
     this.snapshot = snapshot;
     this.history = history;
     this.policy = policy;
-    this.tolerated = history.health().tolerated();
+    this.healthBeforeRoll = history.health().tolerated();
     this.node = node;
     this.change = change;
     this.table =
         node.isBroker()
             ? snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY)
             : PartitionTable.EMPTY;
-    table.forEach(this::count);
+    table.forEach(this::countPartition);
   }
 
-  private void count(PartitionCursor partition) {
-    awaited += partition.awaitsPreferredLeader(node.id()) ? 1 : 0;
+  /** Adds one partition to the counts, so that a single scan serves all checks. */
+  private void countPartition(PartitionCursor partition) {
+    if (partition.awaitsPreferredLeader(node.id())) {
+      awaitingLeadership++;
+    }
     if (!partition.isLedBy(node.id())) {
       return;
     }
-    replicated += partition.isrSize() > 1 ? 1 : 0;
-    isolated += partition.hasIsolatedLeader(id -> id == node.id() || wasFollowing(id)) ? 1 : 0;
+    if (partition.isrSize() > 1) {
+      ledWithFollowers++;
+    }
+    if (partition.hasIsolatedLeader(id -> id == node.id() || hasBeenAbleToFollow(id))) {
+      ledInIsolation++;
+    }
     for (int i = 0; i < partition.replicaCount(); i++) {
-      if (!partition.isInSync(i)
-          && shouldFollow(partition.replica(i))
-          && !tolerated.outOfSync(partition.replica(i)).contains(partition)) {
-        outOfSyncByFollower.merge(partition.replica(i), 1, Integer::sum);
+      int followerId = partition.replica(i);
+      if (partition.isInSync(i) || !isAbleToFollow(followerId)) {
+        continue;
+      }
+      boolean laggedBeforeRoll = healthBeforeRoll.outOfSync(followerId).contains(partition);
+      if (!laggedBeforeRoll) {
+        outOfSyncByFollower.merge(followerId, 1, Integer::sum);
       }
     }
   }
 
-  /** A controller that was down need not restore a lost quorum alone. */
+  /** Checks that a controller has caught up with the quorum, and still votes if it did before. */
   CheckResult quorum() {
     boolean wasVoter = change.baseline().voter();
     if (!node.isController() && !wasVoter) {
       return CheckResult.passed();
     }
-    String condition = "not yet caught up with the metadata quorum";
-    if (snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _)
-        && quorum.leader().isPresent()) {
-      Optional<QuorumStatus.Replica> voter = quorum.voter(node.id());
-      if (quorum.isCaughtUp(node.id()) && (voter.isPresent() || !wasVoter)) {
-        return CheckResult.passed();
+    var notCaughtUp = new CheckResult.Pending("not yet caught up with the metadata quorum", 0);
+    if (!(snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _))
+        || quorum.leader().isEmpty()) {
+      if (change.isUpdate() || change.stoppedServingProcess()) {
+        return notCaughtUp;
       }
-      return quorum.hasCaughtUpObserver(node.id())
-          ? notAVoter(voter)
-          : new CheckResult.Pending(condition, 0);
+      // This controller was down, and the quorum may need the roll to start other controllers too.
+      return new CheckResult.NotVerifiable("the quorum has no known leader");
     }
-    return change.restart().map(Restart::wasActive).orElse(true)
-        ? new CheckResult.Pending(condition, 0)
-        : new CheckResult.NotVerifiable("the quorum has no known leader");
+    Optional<QuorumStatus.Replica> voter = quorum.voter(node.id());
+    boolean lostVote = wasVoter && voter.isEmpty();
+    if (quorum.isCaughtUp(node.id()) && !lostVote) {
+      return CheckResult.passed();
+    }
+    if (quorum.hasCaughtUpObserver(node.id())) {
+      return notAVoter(voter);
+    }
+    return notCaughtUp;
   }
 
-  /** Names the commands of KIP-853 that replace the directory that the quorum knows the node by. */
+  /**
+   * Fails a controller that has become an observer, and names the commands that make it a voter.
+   *
+   * @param oldVoter the voter that the quorum still lists with the node's old directory ID
+   *     (KIP-853)
+   */
   private CheckResult notAVoter(Optional<QuorumStatus.Replica> oldVoter) {
     String tool = "kafka-metadata-quorum.sh --bootstrap-server HOST:PORT";
-    String remove =
-        oldVoter
-            .map(
-                voter ->
-                    "run '%s remove-controller --controller-id %d --controller-directory-id %s', and then "
-                        .formatted(tool, node.id(), voter.directoryName()))
-            .orElse("");
-    return new CheckResult.Failed(
-        Failure.Type.NOT_A_VOTER,
-        "no longer votes in the metadata quorum, but only observes it. To make it a voter, %srun '%s --command-config server.properties add-controller' with its properties file"
-            .formatted(remove, tool));
+    String cause =
+        "no longer votes in the metadata quorum, but only observes it. To make it a voter, ";
+    if (oldVoter.isPresent()) {
+      cause +=
+          "run '%s remove-controller --controller-id %d --controller-directory-id %s', and then "
+              .formatted(tool, node.id(), oldVoter.get().directoryName());
+    }
+    cause +=
+        "run '%s --command-config server.properties add-controller' with its properties file"
+            .formatted(tool);
+    return new CheckResult.Failed(Failure.Type.NOT_A_VOTER, cause);
   }
 
-  CheckResult isr(Instant process) {
-    if (node.isBroker()
-        && (snapshot.partitions() instanceof Missing<?>
-            || HealthTracker.mayHidePartitions(table, node.id(), policy))) {
+  /**
+   * Checks that the node is back in every ISR that it was in before the roll. Fails at once if the
+   * node leads partitions and its followers have dropped out, because writes are then at risk.
+   */
+  CheckResult isr(Instant processStartedAt) {
+    boolean partitionsUnknown =
+        snapshot.partitions() instanceof Missing<?>
+            || HealthTracker.mayHidePartitions(table, node.id(), policy);
+    if (node.isBroker() && partitionsUnknown) {
       return new CheckResult.Unconfirmed("ISR membership unknown");
     }
-    if (isolated > 0 && laggingFollowers() > 0 && !inheritsIsolation(process)) {
+    boolean followersDroppedOut = ledInIsolation > 0 && laggingFollowerReplicas() > 0;
+    if (followersDroppedOut && !replacedUnhealthyProcess(processStartedAt)) {
       return CheckResult.defect(
           "its followers dropped out of the ISR of %s that it leads; check that they can reach its inter-broker listener"
-              .formatted(partitions(isolated)));
+              .formatted(partitions(ledInIsolation)));
     }
-    int outOfSync = newlyOutOfSync(node.id());
-    if (outOfSync <= 0
-        && table.outOfSyncCount(node.id()) > 0
-        && !tolerated.outOfSync(node.id()).isComplete()) {
+    int outOfSync = healthBeforeRoll.newlyOutOfSync(table, node.id());
+    if (outOfSync > 0) {
+      String condition = "not yet in the ISR of " + partitions(outOfSync) + describeLag();
+      return new CheckResult.Pending(condition, outOfSync);
+    }
+    boolean comparedOnlyCounts = !healthBeforeRoll.outOfSync(node.id()).isComplete();
+    if (comparedOnlyCounts && table.outOfSyncCount(node.id()) > 0) {
       return new CheckResult.NotVerifiable(
           "it lagged on too many partitions before the roll to compare them by name");
     }
-    return pendingUnlessZero(
-        outOfSync, "not yet in the ISR of " + partitions(outOfSync) + describeLag());
+    return CheckResult.passed();
   }
 
+  /** Checks that the node's partitions have a leader, unless they had none before the roll. */
   CheckResult offlinePartitions() {
-    int offline =
-        PartitionSet.of(
-                table,
-                partition ->
-                    partition.isOffline()
-                        && partition.hasReplica(id -> id == node.id())
-                        && !partition.hasReplica(id -> id != node.id() && mayWithholdLog(id)))
-            .minus(tolerated.offline())
-            .count();
-    return pendingUnlessZero(offline, "no leader for " + partitions(offline));
+    PartitionSet offline = PartitionSet.of(table, this::isOfflineBecauseOfThisNode);
+    int count = offline.minus(healthBeforeRoll.offline()).count();
+    return pendingUnlessZero(count, "no leader for " + partitions(count));
   }
 
-  /**
-   * An update moves no leadership, so it needs an election only to let the canary reach the node.
-   */
+  private boolean isOfflineBecauseOfThisNode(PartitionCursor partition) {
+    if (!partition.isOffline() || !partition.hasReplica(id -> id == node.id())) {
+      return false;
+    }
+    // If another replica is unavailable, the partition may be waiting for that replica's log.
+    return partition.allReplicasMatch(id -> id == node.id() || servesAllItsLogs(id));
+  }
+
+  /** Checks that the node leads the partitions that have it as their preferred leader. */
   CheckResult leadership() {
-    if (change.isUpdate()
-        && node.checks().canaries().stream()
-            .allMatch(
-                canary ->
-                    canary.route() != CanaryStatus.Route.OTHER_BROKER
-                        || canary.error().isPresent())) {
+    // An update moves no leadership, so it needs an election only to let a canary reach the node.
+    if (change.isUpdate() && !anotherBrokerServesCanary()) {
       return CheckResult.passed();
     }
-    return awaited > 0 && policy.isExempt(node.id(), SafetyRule.LEADERSHIP)
-        ? new CheckResult.NotVerifiable("it is exempt")
-        : pendingUnlessZero(awaited, "not yet the leader of " + partitions(awaited));
+    if (awaitingLeadership > 0 && policy.isExempt(node.id(), SafetyRule.LEADERSHIP)) {
+      return new CheckResult.NotVerifiable("it is exempt");
+    }
+    String condition = "not yet the leader of " + partitions(awaitingLeadership);
+    return pendingUnlessZero(awaitingLeadership, condition);
   }
 
+  private boolean anotherBrokerServesCanary() {
+    for (CanaryStatus canary : node.checks().canaries()) {
+      if (canary.route() == CanaryStatus.Route.OTHER_BROKER && canary.error().isEmpty()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Checks that the followers of the partitions that the node leads are in sync. */
   CheckResult followers() {
-    int lagging = laggingFollowers();
-    return pendingUnlessZero(
-        lagging,
-        PlannerMessageFormat.count(lagging, "follower replica")
-            + " of its partitions out of sync"
-            + describeLag());
+    int lagging = laggingFollowerReplicas();
+    String replicas = PlannerMessageFormat.count(lagging, "follower replica");
+    return pendingUnlessZero(lagging, replicas + " of its partitions out of sync" + describeLag());
   }
 
+  /** Checks that no high watermark is stuck, which shows a fault long before the ISR shrinks. */
   CheckResult replication() {
-    return table.replication(node.id()) == ReplicationStatus.STALLED
-        ? new CheckResult.Pending("its followers do not fetch new records", 0)
-        : CheckResult.passed();
+    if (table.replication(node.id()) == ReplicationStatus.STALLED) {
+      return new CheckResult.Pending("its followers do not fetch new records", 0);
+    }
+    return CheckResult.passed();
   }
 
   /**
-   * Returns whether only time can show that followers reach the node. They stay in the ISR of an
-   * idle partition for a while even if they cannot fetch. An update closes none of their
-   * connections.
+   * Returns whether the node leads partitions without writes, and nothing else shows that followers
+   * can reach it. Followers that cannot fetch stay in the ISR of such partitions for a while.
    */
   boolean isIdleLeader() {
+    if (change.isUpdate()) {
+      return false; // An update closes none of the followers' connections.
+    }
+    boolean idle = table.replication(node.id()) == ReplicationStatus.IDLE;
+    return idle && ledWithFollowers > 0 && !reachedUnchangedInterBrokerListener();
+  }
+
+  /** Returns whether the roller has connected to the node in the same way as a follower would. */
+  private boolean reachedUnchangedInterBrokerListener() {
     Optional<String> endpoint =
         node.checks().listeners().toOptional().flatMap(ListenerReport::replicationEndpoint);
-    return !change.isUpdate()
-        && replicated > 0
-        && table.replication(node.id()) == ReplicationStatus.IDLE
-        && !(endpoint.isPresent() && endpoint.equals(change.baseline().replicationEndpoint()));
+    return endpoint.isPresent() && endpoint.equals(change.baseline().replicationEndpoint());
   }
 
   private static CheckResult pendingUnlessZero(int remaining, String condition) {
@@ -208,59 +257,66 @@ final class ReplicationChecks {
     return PlannerMessageFormat.count(count, "partition");
   }
 
+  /** Returns a suffix such as ", 340 records behind, about 2m left", if the lag is known. */
   private String describeLag() {
-    if (!(node.checks().lag().orElse(null) instanceof ReplicaLag(long records, _, var timeLeft))) {
+    if (node.checks().lag().isEmpty()) {
       return "";
     }
-    return ", %s behind, %s"
-        .formatted(
-            PlannerMessageFormat.count(records, "record"),
-            timeLeft
-                .map(time -> "about " + PlannerMessageFormat.duration(time) + " left")
-                .orElse("time left unknown"));
+    ReplicaLag lag = node.checks().lag().get();
+    String behind = ", " + PlannerMessageFormat.count(lag.records(), "record") + " behind";
+    if (lag.timeLeft().isEmpty()) {
+      return behind + ", time left unknown";
+    }
+    return behind + ", about " + PlannerMessageFormat.duration(lag.timeLeft().get()) + " left";
   }
 
-  private int newlyOutOfSync(int nodeId) {
-    return tolerated.newlyOutOfSync(table, nodeId);
+  /** Counts the follower replicas of this node's partitions that left the ISR during the roll. */
+  private int laggingFollowerReplicas() {
+    int total = 0;
+    for (var follower : outOfSyncByFollower.entrySet()) {
+      int behindThisNode = follower.getValue();
+      // If the follower lagged on too many partitions before the roll to record their names, the
+      // first count includes old lag. The growth of the follower's total limits it.
+      int newlyBehindAnyNode =
+          Math.max(0, healthBeforeRoll.newlyOutOfSync(table, follower.getKey()));
+      total += Math.min(behindThisNode, newlyBehindAnyNode);
+    }
+    return total;
   }
 
-  /** A follower's tolerated lag on other partitions must not excuse its lag on these. */
-  private int laggingFollowers() {
-    return outOfSyncByFollower.entrySet().stream()
-        .mapToInt(entry -> Math.clamp(newlyOutOfSync(entry.getKey()), 0, entry.getValue()))
-        .sum();
-  }
-
-  /** An offline partition is not the changed node's fault if its last leader may be this one. */
-  private boolean mayWithholdLog(int nodeId) {
+  private boolean servesAllItsLogs(int nodeId) {
     NodeStatus other = snapshot.nodes().get(nodeId);
-    return other == null
-        || !other.servesRequests()
-        || !other.server().knownOfflineLogDirs().isEmpty();
+    return other != null
+        && other.servesRequests()
+        && other.server().knownOfflineLogDirs().isEmpty();
   }
 
-  /** The process that replaces an isolated leader starts without followers, which need time. */
-  private boolean inheritsIsolation(Instant process) {
-    return change
-        .failure()
-        .map(failure -> !failure.process().equals(process))
-        .orElse(change.restart().filter(restart -> !restart.replacesHealthyProcess()).isPresent());
+  /**
+   * Returns whether the node's process took over from a process that was broken or down. The
+   * followers may have dropped out before this process started, so they get time to catch up.
+   */
+  private boolean replacedUnhealthyProcess(Instant processStartedAt) {
+    if (change.failure().isPresent()) {
+      Instant failedProcess = change.failure().get().process();
+      return !failedProcess.equals(processStartedAt);
+    }
+    return change.restart().isPresent() && !change.restart().get().replacesHealthyProcess();
   }
 
-  /** A follower that has itself restarted in the meantime proves nothing against the leader. */
-  private boolean wasFollowing(int nodeId) {
-
-    return shouldFollow(nodeId)
-        && !(snapshot.node(nodeId).platform() instanceof Known<PlatformStatus>(var process, _)
-            && process.localSince().isAfter(change.startedAt()));
+  /** Returns whether a follower is able to follow, and has not restarted since the change began. */
+  private boolean hasBeenAbleToFollow(int nodeId) {
+    return isAbleToFollow(nodeId) && !snapshot.node(nodeId).processChangedAfter(change.startedAt());
   }
 
-  /** A follower that is restarting or receiving new replicas lags for reasons of its own. */
-  private boolean shouldFollow(int nodeId) {
+  /**
+   * Returns whether a follower's lag can be blamed on its leader. It cannot if the follower is
+   * down, is being restarted or is part of a reassignment.
+   */
+  private boolean isAbleToFollow(int nodeId) {
     NodeStatus follower = snapshot.nodes().get(nodeId);
     return follower != null
         && follower.servesRequests()
-        && history.forNode(nodeId).pendingRestart().isEmpty()
+        && !history.forNode(nodeId).hasPendingRestart()
         && !HealthTracker.isReassigning(snapshot, nodeId);
   }
 }

@@ -5,6 +5,7 @@ import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.observe.NodeStatus;
+import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
 import dev.sluice.planner.observe.StorageReport;
@@ -28,126 +29,170 @@ final class StorageCheck {
 
   private StorageCheck() {}
 
-  static CheckResult check(NodeStatus node, Change change, Instant process, RollPolicy policy) {
-    boolean ephemeral = policy.verify().ephemeralStorage();
-    if (change.hasLostStorage()
-        && !ephemeral
-        && change.failure().orElseThrow().process().equals(process)) {
-      return new CheckResult.Failed(Failure.Type.STORAGE_LOST, change.failure().get().cause());
+  /** Checks that the node has all its log directories and records, and will not delete more. */
+  static CheckResult check(
+      NodeStatus node, Change change, Instant processStartedAt, RollPolicy policy) {
+    if (change.hasLostStorage() && !policy.verify().ephemeralStorage()) {
+      // Catching up hides a loss, so the verdict stands for as long as the same process runs.
+      Failure loss = change.failure().orElseThrow();
+      if (loss.process().equals(processStartedAt)) {
+        return new CheckResult.Failed(Failure.Type.STORAGE_LOST, loss.cause());
+      }
     }
-    StorageReport before = change.baseline().storage();
+    if (!policy.isExempt(node.id(), SafetyRule.LOG_DIRECTORY)) {
+      CheckResult online = checkDirectoriesOnline(node, change);
+      if (!online.allowsNextCheck()) {
+        return online;
+      }
+    }
+    return compareWithBaseline(node, change, policy);
+  }
+
+  private static CheckResult checkDirectoriesOnline(NodeStatus node, Change change) {
     List<String> offline = node.server().knownOfflineLogDirs();
-    boolean mayBeOffline = policy.isExempt(node.id(), SafetyRule.LOG_DIRECTORY);
-    // An update cannot bring back a directory that was offline before it.
-    if (!mayBeOffline
-        && !offline.isEmpty()
-        && (!change.isUpdate()
-            || before.directories().stream().anyMatch(dir -> offline.contains(dir.path())))) {
+    List<StorageReport.Directory> onlineBefore = change.baseline().storage().directories();
+    boolean wentOffline = onlineBefore.stream().anyMatch(dir -> offline.contains(dir.path()));
+    // A restart must bring every directory online. An update cannot bring a directory back.
+    boolean failed = change.isUpdate() ? wentOffline : !offline.isEmpty();
+    if (failed) {
       return CheckResult.defect("its log directory " + String.join(", ", offline) + " is offline");
     }
-    if (node.isBroker() && !mayBeOffline && node.server().offlineLogDirs() instanceof Missing<?>) {
+    if (node.isBroker() && node.server().offlineLogDirs() instanceof Missing<?>) {
       return new CheckResult.Pending("its log directories cannot be described", 0);
     }
+    return CheckResult.passed();
+  }
+
+  private static CheckResult compareWithBaseline(
+      NodeStatus node, Change change, RollPolicy policy) {
+    StorageReport before = change.baseline().storage();
     if (before.directories().isEmpty()) {
       return new CheckResult.NotVerifiable(before.findGap().orElseThrow());
     }
-    return switch (node.checks().storage()) {
-      case Missing<StorageReport>(String reason) ->
-          new CheckResult.Unconfirmed("its storage cannot be read: " + reason);
-      case Known<StorageReport>(_, Instant at) when at.isBefore(change.since()) ->
-          new CheckResult.Unconfirmed("its storage is not verified yet");
-      case Known<StorageReport>(StorageReport now, _) -> {
-        CheckResult result = compare(before, now, offline, ephemeral);
-        // Only a restart can load a value that no desired file has shown and no operator approved.
-        Optional<String> retention =
-            policy.configApprovals().findUnapproved(before.retention(), now.retention());
-        yield retention.isEmpty() || change.isUpdate() || result instanceof CheckResult.Failed
-            ? result
-            : CheckResult.defect("its " + retention.get());
-      }
-    };
+    Observed<StorageReport> observed = node.checks().storage();
+    if (observed instanceof Missing<StorageReport>(String reason)) {
+      return new CheckResult.Unconfirmed("its storage cannot be read: " + reason);
+    }
+    if (!(observed instanceof Known<StorageReport>(StorageReport after, Instant observedAt))
+        || observedAt.isBefore(change.since())) {
+      return new CheckResult.Unconfirmed("its storage is not verified yet");
+    }
+    List<String> offlineDirs = node.server().knownOfflineLogDirs();
+    CheckResult data = compareData(before, after, offlineDirs, policy.verify().ephemeralStorage());
+    if (data instanceof CheckResult.Failed || change.isUpdate()) {
+      return data;
+    }
+    // A restart can load a shorter retention from a file that the roller has never seen.
+    Optional<String> retentionChange =
+        policy.configApprovals().findUnapproved(before.retention(), after.retention());
+    if (retentionChange.isPresent()) {
+      return CheckResult.defect("its " + retentionChange.get());
+    }
+    return data;
   }
 
-  private static CheckResult compare(
-      StorageReport before, StorageReport now, List<String> offline, boolean ephemeral) {
+  /**
+   * Compares directory IDs and end offsets.
+   *
+   * @param ephemeral whether the node may lose data that it can fetch again from other replicas
+   */
+  private static CheckResult compareData(
+      StorageReport before, StorageReport after, List<String> offlineDirs, boolean ephemeral) {
     Map<String, Long> endOffsets = new HashMap<>();
-    now.logs()
-        .forEach(log -> endOffsets.merge(log.topicId() + log.name(), log.endOffset(), Math::min));
-    List<String> lostRecords = new ArrayList<>();
-    List<String> lostStorage = findLostDirectories(before, now, offline);
-    int unknown = 0;
+    after.logs().forEach(log -> endOffsets.merge(logId(log), log.endOffset(), Math::min));
+    List<String> lostOnlyCopies = new ArrayList<>();
+    List<String> otherLosses = findLostDirectories(before, after, offlineDirs);
+    int unreadableLogs = 0;
     for (StorageReport.Log log : before.logs()) {
-      long end = endOffsets.getOrDefault(log.topicId() + log.name(), log.endOffset());
-      if (end == StorageReport.Log.UNKNOWN) {
-        unknown++;
-      } else if (end < log.endOffset()) {
-        (log.onlyCopy() ? lostRecords : lostStorage)
-            .add("%s lacks offsets %d to %d".formatted(log.name(), end, log.endOffset() - 1));
+      Long endOffset = endOffsets.get(logId(log));
+      if (endOffset == null) {
+        endOffset = log.endOffset(); // The partition was deleted or reassigned, which is no loss.
+      }
+      if (endOffset == StorageReport.Log.UNKNOWN) {
+        unreadableLogs++;
+      } else if (endOffset < log.endOffset()) {
+        List<String> losses = log.onlyCopy() ? lostOnlyCopies : otherLosses;
+        losses.add(describeMissingOffsets(log, endOffset, log.endOffset()));
       }
     }
-    if (!lostRecords.isEmpty()) {
-      return lost(", including records that no other replica had: " + describe(lostRecords));
+    if (!lostOnlyCopies.isEmpty()) {
+      return lost(", including records that no other replica had: " + describe(lostOnlyCopies));
     }
-    if (!lostStorage.isEmpty() && !ephemeral) {
-      return lost(": " + describe(lostStorage));
+    if (!otherLosses.isEmpty() && !ephemeral) {
+      return lost(": " + describe(otherLosses));
     }
-    if (unknown > 0) {
-      String logs =
-          "the end offsets of "
-              + PlannerMessageFormat.count(unknown, "partition")
-              + " cannot be read";
-      return offline.isEmpty()
-          ? new CheckResult.Unconfirmed(logs)
-          : new CheckResult.NotVerifiable(logs);
+    if (unreadableLogs > 0) {
+      String partitions = PlannerMessageFormat.count(unreadableLogs, "partition");
+      String reason = "the end offsets of " + partitions + " cannot be read";
+      // Waiting cannot make the logs of an offline directory readable.
+      return offlineDirs.isEmpty()
+          ? new CheckResult.Unconfirmed(reason)
+          : new CheckResult.NotVerifiable(reason);
     }
     if (ephemeral) {
       return new CheckResult.NotVerifiable(
           "it is declared ephemeral, so only unreplicated records are compared");
     }
-    return findLaterStart(before, now)
-        .or(before::findGap)
-        .or(now::findGap)
-        .<CheckResult>map(CheckResult.NotVerifiable::new)
-        .orElse(CheckResult.passed());
+    Optional<String> doubt =
+        findMissingOldRecords(before, after).or(before::findGap).or(after::findGap);
+    return doubt.isPresent() ? new CheckResult.NotVerifiable(doubt.get()) : CheckResult.passed();
   }
 
-  /** Nothing tells a lost segment from one that retention has deleted since the baseline. */
-  private static Optional<String> findLaterStart(StorageReport before, StorageReport now) {
-    Map<String, Long> starts = new HashMap<>();
-    now.logs()
-        .forEach(log -> starts.merge(log.topicId() + log.name(), log.startOffset(), Math::max));
-    List<String> gone = new ArrayList<>();
+  /**
+   * Describes the unreplicated logs whose start offset has advanced. That is no proof of a loss,
+   * because a lost segment looks the same as a segment that retention has deleted.
+   */
+  private static Optional<String> findMissingOldRecords(StorageReport before, StorageReport after) {
+    Map<String, Long> startOffsets = new HashMap<>();
+    after.logs().forEach(log -> startOffsets.merge(logId(log), log.startOffset(), Math::max));
+    List<String> missing = new ArrayList<>();
     for (StorageReport.Log log : before.logs()) {
-      long start = starts.getOrDefault(log.topicId() + log.name(), 0L);
-      if (log.onlyCopy() && start > log.startOffset()) {
-        gone.add("%s lacks offsets %d to %d".formatted(log.name(), log.startOffset(), start - 1));
+      long startOffset = startOffsets.getOrDefault(logId(log), 0L);
+      if (log.onlyCopy() && startOffset > log.startOffset()) {
+        missing.add(describeMissingOffsets(log, log.startOffset(), startOffset));
       }
     }
-    return gone.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "the oldest records that no other replica had are gone, which retention may or may not explain: "
-                + describe(gone));
+    if (missing.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the oldest records that no other replica had are gone, which retention may or may not explain: "
+            + describe(missing));
   }
 
-  /** Storage may move to another path if its ID shows that it is the same. */
+  /**
+   * Describes the log directories that are gone or were replaced. A directory may move to another
+   * path if it keeps its ID.
+   */
   private static List<String> findLostDirectories(
-      StorageReport before, StorageReport now, List<String> offline) {
-    Map<String, Optional<String>> ids = new HashMap<>();
-    now.directories().forEach(directory -> ids.put(directory.path(), directory.id()));
+      StorageReport before, StorageReport after, List<String> offlineDirs) {
+    Map<String, Optional<String>> idsByPath = new HashMap<>();
+    after.directories().forEach(directory -> idsByPath.put(directory.path(), directory.id()));
     List<String> lost = new ArrayList<>();
     for (StorageReport.Directory directory : before.directories()) {
-      Optional<String> id = ids.get(directory.path());
-      if (id == null) {
-        boolean moved = directory.id().isPresent() && ids.containsValue(directory.id());
-        if (directory.inUse() && !moved && !offline.contains(directory.path())) {
+      Optional<String> oldId = directory.id();
+      if (idsByPath.containsKey(directory.path())) {
+        Optional<String> newId = idsByPath.get(directory.path());
+        if (oldId.isPresent() && newId.isPresent() && !newId.equals(oldId)) {
+          lost.add(directory.path() + " has a new ID");
+        }
+      } else {
+        boolean moved = oldId.isPresent() && idsByPath.containsValue(oldId);
+        if (directory.inUse() && !moved && !offlineDirs.contains(directory.path())) {
           lost.add("log directory " + directory.path() + " is gone");
         }
-      } else if (id.isPresent() && directory.id().isPresent() && !id.equals(directory.id())) {
-        lost.add(directory.path() + " has a new ID");
       }
     }
     return lost;
+  }
+
+  /** Includes the topic ID, so that a recreated topic is not compared with its predecessor. */
+  private static String logId(StorageReport.Log log) {
+    return log.topicId() + log.name();
+  }
+
+  private static String describeMissingOffsets(StorageReport.Log log, long from, long toExclusive) {
+    return "%s lacks offsets %d to %d".formatted(log.name(), from, toExclusive - 1);
   }
 
   private static CheckResult lost(String detail) {
