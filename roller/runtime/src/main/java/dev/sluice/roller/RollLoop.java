@@ -14,6 +14,7 @@ import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
@@ -40,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RollLoop {
 
-  /** The remaining partitions follow after the next observation. */
+  /** The most leader elections in one request. Any others follow after the next observation. */
   private static final int MAX_ELECTIONS = 10_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(RollLoop.class);
@@ -94,81 +95,92 @@ public final class RollLoop {
         initialHistory.withManagedConfigs(journal.managedConfigs()).withSteps(stepExecutor.steps());
     while (true) {
       long startNanos = System.nanoTime();
-      // Polling first ensures that no step relies on an observation from before the last one ended.
+      // Collect the results of commands first, so that the observation shows their effects.
       var stepResults = steps.poll(history);
       Observation observation = observe(history, policy);
-      history = Planner.track(observation.snapshot(), history, policy);
-      RollHistory beforeSteps = history;
-      history = steps.advance(stepResults, observation.snapshot(), history, policy);
-      reportRollbacks(beforeSteps, history);
+      ClusterSnapshot snapshot = observation.snapshot();
+      RollHistory tracked = Planner.track(snapshot, history, policy);
+      history = steps.advance(stepResults, snapshot, tracked, policy);
+      reportNewRollbacks(tracked, history);
 
-      RollDecision decision = Planner.decide(observation.snapshot(), history, policy);
+      RollDecision decision = Planner.decide(snapshot, history, policy);
       List<String> deniedAcls = executor.pollMissingAcls();
       if (!deniedAcls.isEmpty()) {
         // If a denied update counted as an attempt, the planner would go on to restart the node.
         history = history.withoutUpdateAttempts();
         decision = haltForDeniedUpdate(deniedAcls, decision, history);
       }
-      LOG.debug("{}", decision.message());
-      publishPlan(observation, history, policy);
-      listener.onDecision(observation, decision);
-      maybeElectPreferredLeaders(observation, decision);
-      List<Incident> incidents = history.health().incidents();
-      if (!(decision instanceof RollDecision.Execute)) {
-        history = history.after(decision);
-        save(history, decision.time());
-      }
+      reportDecision(observation, decision, history, policy);
+
       Instant now = decision.time();
-      boolean scheduled = followsSchedule(decision, history);
       switch (decision) {
         case RollDecision.Done done -> {
-          return complete(new RollOutcome.Finished(done), decision.time());
+          save(history.after(done), now);
+          return complete(new RollOutcome.Finished(done), now);
         }
         case RollDecision.Halt halt -> {
-          return complete(
-              new RollOutcome.Halted(
-                  halt,
-                  collectLogTails(halt.reason().condition(), history),
-                  incidents,
-                  config.remedies().describeAll(halt.reason())),
-              decision.time());
+          return completeWithHalt(halt, history);
         }
-        case RollDecision.Wait hold when canStop(hold) && shouldStop(now, scheduled) -> {
-          return complete(stopped(history), decision.time());
-        }
-        case RollDecision.Wait _ -> awaitNextPoll(startNanos);
-        case RollDecision.Execute _ when shouldStop(now, scheduled) -> {
-          save(history, decision.time());
-          return complete(stopped(history), decision.time());
+        case RollDecision.Wait wait -> {
+          electPreferredLeaders(snapshot, wait);
+          history = history.after(wait);
+          save(history, now);
+          if (canStopDuring(wait) && shouldStop(now, followsSchedule(wait, history))) {
+            return complete(stopped(history), now);
+          }
+          awaitNextPoll(startNanos);
         }
         case RollDecision.Execute batch -> {
-          // A node that has been accepted stays so, even if this batch is dropped.
-          history = history.afterObservation(decision.nodes(), decision.time());
-          save(history, decision.time());
-          observer.prepare(batch, history);
-          ClusterSnapshot fresh = observe(history, policy).snapshot();
-          history = Planner.track(fresh, history, policy);
-          if (recheck(batch, fresh, history, policy)) {
-            history = executeBatch(batch.withChecksFrom(fresh), history);
-          } else {
-            awaitNextPoll(startNanos);
+          if (shouldStop(now, followsSchedule(batch, history))) {
+            save(history, now);
+            return complete(stopped(history), now);
           }
+          history = recheckAndExecute(batch, history, policy, startNanos);
         }
       }
     }
   }
 
-  private void reportRollbacks(RollHistory before, RollHistory after) {
-    after
-        .direction()
-        .rollbackCauses()
-        .forEach(
-            (nodeId, cause) -> {
-              if (!before.direction().rollbackCauses().containsKey(nodeId)) {
-                listener.onRollbackStarted(nodeId, cause);
-                rolledBackLogs.put(nodeId, executor.logTail(nodeId));
-              }
-            });
+  /**
+   * Observes the cluster again, and executes the batch if it is still safe. Otherwise drops the
+   * batch and waits for the next poll.
+   */
+  private RollHistory recheckAndExecute(
+      RollDecision.Execute batch, RollHistory before, RollPolicy policy, long pollStartNanos)
+      throws InterruptedException {
+    // Journal the nodes that have just passed, so that they stay accepted if the batch is dropped.
+    RollHistory history = before.afterObservation(batch.nodes(), batch.time());
+    save(history, batch.time());
+    observer.prepare(batch, history);
+    ClusterSnapshot fresh = observe(history, policy).snapshot();
+    history = Planner.track(fresh, history, policy);
+    if (!isStillAllowed(batch, fresh, history, policy)) {
+      awaitNextPoll(pollStartNanos);
+      return history;
+    }
+    return executeBatch(batch.withChecksFrom(fresh), history);
+  }
+
+  private RollOutcome completeWithHalt(RollDecision.Halt halt, RollHistory before) {
+    // Report every incident, including those that the halt removes from the history because a
+    // node's failure explains them.
+    List<Incident> incidents = before.health().incidents();
+    RollHistory history = before.after(halt);
+    save(history, halt.time());
+    var logTails = collectLogTails(halt.reason().condition(), history);
+    var remedies = config.remedies().describeAll(halt.reason());
+    return complete(new RollOutcome.Halted(halt, logTails, incidents, remedies), halt.time());
+  }
+
+  /** Announces each rollback that has just begun, and keeps the log of the failed process. */
+  private void reportNewRollbacks(RollHistory before, RollHistory after) {
+    for (var rollback : after.direction().rollbackCauses().entrySet()) {
+      int nodeId = rollback.getKey();
+      if (!before.direction().rollsBack(nodeId)) {
+        listener.onRollbackStarted(nodeId, rollback.getValue());
+        rolledBackLogs.put(nodeId, executor.logTail(nodeId));
+      }
+    }
   }
 
   private static RollDecision haltForDeniedUpdate(
@@ -181,47 +193,54 @@ public final class RollLoop {
         decision.time(), decision.nodes(), history.direction().explain(denial));
   }
 
-  private void publishPlan(Observation observation, RollHistory history, RollPolicy policy) {
+  private void reportDecision(
+      Observation observation, RollDecision decision, RollHistory history, RollPolicy policy) {
+    LOG.debug("{}", decision.message());
     listener.onPlan(() -> Planner.plan(observation.snapshot(), history, policy));
+    listener.onDecision(observation, decision);
   }
 
+  /** Observes the cluster, and notes in the snapshot if someone else is restarting nodes. */
   private Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
     long startNanos = System.nanoTime();
     Observation observation = observer.observe(history, policy);
     listener.onObservation(Duration.ofNanos(System.nanoTime() - startNanos));
     observation.canary().ifPresent(listener::onCanaryStats);
-    return observation.withSnapshot(
-        externalRestartDetector.detect(
-            observation.snapshot(), history, policy.timeouts().externalRestartCooldown()));
+    Duration cooldown = policy.timeouts().externalRestartCooldown();
+    ClusterSnapshot snapshot =
+        externalRestartDetector.detect(observation.snapshot(), history, cooldown);
+    return observation.withSnapshot(snapshot);
   }
 
   /**
-   * Returns whether a fresh observation still allows the batch. A dropped batch is not added to the
-   * history.
+   * Returns whether the batch may start after a fresh observation. The observation can take long
+   * enough for a maintenance window to close, a deadline to pass or a stop request to arrive.
    */
-  private boolean recheck(
+  private boolean isStillAllowed(
       RollDecision.Execute batch, ClusterSnapshot fresh, RollHistory history, RollPolicy policy) {
-    // The observation can take long enough for a stop request or a deadline to intervene.
-    Instant now = fresh.now();
-
+    if (fresh.obstacles().concurrentRoll().isPresent()) {
+      return false;
+    }
     boolean scheduled = followsSchedule(batch, history);
-    boolean outOfWindow = scheduled && !MaintenanceWindow.permits(policy.maintenanceWindows(), now);
-    if (fresh.obstacles().concurrentRoll().isPresent() || outOfWindow) {
+    if (scheduled && !MaintenanceWindow.permits(policy.maintenanceWindows(), fresh.now())) {
       return false;
     }
     List<BlockedNode> blockedNodes = Planner.recheck(batch, fresh, history, policy);
     if (!blockedNodes.isEmpty()) {
       listener.onBatchDropped(batch, blockedNodes);
+      return false;
     }
-    return blockedNodes.isEmpty() && !shouldStop(now, scheduled);
+    return !shouldStop(fresh.now(), scheduled);
   }
 
+  /** Journals the batch and then starts its actions, unless beforeStop hooks must run first. */
   private RollHistory executeBatch(RollDecision.Execute batch, RollHistory before)
       throws InterruptedException {
     Instant now = batch.time();
     RollHistory history = before;
     SortedMap<Integer, NodeEvent> hooks = history.hooksBefore(batch);
     if (!hooks.isEmpty()) {
+      // A hook can take long, so the planner decides on the batch again when the hooks have ended.
       for (var hook : hooks.entrySet()) {
         history = steps.apply(history, hook.getKey(), hook.getValue(), now);
       }
@@ -244,14 +263,16 @@ public final class RollLoop {
     return history;
   }
 
+  /** Returns the outcome of a roll that stops early, which lists the problems that it leaves. */
   private RollOutcome stopped(RollHistory history) {
     List<String> clauses = new ArrayList<>(List.of(stopReason));
     clauses.addAll(new TreeMap<>(history.actionFailures()).values());
-    history.health().incidents().forEach(incident -> clauses.add(incident.message()));
-    history
-        .inMaintenance()
-        .keySet()
-        .forEach(nodeId -> clauses.add("the maintenance of node " + nodeId + " is unfinished"));
+    for (Incident incident : history.health().incidents()) {
+      clauses.add(incident.message());
+    }
+    for (int nodeId : history.inMaintenance().keySet()) {
+      clauses.add("the maintenance of node " + nodeId + " is unfinished");
+    }
     return new RollOutcome.Stopped(String.join("; ", clauses));
   }
 
@@ -262,36 +283,35 @@ public final class RollLoop {
     journal.checkpoint(history, now);
   }
 
-  /**
-   * Moves leadership back to restarted brokers that are in sync, so that they can be verified.
-   * Kafka also leaves a partition with one replica offline if the ID of its directory changes, as
-   * it does when a missing volume comes back.
-   */
-  private void maybeElectPreferredLeaders(Observation observation, RollDecision decision)
+  /** Moves leadership back to the changed brokers that cannot pass their checks without it. */
+  private void electPreferredLeaders(ClusterSnapshot snapshot, RollDecision.Wait wait)
       throws InterruptedException {
-    Set<Integer> inSyncIds = nodesAwaiting(decision, Check.LEADERSHIP);
-    Set<Integer> offlineIds = nodesAwaiting(decision, Check.STORAGE, Check.OFFLINE_PARTITIONS);
-    if ((inSyncIds.isEmpty() && offlineIds.isEmpty()) || !(decision instanceof RollDecision.Wait)) {
+    Set<Integer> awaitingLeadership = nodesAwaiting(wait, Check.LEADERSHIP);
+    Set<Integer> awaitingLogs = nodesAwaiting(wait, Check.STORAGE, Check.OFFLINE_PARTITIONS);
+    if (awaitingLeadership.isEmpty() && awaitingLogs.isEmpty()) {
       return;
     }
-    List<TopicPartition> partitions = new ArrayList<>();
-    observation
-        .snapshot()
-        .partitions()
-        .toOptional()
-        .orElse(PartitionTable.EMPTY)
-        .forEach(
-            partition -> {
-              int preferred = partition.replica(0);
-              boolean due =
-                  partition.isOffline()
-                      ? partition.replicaCount() == 1 && offlineIds.contains(preferred)
-                      : partition.awaitsPreferredLeader(preferred) && inSyncIds.contains(preferred);
-              if (due && partitions.size() < MAX_ELECTIONS) {
-                partitions.add(new TopicPartition(partition.topic(), partition.partition()));
-              }
-            });
-    executor.electPreferredLeaders(partitions);
+    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    List<TopicPartition> elections = new ArrayList<>();
+    table.forEach(
+        partition -> {
+          if (elections.size() < MAX_ELECTIONS
+              && needsElection(partition, awaitingLeadership, awaitingLogs)) {
+            elections.add(new TopicPartition(partition.topic(), partition.partition()));
+          }
+        });
+    executor.electPreferredLeaders(elections);
+  }
+
+  private static boolean needsElection(
+      PartitionCursor partition, Set<Integer> awaitingLeadership, Set<Integer> awaitingLogs) {
+    int preferredId = partition.replica(0);
+    if (partition.isOffline()) {
+      // Kafka leaves a partition with one replica offline if the ID of its directory changes, as it
+      // does when a missing volume comes back. An election brings the partition online.
+      return partition.replicaCount() == 1 && awaitingLogs.contains(preferredId);
+    }
+    return partition.awaitsPreferredLeader(preferredId) && awaitingLeadership.contains(preferredId);
   }
 
   private static Set<Integer> nodesAwaiting(RollDecision decision, Check... checks) {
@@ -302,25 +322,26 @@ public final class RollLoop {
   }
 
   /**
-   * Defers a stop until restarted nodes have returned. A resumed roll repeats an unfinished soak.
+   * Returns whether the roll can stop without leaving a node down or unverified. A soak may be cut
+   * short, because a resumed roll repeats it.
    */
-  private static boolean canStop(RollDecision.Wait hold) {
-    return switch (hold.reason()) {
-      case WaitReason.RestartInProgress(var nodes) ->
-          nodes.stream().allMatch(NodeAssessment::isSoaking);
-      case WaitReason.MaintenanceInProgress _ -> false;
-      default -> true;
-    };
+  private static boolean canStopDuring(RollDecision.Wait wait) {
+    if (wait.reason() instanceof WaitReason.RestartInProgress(var nodes)) {
+      return nodes.stream().allMatch(NodeAssessment::isSoaking);
+    }
+    return !(wait.reason() instanceof WaitReason.MaintenanceInProgress);
   }
 
   /**
-   * A rollback or a repair is part of the batch that failed, so no window or deadline delays it.
+   * Returns whether the maintenance windows and the deadline apply to a decision. They do not apply
+   * to a rollback or a repair, because delaying either would leave a node broken.
    */
   private static boolean followsSchedule(RollDecision decision, RollHistory history) {
     boolean repair = decision instanceof RollDecision.Execute batch && batch.isRepair();
     return history.direction().isForward() && !repair;
   }
 
+  /** Returns whether a stop was requested or the deadline has passed, and notes the reason. */
   private boolean shouldStop(Instant now, boolean deadlineApplies) {
     if (stopLatch.getCount() == 0) {
       return true;
@@ -334,6 +355,10 @@ public final class RollLoop {
     return false;
   }
 
+  /**
+   * Pauses for the poll interval, or for as long as this poll took if that is longer, so that a
+   * slow cluster is not observed without a break. A new stop request ends the pause early.
+   */
   private void awaitNextPoll(long startNanos) throws InterruptedException {
     Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
     Duration delay = elapsed.compareTo(config.pollInterval()) > 0 ? elapsed : config.pollInterval();
@@ -344,6 +369,7 @@ public final class RollLoop {
     }
   }
 
+  /** Returns the last lines of Kafka's log for each node whose log may explain the halt. */
   private SortedMap<Integer, List<String>> collectLogTails(HaltReason reason, RollHistory history) {
     SortedMap<Integer, List<String>> logTails = new TreeMap<>(rolledBackLogs);
     boolean nodeFailed =

@@ -16,7 +16,6 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.StepDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeStatus;
-import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.plan.HaltDetector;
 import dev.sluice.planner.plan.NextStepPlanner;
@@ -54,141 +53,181 @@ public final class StepScheduler {
     this.now = snapshot.now();
   }
 
-  /** Implements {@code Planner.nextStep}. */
+  /** Returns the next event for a pending step of any node, or else a rollback that is due. */
   public static Optional<StepDecision> next(
       ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
-    if (history.inMaintenance().isEmpty() && !history.steps().contains(MaintenanceStep.ROLLBACK)) {
+    boolean hasRollbackHook = history.steps().contains(MaintenanceStep.ROLLBACK);
+    if (history.inMaintenance().isEmpty() && !hasRollbackHook) {
       return Optional.empty();
     }
     var scheduler = new StepScheduler(snapshot, history, policy);
-    return scheduler
-        .findFirst(scheduler::nextStep)
-        .or(() -> scheduler.findFirst(scheduler::beginRollback));
+    Optional<StepDecision> step = scheduler.findFirst(scheduler::advancePendingStep);
+    if (step.isEmpty() && hasRollbackHook) {
+      return scheduler.findFirst(scheduler::beginRollback);
+    }
+    return step;
   }
 
   private Optional<StepDecision> findFirst(Function<NodeAssessment, Optional<NodeEvent>> rule) {
-    return planner.nodes().stream()
-        .flatMap(node -> rule.apply(node).map(event -> new StepDecision(node, event)).stream())
-        .findFirst();
+    for (NodeAssessment node : planner.nodes()) {
+      Optional<NodeEvent> event = rule.apply(node);
+      if (event.isPresent()) {
+        return Optional.of(new StepDecision(node, event.get()));
+      }
+    }
+    return Optional.empty();
   }
 
-  private Optional<NodeEvent> nextStep(NodeAssessment node) {
+  /** Starts, skips or fails the node's pending step. Returns empty if the step has to wait. */
+  private Optional<NodeEvent> advancePendingStep(NodeAssessment node) {
     Steps steps = node.change().steps();
     if (steps.isEmpty() || steps.status() != Steps.Status.PENDING) {
       return Optional.empty();
     }
     return switch (steps.current()) {
-      case BEFORE_STOP, REPLACE_POD -> Optional.empty();
-      case STOP, RESTART -> node.needsRepair() ? Optional.empty() : retryStop(node);
+      case BEFORE_STOP, REPLACE_POD -> Optional.empty(); // Only a batch begins these steps.
+      case STOP, RESTART -> resumeAfterUnconfirmedStop(node);
       case WHILE_STOPPED, START -> runWhenStopped(node);
       case ROLLBACK, AFTER_READY -> Optional.of(new NodeEvent.StepStarted(now));
     };
   }
 
-  /** Handles a stop that may have taken effect although its command did not report success. */
-  private Optional<NodeEvent> retryStop(NodeAssessment node) {
-    return switch (observeProcess(node)) {
-      // The command also cancels an automatic restart by the service manager.
-      case STOPPED -> Optional.of(startCommand(node));
-      case REPLACED ->
-          node.change().owedSteps().contains(MaintenanceStep.WHILE_STOPPED)
-              ? Optional.empty()
-              : Optional.of(new NodeEvent.StepEnded(now, new StepResult.NotNeeded()));
-      case ORIGINAL, UNKNOWN -> Optional.empty();
-    };
+  /**
+   * Continues a restart whose stop took effect although its command did not report success. Returns
+   * empty if the node must still be stopped, which takes a batch that passes the safety checks.
+   */
+  private Optional<NodeEvent> resumeAfterUnconfirmedStop(NodeAssessment node) {
+    if (node.needsRepair()) {
+      return Optional.empty();
+    }
+    ObservedProcess process = observeProcess(node);
+    if (process == ObservedProcess.STOPPED) {
+      // Run the command again, because it also cancels an automatic start by the service manager.
+      return Optional.of(runCurrentStep(node));
+    }
+    boolean mustStopForHook = node.change().owedSteps().contains(MaintenanceStep.WHILE_STOPPED);
+    if (process == ObservedProcess.REPLACED && !mustStopForHook) {
+      return Optional.of(new NodeEvent.StepEnded(now, new StepResult.NotNeeded()));
+    }
+    return Optional.empty();
   }
 
+  /** Runs the whileStopped hook or the start command once the node is seen to be stopped. */
   private Optional<NodeEvent> runWhenStopped(NodeAssessment node) {
     ObservedProcess process = observeProcess(node);
     if (process == ObservedProcess.STOPPED) {
-      return Optional.of(startCommand(node));
+      return Optional.of(runCurrentStep(node));
     }
     if (process == ObservedProcess.REPLACED) {
-      // A reboot in the whileStopped hook usually starts Kafka.
-      return Optional.of(
-          node.change().steps().current() == MaintenanceStep.START
-              ? new NodeEvent.StepEnded(now, new StepResult.NotNeeded())
-              : new NodeEvent.FoundRunning(
-                  now,
-                  new StepResult.Failed(
-                      "cannot run because the node was started outside this roll")));
+      if (node.change().steps().current() == MaintenanceStep.START) {
+        // Kafka has already started, which is usual after a reboot in the whileStopped hook.
+        return Optional.of(new NodeEvent.StepEnded(now, new StepResult.NotNeeded()));
+      }
+      String reason = "cannot run because the node was started outside this roll";
+      return Optional.of(new NodeEvent.FoundRunning(now, new StepResult.Failed(reason)));
     }
     Duration timeout = policy.timeouts().restartProgressTimeout();
-    if (now.isBefore(node.change().progress().progressAt().plus(timeout))) {
+    Instant deadline = node.change().progress().progressAt().plus(timeout);
+    if (now.isBefore(deadline)) {
       return Optional.empty();
     }
-    var result =
-        new StepResult.Failed(
-            "cannot run because the node was not seen stopped within %s; it is %s"
-                .formatted(PlannerMessageFormat.duration(timeout), node.state().message()));
-    return Optional.of(
-        process == ObservedProcess.ORIGINAL
-            ? new NodeEvent.FoundRunning(now, result)
-            : new NodeEvent.StepEnded(now, result));
+    String reason =
+        "cannot run because the node was not seen stopped within %s; it is %s"
+            .formatted(PlannerMessageFormat.duration(timeout), node.state().message());
+    if (process == ObservedProcess.ORIGINAL) {
+      return Optional.of(new NodeEvent.FoundRunning(now, new StepResult.Failed(reason)));
+    }
+    return Optional.of(new NodeEvent.StepEnded(now, new StepResult.Failed(reason)));
   }
 
-  /** A start loads the properties file, which may have changed since the node was stopped. */
-  private NodeEvent startCommand(NodeAssessment node) {
+  /**
+   * Runs the node's current step, unless it would start Kafka with a rejected configuration. The
+   * properties file may have been edited since the node was stopped.
+   */
+  private NodeEvent runCurrentStep(NodeAssessment node) {
     Optional<HaltReason> rejection = planner.configRejection();
-    return node.change().steps().current().isStartCommand() && rejection.isPresent()
-        ? new NodeEvent.StepEnded(
-            now, new StepResult.Failed("cannot run: " + rejection.get().message()))
-        : new NodeEvent.StepStarted(now);
+    if (rejection.isPresent() && node.change().steps().current().isStartCommand()) {
+      var result = new StepResult.Failed("cannot run: " + rejection.get().message());
+      return new NodeEvent.StepEnded(now, result);
+    }
+    return new NodeEvent.StepStarted(now);
   }
 
-  /** A node that has had its rollback never gets another. */
+  /** Begins the rollback of a node that the change has broken. No node is rolled back twice. */
   private Optional<NodeEvent> beginRollback(NodeAssessment node) {
-    if (!history.steps().contains(MaintenanceStep.ROLLBACK)
-        || !node.selected()
-        || history.direction().rollsBack(node.nodeId())) {
+    if (!node.selected() || history.direction().rollsBack(node.nodeId())) {
+      return Optional.empty();
+    }
+    Optional<String> cause = findCauseForRollback(node);
+    if (cause.isEmpty()) {
       return Optional.empty();
     }
     List<MaintenanceStep> steps = new ArrayList<>(history.rollbackSteps());
     steps.addFirst(MaintenanceStep.ROLLBACK);
-    return findFailure(node).map(cause -> new NodeEvent.RollbackBegan(now, steps, cause));
+    return Optional.of(new NodeEvent.RollbackBegan(now, steps, cause.get()));
   }
 
-  /** A node that is or may be in log recovery has not been shown to fail because of the change. */
-  private Optional<String> findFailure(NodeAssessment node) {
+  /**
+   * Describes how the change has broken the node, or returns empty if there is no such evidence.
+   */
+  private Optional<String> findCauseForRollback(NodeAssessment node) {
+    // A node that is, or may be, in log recovery may only need more time.
     if (node.state() instanceof NodeState.Unknown || node.state() instanceof NodeState.Recovering) {
       return Optional.empty();
     }
     Steps steps = node.change().steps();
-    if (steps.isFailed()
-        && steps.current().isStartCommand()
-        && observeProcess(node) == ObservedProcess.STOPPED
-        && planner.configRejection().isEmpty()) {
+    if (hasFailedToStart(node)) {
       return Optional.of(steps.describe(node.nodeId(), steps.error()));
     }
-    boolean failed =
-        node.change() instanceof NodeChange.Failed state
-            && state.failure().type() == Failure.Type.DEFECT;
-    // During a rollback, a repair would apply the change again, and an update only restores.
-    boolean needsRollback =
-        history.direction().isForward()
-            ? failed
-            : (failed || node.needsRepair()) && !history.forNode(node.nodeId()).hasPendingUpdate();
-    return needsRollback && !steps.isRunning()
-        ? Optional.of(HaltDetector.restartFailure(node).message())
-        : Optional.empty();
+    if (hasDefectToRollBack(node) && !steps.isRunning()) {
+      return Optional.of(HaltDetector.restartFailure(node).message());
+    }
+    return Optional.empty();
+  }
+
+  /** Returns whether the start command has run and failed, and has left the node stopped. */
+  private boolean hasFailedToStart(NodeAssessment node) {
+    Steps steps = node.change().steps();
+    if (!steps.isFailed() || !steps.current().isStartCommand()) {
+      return false;
+    }
+    boolean rollerRefusedStart = planner.configRejection().isPresent();
+    return !rollerRefusedStart && observeProcess(node) == ObservedProcess.STOPPED;
+  }
+
+  private boolean hasDefectToRollBack(NodeAssessment node) {
+    boolean hasDefect =
+        node.change() instanceof NodeChange.Failed failed
+            && failed.failure().type() == Failure.Type.DEFECT;
+    if (history.direction().isForward()) {
+      return hasDefect;
+    }
+    // Another node's rollback has begun, which restores the dynamic configs of this node too.
+    if (history.forNode(node.nodeId()).hasPendingUpdate()) {
+      return false;
+    }
+    // A repair would apply the bad change again, so a rollback takes its place.
+    return hasDefect || node.needsRepair();
   }
 
   private ObservedProcess observeProcess(NodeAssessment node) {
     NodeStatus status = planner.snapshot().node(node.nodeId());
+    Optional<PlatformStatus> platform = status.platform().toOptional();
     Optional<Restart> restart = node.change().unaccepted().flatMap(Change::restart);
-    if (restart.isEmpty()
-        || !(status.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _))) {
+    if (restart.isEmpty() || platform.isEmpty()) {
       return ObservedProcess.UNKNOWN;
     }
-    return switch (platform.processState()) {
-      case RUNNING, STOPPING ->
-          restart.get().hasReplacedProcess(platform)
-              ? ObservedProcess.REPLACED
-              : ObservedProcess.ORIGINAL;
-      // systemd reports a JVM that exits on SIGTERM as failed.
-      case ABSENT, CANNOT_START ->
-          status.responds() ? ObservedProcess.UNKNOWN : ObservedProcess.STOPPED;
-      case PENDING -> ObservedProcess.UNKNOWN;
-    };
+    if (restart.get().hasReplacedProcess(platform.get())) {
+      return ObservedProcess.REPLACED;
+    }
+    if (platform.get().isRunning()) {
+      return ObservedProcess.ORIGINAL;
+    }
+    // A failed service counts as stopped, because systemd reports a JVM that exits on SIGTERM as
+    // failed. If Kafka still responds, the platform is not watching the right process.
+    if (platform.get().isStopped() && !status.responds()) {
+      return ObservedProcess.STOPPED;
+    }
+    return ObservedProcess.UNKNOWN;
   }
 }

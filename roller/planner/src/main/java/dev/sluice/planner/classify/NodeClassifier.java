@@ -24,6 +24,7 @@ import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
+import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.policy.RollPolicy;
@@ -66,35 +67,38 @@ public final class NodeClassifier {
   }
 
   private NodeAssessment assess(NodeStatus node) {
-    boolean selected = !policy.skippedNodes().contains(node.id());
-    NodeHistory nodeHistory = history.forNode(node.id());
     boolean forward = history.direction().isForward();
     Observed<ConfigDiff> configDiff = forward ? node.configDiff() : diffFromOriginals(node);
-    ChangeVerifier.Verdict verdict =
-        ChangeVerifier.verify(
-            snapshot,
-            history,
-            policy,
-            node,
-            classify(node, nodeHistory),
-            configDiff.toOptional().map(ConfigDiff::operations));
-    NodeChange change =
-        verdict
-            .event()
-            .map(event -> NodeStateMachine.next(nodeHistory.change(), event))
-            .orElse(nodeHistory.change());
+    Optional<List<ConfigOperation>> updates = configDiff.toOptional().map(ConfigDiff::operations);
+
+    // If the roll has changed the node, its checks refine the state and move the change on.
+    var verdict = ChangeVerifier.verify(snapshot, history, policy, node, classify(node), updates);
+    NodeState state = verdict.state();
+    NodeChange change = history.forNode(node.id()).change();
+    if (verdict.event().isPresent()) {
+      change = NodeStateMachine.next(change, verdict.event().get());
+    }
+
     boolean needsRepair = change instanceof NodeChange.AwaitingRepair;
+    RequiredAction action =
+        forward
+            ? requiredAction(node, state, needsRepair)
+            : rollbackAction(node, state, configDiff, needsRepair);
+    boolean selected = !policy.skippedNodes().contains(node.id());
+    if (!selected) {
+      configDiff = configDiff.map(ConfigDiff::skipped);
+    }
+    Optional<Instant> processStartedAt = node.platform().toOptional().map(PlatformStatus::since);
+    PartitionTable partitions = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
     return new NodeAssessment(
         node.id(),
         node.roles(),
         selected,
-        verdict.state(),
-        forward
-            ? requiredAction(node, verdict.state(), needsRepair)
-            : rollbackAction(node, verdict.state(), configDiff, needsRepair),
-        configDiff.toOptional().map(diff -> selected ? diff : diff.skipped()),
-        node.platform().toOptional().map(PlatformStatus::since),
-        snapshot.partitions().toOptional().map(table -> table.outOfSyncCount(node.id())).orElse(0),
+        state,
+        action,
+        configDiff.toOptional(),
+        processStartedAt,
+        partitions.outOfSyncCount(node.id()),
         node.isFenced(),
         change,
         node.server(),
@@ -102,81 +106,118 @@ public final class NodeClassifier {
         verdict.failedCheck());
   }
 
-  /** During a rollback, a node's desired dynamic configs are those that it had before the roll. */
+  /** Returns the updates that give a node the dynamic configs that it had before the roll. */
   private Observed<ConfigDiff> diffFromOriginals(NodeStatus node) {
     List<OriginalConfig> originals = history.forNode(node.id()).originalConfigs();
-    return !originals.isEmpty()
-            && node.configDiff().toOptional().filter(diff -> !diff.compared()).isPresent()
-        ? Observed.missing("configuration.file is no longer set")
-        : node.configDiff().map(diff -> diff.restoring(originals));
+    // Without a desired configuration, the observation lacks the node's current dynamic configs.
+    boolean notCompared =
+        node.configDiff() instanceof Known<ConfigDiff>(var diff, _) && !diff.compared();
+    if (notCompared && !originals.isEmpty()) {
+      return Observed.missing("configuration.file is no longer set");
+    }
+    return node.configDiff().map(current -> current.restoring(originals));
   }
 
   /** A rollback restarts only failed nodes, and restores the dynamic configs of all nodes. */
   private RequiredAction rollbackAction(
       NodeStatus node, NodeState state, Observed<ConfigDiff> configDiff, boolean needsRepair) {
     NodeHistory nodeHistory = history.forNode(node.id());
-    RequiredAction restore =
-        switch (configDiff) {
-          case Known<ConfigDiff>(ConfigDiff diff, _) when !diff.operations().isEmpty() ->
-              new RequiredAction.Reconfigure(diff.operations());
-          case Missing<ConfigDiff>(String reason) when !nodeHistory.originalConfigs().isEmpty() ->
-              new RequiredAction.Undetermined("cannot compare the configuration: " + reason);
-          default -> new RequiredAction.None();
-        };
-    // A dynamic config would outlive the restart, so it goes first if the node can take an update.
-    boolean restoresFirst =
-        state.isServing()
-            && (nodeHistory.hasPendingUpdate()
-                ? !(restore instanceof RequiredAction.None)
-                : restore instanceof RequiredAction.Reconfigure
-                    && nodeHistory.attempts().updates() < RollPolicy.MAX_ATTEMPTS);
-    boolean restarts = needsRepair && history.direction().rollsBack(node.id());
-    return restarts && !restoresFirst
-        ? new RequiredAction.Restart(List.of(new RestartReason.Rollback()))
-        : restore;
+    RequiredAction restore = actionToRestoreConfigs(nodeHistory, configDiff);
+    boolean needsRestart = needsRepair && history.direction().rollsBack(node.id());
+    if (!needsRestart) {
+      return restore;
+    }
+    // A bad dynamic config would outlive the restart, so restore it while the node still serves.
+    if (state.isServing() && restoresBeforeRestart(nodeHistory, restore)) {
+      return restore;
+    }
+    return new RequiredAction.Restart(List.of(new RestartReason.Rollback()));
   }
 
-  private NodeState classify(NodeStatus node, NodeHistory nodeHistory) {
-    return switch (node.platform()) {
-      case Known<PlatformStatus>(PlatformStatus platform, _)
-          when !platform.isRunning() && nodeHistory.change().expectsDowntime() ->
-          new NodeState.NotRunning("stopped by this roll", platform.since());
-      case Known<PlatformStatus>(PlatformStatus platform, _)
-          when platform.isStopped() && isRepairable(node) ->
-          new NodeState.NotRunning(platform.describeReason(), platform.since());
-      case Missing<PlatformStatus>(String reason) -> new NodeState.Unknown(reason);
-      case Known<PlatformStatus>(PlatformStatus platform, _) when hasClockSkew(platform) ->
-          new NodeState.Unknown(clockSkewMessage(platform));
-      case Known<PlatformStatus>(PlatformStatus platform, _) when isShuttingDown(node, platform) ->
-          new NodeState.Stopping(false, platform.localSince());
-      case Known<PlatformStatus>(PlatformStatus platform, _) when platform.isRunning() ->
-          classifyRunning(node, platform, nodeHistory);
-      case Known<PlatformStatus>(PlatformStatus platform, _) -> classifyNotRunning(node, platform);
-    };
+  private static RequiredAction actionToRestoreConfigs(
+      NodeHistory nodeHistory, Observed<ConfigDiff> configDiff) {
+    if (configDiff instanceof Known<ConfigDiff>(var diff, _) && !diff.operations().isEmpty()) {
+      return new RequiredAction.Reconfigure(diff.operations());
+    }
+    boolean rollChangedConfigs = !nodeHistory.originalConfigs().isEmpty();
+    if (rollChangedConfigs && configDiff instanceof Missing<ConfigDiff>(String reason)) {
+      return new RequiredAction.Undetermined("cannot compare the configuration: " + reason);
+    }
+    return new RequiredAction.None();
   }
 
+  /**
+   * Returns whether a rollback's restart waits for the node's dynamic configs to be restored. If an
+   * update broke the node, it always waits. Otherwise it waits only while an update can be tried.
+   */
+  private static boolean restoresBeforeRestart(NodeHistory nodeHistory, RequiredAction restore) {
+    if (nodeHistory.hasPendingUpdate()) {
+      return !(restore instanceof RequiredAction.None);
+    }
+    boolean hasAttemptsLeft = nodeHistory.attempts().updates() < RollPolicy.MAX_ATTEMPTS;
+    return restore instanceof RequiredAction.Reconfigure && hasAttemptsLeft;
+  }
+
+  /** Returns the state that the platform and Kafka report, without checking any change. */
+  private NodeState classify(NodeStatus node) {
+    if (node.platform() instanceof Missing<PlatformStatus>(String reason)) {
+      return new NodeState.Unknown(reason);
+    }
+    PlatformStatus platform = node.platform().toOptional().orElseThrow();
+    if (!platform.isRunning() && history.forNode(node.id()).change().expectsDowntime()) {
+      return new NodeState.NotRunning("stopped by this roll", platform.since());
+    }
+    if (platform.isStopped() && mayBeRepaired(node)) {
+      // Only the repair will start this node, so there is no startup timeout to wait for.
+      return new NodeState.NotRunning(platform.describeReason(), platform.since());
+    }
+    if (hasClockSkew(platform)) {
+      return new NodeState.Unknown(clockSkewMessage(platform));
+    }
+    if (!platform.isRunning()) {
+      return classifyNotRunning(node, platform);
+    }
+    if (isShuttingDown(node, platform)) {
+      return new NodeState.Stopping(/* exited= */ false, platform.localSince());
+    }
+    return classifyRunning(node, platform);
+  }
+
+  /**
+   * Returns whether a running process is shutting down. Not every platform reports that, so a
+   * process also counts if the roll is stopping it and it no longer serves.
+   */
   private boolean isShuttingDown(NodeStatus node, PlatformStatus platform) {
-    boolean stoppedByRoll =
-        history
-            .forNode(node.id())
-            .pendingRestart()
-            .filter(restart -> restart.wasActive() && !restart.hasReplacedProcess(platform))
-            .isPresent();
-    return platform.processState() == ProcessState.STOPPING
-        || (platform.isRunning() && stoppedByRoll && (node.isFenced() || !node.responds()));
+    if (platform.processState() == ProcessState.STOPPING) {
+      return true;
+    }
+    Optional<Restart> restart = history.forNode(node.id()).pendingRestart();
+    if (restart.isEmpty() || restart.get().hasReplacedProcess(platform)) {
+      return false;
+    }
+    boolean notServing = node.isFenced() || !node.responds();
+    return restart.get().wasActive() && notServing;
   }
 
-  /** Nothing else is about to start such a node, so the startup timeout need not pass first. */
-  private boolean isRepairable(NodeStatus node) {
-    return history.forNode(node.id()).change() instanceof NodeChange.AwaitingRepair
-        || history.pendingChange(node).filter(Change::allowsRepair).isPresent();
+  /** Returns whether the roll has changed the node, and may restart it again if it is broken. */
+  private boolean mayBeRepaired(NodeStatus node) {
+    if (history.forNode(node.id()).change() instanceof NodeChange.AwaitingRepair) {
+      return true;
+    }
+    Optional<Change> change = history.pendingChange(node);
+    return change.isPresent() && change.get().allowsRepair();
   }
 
-  /** A start that has already been superseded is not worth the whole timeout. */
+  /**
+   * Returns how long the node may take to start. The time is shorter if the operator has corrected
+   * the change that the node is starting with, because the node must restart again anyway.
+   */
   private Duration startupTimeout(NodeStatus node) {
-    return history.pendingChange(node).filter(Change::isSuperseded).isPresent()
-        ? Collections.min(List.of(timeouts.startupTimeout(), ChangeVerifier.REPAIR_DELAY))
-        : timeouts.startupTimeout();
+    Optional<Change> change = history.pendingChange(node);
+    if (change.isPresent() && change.get().isSuperseded()) {
+      return Collections.min(List.of(timeouts.startupTimeout(), ChangeVerifier.REPAIR_DELAY));
+    }
+    return timeouts.startupTimeout();
   }
 
   private boolean hasClockSkew(PlatformStatus platform) {
@@ -189,50 +230,46 @@ public final class NodeClassifier {
         + " is in the future";
   }
 
+  /** A node without a process gets the startup timeout, because its platform may yet start it. */
   private NodeState classifyNotRunning(NodeStatus node, PlatformStatus platform) {
-    if (platform.localSince().equals(PlatformStatus.UNKNOWN_SINCE)) {
-      return new NodeState.NotRunning(platform.describeReason(), platform.localSince());
+    Instant since = platform.localSince();
+    boolean cannotStart = platform.processState() == ProcessState.CANNOT_START;
+    if (cannotStart || since.equals(PlatformStatus.UNKNOWN_SINCE)) {
+      return new NodeState.NotRunning(platform.describeReason(), since);
     }
-    return switch (platform.processState()) {
-      case CANNOT_START ->
-          new NodeState.NotRunning(platform.describeReason(), platform.localSince());
-      case ABSENT, PENDING ->
-          hasElapsed(platform.localSince(), startupTimeout(node))
-              ? new NodeState.NotRunning(
-                  "did not start within "
-                      + PlannerMessageFormat.duration(startupTimeout(node))
-                      + ": "
-                      + platform.describeReason(),
-                  platform.localSince())
-              : platform.isStopped()
-                  ? new NodeState.Stopping(true, platform.localSince())
-                  : new NodeState.Starting(platform.localSince(), platform.reason(), "");
-      case RUNNING, STOPPING -> throw new IllegalStateException("The process is running");
-    };
+    Duration timeout = startupTimeout(node);
+    if (hasElapsed(since, timeout)) {
+      String problem = "did not start within " + PlannerMessageFormat.duration(timeout);
+      return new NodeState.NotRunning(problem + ": " + platform.describeReason(), since);
+    }
+    if (platform.isStopped()) {
+      return new NodeState.Stopping(/* exited= */ true, since);
+    }
+    return new NodeState.Starting(since, platform.reason(), "");
   }
 
-  private NodeState classifyRunning(
-      NodeStatus node, PlatformStatus platform, NodeHistory nodeHistory) {
+  private NodeState classifyRunning(NodeStatus node, PlatformStatus platform) {
     Optional<RecoveryEvidence> recovery = findRecovery(node, platform);
     if (recovery.isPresent()) {
-      return classifyRecovering(recovery.get(), nodeHistory);
+      return classifyRecovering(node, recovery.get());
     }
     if (!platform.ready()) {
       return classifyNotServing(node, platform, "readiness check failed");
     }
-    return switch (node.responsive()) {
-      case Missing<Boolean>(String reason) ->
-          new NodeState.Unknown(
-              (node.isFenced() ? "it may be stopped or in log recovery; " : "")
-                  + "cannot confirm that it responds to requests: "
-                  + reason);
-      case Known<Boolean>(Boolean responsive, _) when !responsive ->
-          classifyNotServing(node, platform, "no response to Kafka requests");
-      case Known<Boolean> _ -> classifyServing(node, platform);
-    };
+    if (node.responsive() instanceof Missing<Boolean>(String reason)) {
+      String hint = node.isFenced() ? "it may be stopped or in log recovery; " : "";
+      return new NodeState.Unknown(hint + "cannot confirm that it responds to requests: " + reason);
+    }
+    if (!node.responds()) {
+      return classifyNotServing(node, platform, "no response to Kafka requests");
+    }
+    return classifyResponding(node, platform);
   }
 
-  /** Kafka's metrics take precedence over its threads, because they count the remaining work. */
+  /**
+   * Returns evidence that the node is in log recovery. Kafka's metrics decide if they can be read.
+   * Otherwise, the platform may see log recovery threads in the process.
+   */
   private static Optional<RecoveryEvidence> findRecovery(NodeStatus node, PlatformStatus platform) {
     if (node.recovery() instanceof Known<LogRecoveryStatus>(LogRecoveryStatus status, _)) {
       if (!status.recovering()) {
@@ -248,92 +285,80 @@ public final class NodeClassifier {
     return platform.recoveryCpuTime().map(RecoveryEvidence.Threads::new);
   }
 
-  private NodeState classifyRecovering(RecoveryEvidence evidence, NodeHistory nodeHistory) {
-    Progress progress = nodeHistory.progress().after(evidence.milestone(), 0, now);
-    Duration stalledFor = Duration.between(progress.progressAt(), now);
-    return new NodeState.Recovering(
-        evidence,
-        stalledFor.compareTo(timeouts.restartProgressTimeout()) >= 0
-            ? Optional.of(stalledFor)
-            : Optional.empty());
+  private NodeState classifyRecovering(NodeStatus node, RecoveryEvidence evidence) {
+    Progress progress = history.forNode(node.id()).progress().after(evidence.milestone(), 0, now);
+    Optional<Duration> stalledFor = Optional.empty();
+    if (hasElapsed(progress.progressAt(), timeouts.restartProgressTimeout())) {
+      stalledFor = Optional.of(Duration.between(progress.progressAt(), now));
+    }
+    return new NodeState.Recovering(evidence, stalledFor);
   }
 
   /**
-   * A node is not ready only if the probe rules out log recovery. If the probe fails, the state is
-   * unknown.
+   * Classifies a process that runs but does not serve. The roll restarts a node that is not ready,
+   * so that state requires evidence that the node is not in log recovery.
    */
   private NodeState classifyNotServing(NodeStatus node, PlatformStatus platform, String reason) {
-    if (!hasElapsed(platform.localSince(), startupTimeout(node))) {
-      return new NodeState.Starting(
-          platform.localSince(),
-          platform.reason(),
-          node.recovery() instanceof Missing<LogRecoveryStatus>(String failure) ? failure : "");
+    Instant since = platform.localSince();
+    String probeFailure =
+        node.recovery() instanceof Missing<LogRecoveryStatus>(String failure) ? failure : "";
+    if (!hasElapsed(since, startupTimeout(node))) {
+      return new NodeState.Starting(since, platform.reason(), probeFailure);
     }
-    return switch (node.recovery()) {
-      case Known<LogRecoveryStatus> _ -> new NodeState.NotReady(reason, platform.localSince());
-      // Kafka unfences a broker only after log recovery.
-      case Missing<LogRecoveryStatus> _ when isRepairable(node) && node.servesRequests() ->
-          new NodeState.NotReady(reason, platform.localSince());
-      case Missing<LogRecoveryStatus>(String probeFailure) ->
-          new NodeState.Unknown(reason + ", and log recovery cannot be ruled out: " + probeFailure);
-    };
+    boolean probeRulesOutRecovery = node.recovery() instanceof Known<LogRecoveryStatus>;
+    // Kafka unfences a broker only after log recovery, which is evidence enough for a repair.
+    if (probeRulesOutRecovery || (mayBeRepaired(node) && node.servesRequests())) {
+      return new NodeState.NotReady(reason, since);
+    }
+    return new NodeState.Unknown(
+        reason + ", and log recovery cannot be ruled out: " + probeFailure);
   }
 
-  private NodeState classifyServing(NodeStatus node, PlatformStatus platform) {
-    if (node.isBroker()) {
-      switch (node.fenced()) {
-        case Missing<Boolean>(String reason) -> {
-          return new NodeState.Unknown("cannot determine whether it is fenced: " + reason);
-        }
-        case Known<Boolean>(Boolean fenced, _) when fenced -> {
-          return new NodeState.CatchingUp(
-              Check.REGISTRATION,
-              platform.reason().isBlank() ? "still fenced" : "still fenced: " + platform.reason(),
-              0);
-        }
-        case Known<Boolean> _ -> {}
-      }
+  /** A node that responds is ready once it is unfenced and has run for {@code minReadyTime}. */
+  private NodeState classifyResponding(NodeStatus node, PlatformStatus platform) {
+    if (node.isBroker() && node.fenced() instanceof Missing<Boolean>(String reason)) {
+      return new NodeState.Unknown("cannot determine whether it is fenced: " + reason);
     }
-    return hasElapsed(platform.localSince(), timeouts.minReadyTime())
-        ? new NodeState.Ready()
-        : new NodeState.CatchingUp(Check.READY_TIME, "healthy, but not yet for minReadyTime", 0);
+    if (node.isFenced()) {
+      String detail = platform.reason().isBlank() ? "" : ": " + platform.reason();
+      return new NodeState.CatchingUp(Check.REGISTRATION, "still fenced" + detail, 0);
+    }
+    if (!hasElapsed(platform.localSince(), timeouts.minReadyTime())) {
+      return new NodeState.CatchingUp(Check.READY_TIME, "healthy, but not yet for minReadyTime", 0);
+    }
+    return new NodeState.Ready();
   }
 
   private boolean hasElapsed(Instant since, Duration duration) {
     return Duration.between(since, now).compareTo(duration) >= 0;
   }
 
+  /** Returns the action that brings the node to its desired state. */
   private RequiredAction requiredAction(NodeStatus node, NodeState state, boolean needsRepair) {
+    List<RestartReason> restartReasons = findRestartReasons(node, state, needsRepair);
+    if (!restartReasons.isEmpty()) {
+      return new RequiredAction.Restart(restartReasons);
+    }
+    if (node.configDiff() instanceof Known<ConfigDiff>(var diff, _)
+        && !diff.operations().isEmpty()) {
+      return new RequiredAction.Reconfigure(diff.operations());
+    }
+    List<String> unknowns = findUnknowns(node);
+    if (!unknowns.isEmpty()) {
+      return new RequiredAction.Undetermined(String.join("; ", unknowns));
+    }
+    return new RequiredAction.None();
+  }
+
+  private List<RestartReason> findRestartReasons(
+      NodeStatus node, NodeState state, boolean needsRepair) {
     NodeHistory nodeHistory = history.forNode(node.id());
     List<RestartReason> reasons = new ArrayList<>();
-    List<String> unknownReasons = new ArrayList<>();
-    switch (node.platform()) {
-      case Known<PlatformStatus>(PlatformStatus platform, _) -> {
-        addPlatformReasons(platform, nodeHistory, reasons);
-        if (hasClockSkew(platform) && !platform.restartRequests().isEmpty()) {
-          // The node may already have restarted since the request.
-          unknownReasons.add(clockSkewMessage(platform));
-        }
-      }
-      case Missing<PlatformStatus>(String detail) -> unknownReasons.add(detail);
+    if (node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)) {
+      reasons.addAll(platformRestartReasons(platform, nodeHistory));
     }
-    List<ConfigOperation> operations = List.of();
-    switch (node.configDiff()) {
-      case Known<ConfigDiff>(ConfigDiff diff, _) -> {
-        operations = diff.operations();
-        if (!diff.restartKeys().isEmpty()) {
-          reasons.add(new RestartReason.StaticConfigChanged(diff.restartKeys()));
-        }
-      }
-      case Missing<ConfigDiff>(String detail) ->
-          unknownReasons.add("cannot compare the configuration: " + detail);
-    }
-    if (!operations.isEmpty()
-        && nodeHistory.attempts().updatedAt().isPresent()
-        && nodeHistory.attempts().updates() >= RollPolicy.MAX_ATTEMPTS) {
-      reasons.add(
-          new RestartReason.ReconfigurationFailed(
-              operations.stream().map(ConfigOperation::key).distinct().toList()));
+    if (node.configDiff() instanceof Known<ConfigDiff>(ConfigDiff diff, _)) {
+      reasons.addAll(configRestartReasons(diff, nodeHistory.attempts()));
     }
     if (state instanceof NodeState.NotReady(String detail, _)) {
       reasons.add(new RestartReason.NotServing(detail));
@@ -342,45 +367,79 @@ public final class NodeClassifier {
       reasons.add(new RestartReason.Repair());
     }
     if (reasons.isEmpty() && nodeHistory.change() instanceof NodeChange.Preparing(Steps steps, _)) {
-      Instant since = steps.since();
-      reasons.add(
-          new RestartReason.Requested(
-              PlatformStatus.RestartTrigger.BY_HAND, "unfinished maintenance", since));
+      // The reason for the restart is gone, but its first steps have run, so the rest must follow.
+      var trigger = PlatformStatus.RestartTrigger.BY_HAND;
+      reasons.add(new RestartReason.Requested(trigger, "unfinished maintenance", steps.since()));
     }
-    if (!reasons.isEmpty()) {
-      return new RequiredAction.Restart(reasons);
-    }
-    if (!operations.isEmpty()) {
-      return new RequiredAction.Reconfigure(operations);
-    }
-    return unknownReasons.isEmpty()
-        ? new RequiredAction.None()
-        : new RequiredAction.Undetermined(String.join("; ", unknownReasons));
+    return reasons;
   }
 
-  private void addPlatformReasons(
-      PlatformStatus platform, NodeHistory nodeHistory, List<RestartReason> reasons) {
-    if (!platform.runningRevision().equals(platform.desiredRevision())) {
-      reasons.add(
-          new RestartReason.RevisionChanged(
-              platform.runningRevision(), platform.desiredRevision()));
+  private static List<RestartReason> platformRestartReasons(
+      PlatformStatus platform, NodeHistory nodeHistory) {
+    List<RestartReason> reasons = new ArrayList<>();
+    String running = platform.runningRevision();
+    String desired = platform.desiredRevision();
+    if (!running.equals(desired)) {
+      reasons.add(new RestartReason.RevisionChanged(running, desired));
     }
     for (PlatformStatus.RestartRequest request : platform.restartRequests()) {
       var reason =
           new RestartReason.Requested(request.trigger(), request.detail(), request.requestedAt());
-      if (!platform.isRunning() || !isFulfilled(reason, platform, nodeHistory)) {
+      if (!isFulfilled(reason, platform, nodeHistory)) {
         reasons.add(reason);
       }
     }
+    return reasons;
   }
 
-  /** A restart outside the roll may have had another purpose, and did not run the roll's hooks. */
+  /** A node restarts for static configs, and for dynamic configs that no update could apply. */
+  private static List<RestartReason> configRestartReasons(
+      ConfigDiff diff, NodeHistory.Attempts attempts) {
+    List<RestartReason> reasons = new ArrayList<>();
+    if (!diff.restartKeys().isEmpty()) {
+      reasons.add(new RestartReason.StaticConfigChanged(diff.restartKeys()));
+    }
+    boolean lastUpdateHadNoEffect =
+        !diff.operations().isEmpty() && attempts.updatedAt().isPresent();
+    if (lastUpdateHadNoEffect && attempts.updates() >= RollPolicy.MAX_ATTEMPTS) {
+      List<String> keys = diff.operations().stream().map(ConfigOperation::key).distinct().toList();
+      reasons.add(new RestartReason.ReconfigurationFailed(keys));
+    }
+    return reasons;
+  }
+
+  /** Describes each missing or unreliable observation that could hide a reason to restart. */
+  private List<String> findUnknowns(NodeStatus node) {
+    List<String> unknowns = new ArrayList<>();
+    switch (node.platform()) {
+      case Missing<PlatformStatus>(String reason) -> unknowns.add(reason);
+      case Known<PlatformStatus>(PlatformStatus platform, _) -> {
+        // With clock skew, the start time does not show whether a request has been fulfilled.
+        if (hasClockSkew(platform) && !platform.restartRequests().isEmpty()) {
+          unknowns.add(clockSkewMessage(platform));
+        }
+      }
+    }
+    if (node.configDiff() instanceof Missing<ConfigDiff>(String reason)) {
+      unknowns.add("cannot compare the configuration: " + reason);
+    }
+    return unknowns;
+  }
+
+  /** Returns whether the node has had the restart that was requested, and is running. */
   private static boolean isFulfilled(
       RestartReason.Requested request, PlatformStatus platform, NodeHistory nodeHistory) {
+    if (!platform.isRunning()) {
+      return false;
+    }
     Optional<Restart> restart = nodeHistory.latestRestart(platform);
-    return restart.filter(done -> done.reasons().contains(request)).isPresent()
-        || (request.trigger() == PlatformStatus.RestartTrigger.ROLL
-            ? restart.filter(done -> !done.startedAt().isBefore(request.requestedAt())).isPresent()
-            : platform.localSince().isAfter(request.requestedAt()));
+    if (restart.isPresent() && restart.get().reasons().contains(request)) {
+      return true;
+    }
+    if (request.trigger() == PlatformStatus.RestartTrigger.ROLL) {
+      // Only a restart by this roll counts, because any other restart did not run the roll's hooks.
+      return restart.isPresent() && !restart.get().startedAt().isBefore(request.requestedAt());
+    }
+    return platform.localSince().isAfter(request.requestedAt());
   }
 }
