@@ -11,6 +11,7 @@ import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -59,12 +60,21 @@ public final class EvictionPlanner {
             .filter(node -> !node.isReady())
             .map(NodeAssessment::nodeId)
             .collect(Collectors.toSet());
-    return approvals.without(
-        approval ->
-            pods.containsKey(approval.podUid())
-                ? pods.get(approval.podUid()) == PodState.ACTIVE
-                    && expiredTokens.contains(approval.token())
-                : !unreadyIds.contains(approval.nodeId()));
+    return approvals.without(approval -> hasEnded(approval, pods, expiredTokens, unreadyIds));
+  }
+
+  private static boolean hasEnded(
+      Approval approval,
+      Map<String, PodState> pods,
+      Set<String> expiredTokens,
+      Set<Integer> unreadyIds) {
+    PodState approvedPod = pods.get(approval.podUid());
+    if (approvedPod == null) {
+      // The pod is gone, so the approval lasts until its replacement is ready.
+      return !unreadyIds.contains(approval.nodeId());
+    }
+    boolean unused = approvedPod == PodState.ACTIVE;
+    return unused && expiredTokens.contains(approval.token());
   }
 
   /**
@@ -78,33 +88,37 @@ public final class EvictionPlanner {
     if (!snapshot.nodes().containsKey(nodeId)) {
       return Optional.of("node " + nodeId + " has not been observed yet");
     }
-    List<Approval> others =
-        approvals.without(approval -> approval.nodeId() == nodeId).approvals().stream()
-            .filter(approval -> snapshot.nodes().containsKey(approval.nodeId()))
-            .toList();
-    Set<Integer> nodeIds = new HashSet<>(Set.of(nodeId));
-    others.forEach(approval -> nodeIds.add(approval.nodeId()));
-    StopCheckResult result = Planner.checkStop(nodeIds, snapshot, policy);
+    Set<Integer> stoppingIds = new HashSet<>(Set.of(nodeId));
+    List<String> inProgress = new ArrayList<>();
+    for (Approval approval : approvals.approvals()) {
+      if (approval.nodeId() != nodeId && snapshot.nodes().containsKey(approval.nodeId())) {
+        stoppingIds.add(approval.nodeId());
+        inProgress.add(approval.message());
+      }
+    }
+    StopCheckResult result = Planner.checkStop(stoppingIds, snapshot, policy);
+
     Optional<String> concurrentRoll = snapshot.obstacles().concurrentRoll();
-    if (concurrentRoll.isPresent()
-        && result.nodes().stream()
-            .anyMatch(node -> node.nodeId() == nodeId && !node.isConfirmedDown())) {
+    boolean down =
+        result.nodes().stream().anyMatch(node -> node.nodeId() == nodeId && node.isConfirmedDown());
+    if (concurrentRoll.isPresent() && !down) {
       return Optional.of(new WaitReason.ConcurrentRoll(concurrentRoll.get()).message());
     }
-    String reasons =
-        result.blocked().stream()
-            .filter(node -> node.nodeId() == nodeId)
-            .map(node -> new BlockedNode(nodeId, withOneExample(node.reason())).message())
-            .collect(Collectors.joining("; "));
+
+    List<String> reasons = new ArrayList<>();
+    for (BlockedNode blocked : result.blocked()) {
+      if (blocked.nodeId() == nodeId) {
+        reasons.add(new BlockedNode(nodeId, withOneExample(blocked.reason())).message());
+      }
+    }
     if (reasons.isEmpty()) {
       return Optional.empty();
     }
-    return Optional.of(
-        others.isEmpty()
-            ? reasons
-            : reasons
-                + ". Still in progress: "
-                + others.stream().map(Approval::message).collect(Collectors.joining(", ")));
+    String message = String.join("; ", reasons);
+    if (!inProgress.isEmpty()) {
+      message += ". Still in progress: " + String.join(", ", inProgress);
+    }
+    return Optional.of(message);
   }
 
   /** Keeps the reason short, because {@code kubectl drain} prints it at every attempt. */

@@ -10,10 +10,9 @@ import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.observe.Observed.Known;
+import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
-import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
@@ -30,8 +29,11 @@ import java.util.TreeMap;
 /**
  * Checks that restarts leave every partition with enough in-sync replicas.
  *
- * <p>A replica counts only if it is in the ISR and its node is serving, because a failed broker can
- * stay in the ISR until its session times out.
+ * <p>Only the <em>live ISR</em> counts: the replicas that are in the ISR and whose node is serving.
+ * A failed broker can stay in Kafka's ISR until its session times out.
+ *
+ * <p>A check scans every partition, so the facts about nodes are kept in arrays. An <em>index</em>
+ * is a node's place in these arrays, and a <em>position</em> is its place in a list of replicas.
  */
 public final class PartitionSafety {
 
@@ -46,7 +48,7 @@ public final class PartitionSafety {
   private final int[] nodeIds;
   private final boolean[] serving;
   private final boolean[] stopped;
-  private final boolean[] offline;
+  private final boolean[] stoppedOrFenced;
   private final boolean[] confirmedDown;
   private final boolean[] assumedInSync;
   private final boolean[] repairing;
@@ -71,7 +73,7 @@ public final class PartitionSafety {
     this.nodeIds = partitions.nodeIds();
     this.serving = new boolean[nodeIds.length];
     this.stopped = new boolean[nodeIds.length];
-    this.offline = new boolean[nodeIds.length];
+    this.stoppedOrFenced = new boolean[nodeIds.length];
     this.confirmedDown = new boolean[nodeIds.length];
     this.assumedInSync = new boolean[nodeIds.length];
     this.repairing = new boolean[nodeIds.length];
@@ -84,7 +86,7 @@ public final class PartitionSafety {
       serving[i] = node.state().isServing() || this.assumedInSync[i];
       boolean notReady = node.state() instanceof NodeState.NotReady;
       stopped[i] = node.state() instanceof NodeState.NotRunning;
-      offline[i] = stopped[i] || (notReady && node.fenced());
+      stoppedOrFenced[i] = stopped[i] || (notReady && node.fenced());
       confirmedDown[i] = stopped[i] || notReady;
       repairing[i] = node.needsRepair();
     }
@@ -92,13 +94,14 @@ public final class PartitionSafety {
 
   /** Returns the number of partitions that have too few replicas for the margin. */
   public int reducedMarginCount() {
-    return minIsrMargin == 0
-        ? 0
-        : PartitionSet.of(
-                partitions,
-                partition ->
-                    partition.hasSpareReplica() && effectiveMargin(partition) < minIsrMargin)
-            .count();
+    if (minIsrMargin == 0) {
+      return 0;
+    }
+    return PartitionSet.of(partitions, this::hasReducedMargin).count();
+  }
+
+  private boolean hasReducedMargin(PartitionCursor partition) {
+    return partition.hasSpareReplica() && effectiveMargin(partition) < minIsrMargin;
   }
 
   /**
@@ -108,13 +111,13 @@ public final class PartitionSafety {
    * @param batchByBroker the number of the batch of each broker that is to stop
    */
   SortedMap<Integer, List<BlockReason>> blockReasons(Map<Integer, Integer> batchByBroker) {
-    int[] batches = new int[nodeIds.length];
-    Arrays.setAll(batches, i -> batchByBroker.getOrDefault(nodeIds[i], -1));
+    int[] batchByIndex = new int[nodeIds.length];
+    Arrays.setAll(batchByIndex, i -> batchByBroker.getOrDefault(nodeIds[i], -1));
     Violations isrViolations = new Violations();
     Violations elrViolations = new Violations();
     if (!batchByBroker.isEmpty()) {
       partitions.forEach(
-          partition -> checkPartition(partition, batches, isrViolations, elrViolations));
+          partition -> checkPartition(partition, batchByIndex, isrViolations, elrViolations));
     }
     return toBlockReasons(isrViolations, elrViolations);
   }
@@ -129,10 +132,11 @@ public final class PartitionSafety {
     BatchConstraints.Builder constraints = BatchConstraints.builder(candidates.size());
     partitions.forEach(
         partition -> {
-          int slack = liveIsrSize(partition) - requiredIsrSize(partition);
-          int count =
-              slack < 1 ? 0 : collectIsrCandidates(partition, candidateIndexes, isrCandidates);
-          constraints.addLimit(slack, isrCandidates, count);
+          int spareReplicas = liveIsrSize(partition) - requiredIsrSize(partition);
+          if (spareReplicas > 0) {
+            int count = collectIsrCandidates(partition, candidateIndexes, isrCandidates);
+            constraints.addLimit(spareReplicas, isrCandidates, count);
+          }
         });
 
     // Brokers that are exempt from the visibility rule may share a hidden partition.
@@ -146,44 +150,53 @@ public final class PartitionSafety {
 
   /** Returns the outages that stopping the brokers causes although it violates no rule. */
   List<Outage> outages(List<Integer> brokers) {
-    boolean repairs = brokers.stream().map(nodes::get).anyMatch(NodeAssessment::needsRepair);
-    if (brokers.isEmpty() || (partitions.fragileCount() == 0 && !repairs)) {
+    boolean includesRepair = brokers.stream().map(nodes::get).anyMatch(NodeAssessment::needsRepair);
+    if (brokers.isEmpty() || (partitions.fragileCount() == 0 && !includesRepair)) {
       return List.of();
     }
     int[] candidateIndexes = candidateIndexes(brokers);
-    int[] isrCandidates = new int[PartitionCursor.MAX_REPLICAS];
-    Map<Outage.Type, List<String>> names = new EnumMap<>(Outage.Type.class);
-    Map<Outage.Type, Integer> counts = new EnumMap<>(Outage.Type.class);
+    var outages = new OutageCollector();
     partitions.forEach(
         partition -> {
-          boolean repaired =
-              awaitsRepair(partition)
-                  && candidateIndexes[partition.nodeIndex(partition.leaderPosition())] >= 0;
-          if (repaired
-              || (partition.isFragile() && mayLoseIsrMember(partition, candidateIndexes))) {
-            int stopping = collectIsrCandidates(partition, candidateIndexes, isrCandidates);
-            Outage.Type type =
-                stopping == liveIsrSize(partition)
-                    ? Outage.Type.OFFLINE
-                    : Outage.Type.UNDER_MIN_ISR;
-            if (counts.merge(type, 1, Integer::sum) <= Outage.MAX_PARTITIONS) {
-              names.computeIfAbsent(type, _ -> new ArrayList<>()).add(partition.name());
-            }
+          if (suffersOutage(partition, candidateIndexes)) {
+            outages.add(outageType(partition, candidateIndexes), partition);
           }
         });
-    List<Outage> outages = new ArrayList<>();
-    names.forEach(
-        (type, listed) -> outages.add(new Outage(type, listed, counts.getOrDefault(type, 0))));
-    return outages;
+    return outages.toList();
+  }
+
+  /**
+   * Returns whether stopping the candidates takes a replica that the partition cannot spare, and
+   * that it never could: it has too few replicas, or its broken leader must restart.
+   */
+  private boolean suffersOutage(PartitionCursor partition, int[] candidateIndexes) {
+    if (awaitsLeaderRepair(partition)) {
+      int leaderIndex = partition.nodeIndex(partition.leaderPosition());
+      if (candidateIndexes[leaderIndex] >= 0) {
+        return true;
+      }
+    }
+    return partition.isFragile() && mayLoseIsrMember(partition, candidateIndexes);
+  }
+
+  /** A partition stays online if its live ISR has a member that is not about to stop. */
+  private Outage.Type outageType(PartitionCursor partition, int[] candidateIndexes) {
+    for (int i = 0; i < partition.replicaCount(); i++) {
+      boolean stops = candidateIndexes[partition.nodeIndex(i)] >= 0;
+      if (isInLiveIsr(partition, i) && !stops) {
+        return Outage.Type.UNDER_MIN_ISR;
+      }
+    }
+    return Outage.Type.OFFLINE;
   }
 
   private boolean mayLoseIsrMember(PartitionCursor partition, int[] candidateIndexes) {
     for (int i = 0; i < partition.replicaCount(); i++) {
       int index = partition.nodeIndex(i);
+      boolean stops = candidateIndexes[index] >= 0 && !stopped[index];
       // A serving replica can rejoin the ISR between this check and the stop.
-      if (candidateIndexes[index] >= 0
-          && !stopped[index]
-          && (partition.isInSync(i) || serving[index])) {
+      boolean mayBeInIsr = partition.isInSync(i) || serving[index];
+      if (stops && mayBeInIsr) {
         return true;
       }
     }
@@ -195,7 +208,7 @@ public final class PartitionSafety {
     int count = 0;
     for (int i = 0; i < partition.replicaCount(); i++) {
       int index = partition.nodeIndex(i);
-      if (candidateIndexes[index] >= 0 && isInSync(partition, i) && serving[index]) {
+      if (candidateIndexes[index] >= 0 && isInLiveIsr(partition, i)) {
         result[count++] = candidateIndexes[index];
       }
     }
@@ -211,18 +224,21 @@ public final class PartitionSafety {
   }
 
   public int liveIsrSize(PartitionCursor partition) {
-    int liveIsrSize = 0;
+    int size = 0;
     for (int i = 0; i < partition.replicaCount(); i++) {
-      liveIsrSize += isInSync(partition, i) && serving[partition.nodeIndex(i)] ? 1 : 0;
+      if (isInLiveIsr(partition, i)) {
+        size++;
+      }
     }
-    return liveIsrSize;
+    return size;
   }
 
-  private int liveIsrSize(PartitionCursor partition, int[] batches, int batch) {
+  private int liveIsrMembersInBatch(PartitionCursor partition, int[] batchByIndex, int batch) {
     int count = 0;
     for (int i = 0; i < partition.replicaCount(); i++) {
-      int index = partition.nodeIndex(i);
-      count += batches[index] == batch && isInSync(partition, i) && serving[index] ? 1 : 0;
+      if (batchByIndex[partition.nodeIndex(i)] == batch && isInLiveIsr(partition, i)) {
+        count++;
+      }
     }
     return count;
   }
@@ -241,16 +257,8 @@ public final class PartitionSafety {
   PartitionIsrStatus isrStatus(PartitionCursor partition) {
     SortedMap<Integer, String> unavailable = new TreeMap<>();
     for (int i = 0; i < partition.replicaCount(); i++) {
-      int index = partition.nodeIndex(i);
-      if (!isInSync(partition, i) || !serving[index]) {
-        NodeAssessment node = nodes.get(nodeIds[index]);
-        unavailable.put(
-            nodeIds[index],
-            node == null
-                ? "not managed by this roller"
-                : serving[index]
-                    ? "out of sync but " + node.state().message()
-                    : node.state().message());
+      if (!isInLiveIsr(partition, i)) {
+        unavailable.put(partition.replica(i), describeUnavailable(partition.nodeIndex(i)));
       }
     }
     return new PartitionIsrStatus(
@@ -263,66 +271,97 @@ public final class PartitionSafety {
         unavailable);
   }
 
+  /** Says why the replica on a node is not in the live ISR. */
+  private String describeUnavailable(int index) {
+    NodeAssessment node = nodes.get(nodeIds[index]);
+    if (node == null) {
+      return "not managed by this roller";
+    }
+    return serving[index] ? "out of sync but " + node.state().message() : node.state().message();
+  }
+
+  /**
+   * Records each broker that the partition cannot spare.
+   *
+   * @param batchByIndex the batch of each node, or -1 for a node that does not stop
+   */
   private void checkPartition(
       PartitionCursor partition,
-      int[] batches,
+      int[] batchByIndex,
       Violations isrViolations,
       Violations elrViolations) {
     if (partition.replicaCount() == 1) {
-      return;
+      return; // Waiting cannot avoid this outage, so it is announced instead.
     }
     int liveIsrSize = liveIsrSize(partition);
     int requiredIsrSize = requiredIsrSize(partition);
+    boolean belowMinIsr = partition.hasSpareReplica() && liveIsrSize < partition.minIsr();
     for (int i = 0; i < partition.replicaCount(); i++) {
       int index = partition.nodeIndex(i);
-      // Starting a stopped node cannot shrink the ISR.
-      if (batches[index] < 0 || stopped[index] || dependsOnRepair(partition, i)) {
+      int batch = batchByIndex[index];
+      boolean stops = batch >= 0 && !stopped[index];
+      if (!stops || isUselessUntilRepaired(partition, i)) {
         continue;
       }
-      boolean shrinksIsr = isInSync(partition, i) && !offline[index];
-      boolean live = shrinksIsr && serving[index];
-      int remaining = liveIsrSize - (live ? liveIsrSize(partition, batches, batches[index]) : 0);
-      boolean matters = shrinksIsr || (partition.hasSpareReplica() && !confirmedDown[index]);
-      if (remaining < requiredIsrSize && matters) {
+      boolean leavesIsr = isInSync(partition, i) && !stoppedOrFenced[index];
+      int remaining = liveIsrSize;
+      if (leavesIsr && serving[index]) {
+        remaining -= liveIsrMembersInBatch(partition, batchByIndex, batch);
+      }
+      // A partition that is short of replicas also needs a running replica that is catching up.
+      boolean mayRestoreIsr = partition.hasSpareReplica() && !confirmedDown[index];
+      if (remaining < requiredIsrSize && (leavesIsr || mayRestoreIsr)) {
         isrViolations.add(nodeIds[index], partition);
       }
-      if (partition.hasSpareReplica()
-          && partition.isEligibleLeader(i)
-          && liveIsrSize < partition.minIsr()) {
+      if (belowMinIsr && partition.isEligibleLeader(i)) {
         elrViolations.add(nodeIds[index], partition);
       }
     }
   }
 
-  /** Returns whether a replica of a failed node is of no use, so that waiting cannot help. */
-  private boolean dependsOnRepair(PartitionCursor partition, int position) {
+  /**
+   * Returns whether a replica is on a broken node and does the partition no good until that node
+   * restarts. Blocking the restart for the sake of such a replica would block it forever.
+   */
+  private boolean isUselessUntilRepaired(PartitionCursor partition, int position) {
     int index = partition.nodeIndex(position);
-    return repairing[index]
-        && serving[index]
-        && (!partition.isInSync(position)
-            || partition.isOffline()
-            || (position == partition.leaderPosition() && awaitsRepair(partition)));
+    if (!repairing[index] || !serving[index]) {
+      return false;
+    }
+    if (!partition.isInSync(position) || partition.isOffline()) {
+      return true;
+    }
+    return position == partition.leaderPosition() && awaitsLeaderRepair(partition);
   }
 
-  /** Returns whether the partition cannot recover until its leader, which failed, restarts. */
-  private boolean awaitsRepair(PartitionCursor partition) {
-    return !partition.isOffline()
-        && repairing[partition.nodeIndex(partition.leaderPosition())]
-        && partition.hasIsolatedLeader(id -> nodes.containsKey(id) && nodes.get(id).isActive())
-        && !hasRejoiningFollower(partition);
+  /** Returns whether the followers cannot rejoin the ISR until their broken leader restarts. */
+  private boolean awaitsLeaderRepair(PartitionCursor partition) {
+    if (partition.isOffline() || !repairing[partition.nodeIndex(partition.leaderPosition())]) {
+      return false;
+    }
+    return partition.hasIsolatedLeader(this::isActive) && !hasRejoiningFollower(partition);
   }
 
-  /** A follower that has restarted since its leader was changed may only need time to catch up. */
+  private boolean isActive(int nodeId) {
+    NodeAssessment node = nodes.get(nodeId);
+    return node != null && node.isActive();
+  }
+
+  /**
+   * Returns whether an out-of-sync follower has restarted recently, after its leader was changed.
+   * Such a follower may only need time to catch up.
+   */
   private boolean hasRejoiningFollower(PartitionCursor partition) {
-    NodeAssessment leader =
-        requireNonNull(nodes.get(partition.replica(partition.leaderPosition())));
-    Instant changedAt = leader.change().pending().orElseThrow().startedAt();
+    int leaderId = partition.replica(partition.leaderPosition());
+    NodeAssessment leader = requireNonNull(nodes.get(leaderId));
+    Instant leaderChangedAt = leader.change().pending().orElseThrow().startedAt();
+    Instant recently = snapshot.now().minus(rejoinTimeout);
     for (int i = 0; i < partition.replicaCount(); i++) {
-      if (!isInSync(partition, i)
-          && snapshot.node(partition.replica(i)).platform()
-              instanceof Known<PlatformStatus>(var process, _)
-          && process.localSince().isAfter(changedAt)
-          && process.localSince().isAfter(snapshot.now().minus(rejoinTimeout))) {
+      if (isInSync(partition, i)) {
+        continue;
+      }
+      NodeStatus follower = snapshot.node(partition.replica(i));
+      if (follower.processChangedAfter(leaderChangedAt) && follower.processChangedAfter(recently)) {
         return true;
       }
     }
@@ -333,6 +372,11 @@ public final class PartitionSafety {
     return partition.isInSync(position) || assumedInSync[partition.nodeIndex(position)];
   }
 
+  private boolean isInLiveIsr(PartitionCursor partition, int position) {
+    return isInSync(partition, position) && serving[partition.nodeIndex(position)];
+  }
+
+  /** Returns {@code minIsrMargin}, reduced as far as needed to let one replica stop. */
   private int effectiveMargin(PartitionCursor partition) {
     return Math.clamp(partition.replicaCount() - partition.minIsr() - 1, 0, minIsrMargin);
   }
@@ -340,17 +384,37 @@ public final class PartitionSafety {
   private static SortedMap<Integer, List<BlockReason>> toBlockReasons(
       Violations isr, Violations elr) {
     SortedMap<Integer, List<BlockReason>> reasons = new TreeMap<>();
-    isr.examples.forEach(
-        (id, examples) ->
-            reasons
-                .computeIfAbsent(id, _ -> new ArrayList<>())
-                .add(new BlockReason.InsufficientIsr(examples, isr.count(id))));
-    elr.examples.forEach(
-        (id, examples) ->
-            reasons
-                .computeIfAbsent(id, _ -> new ArrayList<>())
-                .add(new BlockReason.EligibleLeaderReplica(examples, elr.count(id))));
+    for (var node : isr.examples.entrySet()) {
+      var reason = new BlockReason.InsufficientIsr(node.getValue(), isr.count(node.getKey()));
+      reasons.computeIfAbsent(node.getKey(), _ -> new ArrayList<>()).add(reason);
+    }
+    for (var node : elr.examples.entrySet()) {
+      var reason = new BlockReason.EligibleLeaderReplica(node.getValue(), elr.count(node.getKey()));
+      reasons.computeIfAbsent(node.getKey(), _ -> new ArrayList<>()).add(reason);
+    }
     return reasons;
+  }
+
+  /** Counts the partitions of each type of outage, and keeps a limited number of their names. */
+  private static final class OutageCollector {
+    private final Map<Outage.Type, List<String>> names = new EnumMap<>(Outage.Type.class);
+    private final Map<Outage.Type, Integer> counts = new EnumMap<>(Outage.Type.class);
+
+    void add(Outage.Type type, PartitionCursor partition) {
+      int count = counts.merge(type, 1, Integer::sum);
+      if (count <= Outage.MAX_PARTITIONS) {
+        names.computeIfAbsent(type, _ -> new ArrayList<>()).add(partition.name());
+      }
+    }
+
+    List<Outage> toList() {
+      List<Outage> outages = new ArrayList<>();
+      for (var entry : names.entrySet()) {
+        Outage.Type type = entry.getKey();
+        outages.add(new Outage(type, entry.getValue(), counts.getOrDefault(type, 0)));
+      }
+      return outages;
+    }
   }
 
   /** Counts the partitions that block each node and keeps a few examples. */

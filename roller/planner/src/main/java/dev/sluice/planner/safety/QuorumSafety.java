@@ -79,16 +79,16 @@ public final class QuorumSafety {
   /** Returns the reason why a running node cannot stop now as part of the batch, if any. */
   Optional<BlockReason> checkRestart(NodeAssessment node, Set<Integer> batch) {
     if (isLost() && node.isController() && node.isConfirmedDown()) {
-      return Optional.empty();
+      return Optional.empty(); // There is no quorum to lose, and the restart may restore it.
     }
-    return switch (quorum) {
-      case Missing<QuorumStatus>(String reason) ->
-          Optional.of(new BlockReason.QuorumUnknown(reason));
-      case Known<QuorumStatus>(QuorumStatus status, _) when status.leader().isEmpty() ->
-          Optional.of(new BlockReason.QuorumLost());
-      case Known<QuorumStatus>(QuorumStatus status, _) ->
-          node.isController() ? checkMajority(status, node, batch) : Optional.empty();
-    };
+    if (quorum instanceof Missing<QuorumStatus>(String reason)) {
+      return Optional.of(new BlockReason.QuorumUnknown(reason));
+    }
+    QuorumStatus status = quorum.toOptional().orElseThrow();
+    if (status.leader().isEmpty()) {
+      return Optional.of(new BlockReason.QuorumLost());
+    }
+    return node.isController() ? checkMajority(status, node, batch) : Optional.empty();
   }
 
   /**
@@ -97,26 +97,29 @@ public final class QuorumSafety {
    * differ by one voter (Ongaro, "Consensus: Bridging Theory and Practice", section 4.1).
    */
   Optional<BlockReason> checkVoterChange(Set<Integer> desired, Set<Integer> batch) {
-    if (!(quorum instanceof Known<QuorumStatus>(QuorumStatus status, _))
-        || status.leader().isEmpty()
-        || status.voters().stream()
-            .anyMatch(voter -> !voter.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID))) {
+    if (leader().isEmpty()) {
+      return Optional.empty(); // checkRestart handles a quorum that is lost or unknown.
+    }
+    QuorumStatus status = quorum.toOptional().orElseThrow();
+    if (status.voters().stream().anyMatch(QuorumSafety::hasDirectoryId)) {
       return Optional.empty(); // A dynamic quorum (KIP-853) ignores the setting.
     }
     List<Integer> current = status.voters().stream().map(Replica::id).sorted().toList();
     List<Integer> added = desired.stream().filter(id -> !current.contains(id)).toList();
-    long changes = added.size() + current.stream().filter(id -> !desired.contains(id)).count();
+    List<Integer> removed = current.stream().filter(id -> !desired.contains(id)).toList();
+    int changedVoters = added.size() + removed.size();
+    if (changedVoters == 0) {
+      return Optional.empty();
+    }
     long remaining =
         desired.stream().filter(id -> !batch.contains(id) && status.isCaughtUp(id)).count();
-    boolean safe =
-        changes == 0
-            || (changes == 1
-                && added.stream().allMatch(status::isCaughtUp)
-                && remaining > desired.size() / 2);
-    return safe
-        ? Optional.empty()
-        : Optional.of(
-            new BlockReason.UnsafeVoterChange(current, desired.stream().sorted().toList()));
+    boolean keepsNewMajority = remaining > desired.size() / 2;
+    boolean addedVoterIsCaughtUp = added.stream().allMatch(status::isCaughtUp);
+    if (changedVoters == 1 && addedVoterIsCaughtUp && keepsNewMajority) {
+      return Optional.empty();
+    }
+    List<Integer> sortedDesired = desired.stream().sorted().toList();
+    return Optional.of(new BlockReason.UnsafeVoterChange(current, sortedDesired));
   }
 
   /** Returns whether the node is a voter in a quorum too small to stay available without it. */
@@ -168,12 +171,13 @@ public final class QuorumSafety {
         && leaderTimeMs - voter.lastCaughtUpTimeMs() <= status.fetchTimeout().toMillis();
   }
 
+  /** Returns the current time by the leader's clock: a leader is always caught up with itself. */
   private static long leaderTimeMs(QuorumStatus status) {
-    return status.voters().stream()
-        .filter(voter -> status.leader().isPresent() && voter.id() == status.leader().getAsInt())
-        .mapToLong(Replica::lastCaughtUpTimeMs)
-        .findFirst()
-        .orElse(QuorumStatus.UNKNOWN_TIMESTAMP);
+    if (status.leader().isEmpty()) {
+      return QuorumStatus.UNKNOWN_TIMESTAMP;
+    }
+    Optional<Replica> leader = status.voter(status.leader().getAsInt());
+    return leader.map(Replica::lastCaughtUpTimeMs).orElse(QuorumStatus.UNKNOWN_TIMESTAMP);
   }
 
   /**
@@ -198,31 +202,47 @@ public final class QuorumSafety {
    * observer.
    */
   private static boolean hasReplacedDirectory(QuorumStatus status, Replica voter) {
-    return !voter.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID)
-        && status.observers().stream()
-            .anyMatch(
-                observer ->
-                    observer.id() == voter.id()
-                        && !observer.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID)
-                        && !observer.directoryId().equals(voter.directoryId()));
+    if (!hasDirectoryId(voter)) {
+      return false;
+    }
+    for (Replica observer : status.observers()) {
+      boolean otherDirectory =
+          hasDirectoryId(observer) && !observer.directoryId().equals(voter.directoryId());
+      if (observer.id() == voter.id() && otherDirectory) {
+        return true;
+      }
+    }
+    return false;
   }
 
-  /** Returns whether the node holds the only copy of the cluster's metadata that counts. */
+  private static boolean hasDirectoryId(Replica replica) {
+    return !replica.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID);
+  }
+
+  /** Returns whether the quorum is known to have no voter other than this node. */
   public boolean isOnlyVoter(int nodeId) {
     return quorum instanceof Known<QuorumStatus>(QuorumStatus status, _)
         && status.voters().stream().allMatch(voter -> voter.id() == nodeId);
   }
 
   /**
-   * Returns whether no leader is known, and the controllers that do not serve could elect one by
-   * themselves.
+   * Returns whether the quorum is not known to work, and most voters do not serve. Once started,
+   * those voters could elect a leader without any voter that has stayed up.
    */
   public boolean hasMajorityDown() {
-    List<NodeAssessment> voters =
-        nodes.values().stream()
-            .filter(node -> node.isController() && mayBeVoter(node.nodeId()))
-            .toList();
-    return (leader().isEmpty() || lacksMajority())
-        && voters.stream().filter(node -> !canVote(node.nodeId())).count() > voters.size() / 2;
+    if (leader().isPresent() && !lacksMajority()) {
+      return false;
+    }
+    int voterCount = 0;
+    int downCount = 0;
+    for (NodeAssessment node : nodes.values()) {
+      if (node.isController() && mayBeVoter(node.nodeId())) {
+        voterCount++;
+        if (!canVote(node.nodeId())) {
+          downCount++;
+        }
+      }
+    }
+    return downCount > voterCount / 2;
   }
 }

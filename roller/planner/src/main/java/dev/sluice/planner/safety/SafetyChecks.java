@@ -6,6 +6,7 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
 import dev.sluice.planner.observe.PartitionTable;
@@ -92,6 +93,7 @@ public final class SafetyChecks {
     return outages;
   }
 
+  /** Returns the rules that stopping one node, as part of the batch, would violate. */
   private List<BlockReason> checkNode(
       NodeAssessment node, List<NodeAssessment> batch, List<BlockReason> partitionReasons) {
     Set<Integer> batchIds = batch.stream().map(NodeAssessment::nodeId).collect(Collectors.toSet());
@@ -100,12 +102,7 @@ public final class SafetyChecks {
     checkConfigKnown(node).ifPresent(reasons::add);
     quorum.checkRestart(node, batchIds).ifPresent(reasons::add);
     if (node.isController()) {
-      snapshot
-          .node(node.nodeId())
-          .startupConfig()
-          .voterIds()
-          .flatMap(voters -> quorum.checkVoterChange(voters, batchIds))
-          .ifPresent(reasons::add);
+      checkVoterChange(node, batchIds).ifPresent(reasons::add);
     }
     if (node.isBroker()) {
       checkReassignments(node).ifPresent(reasons::add);
@@ -136,12 +133,24 @@ public final class SafetyChecks {
     return !(node.state() instanceof NodeState.NotRunning);
   }
 
-  /** A restart loads the properties file, which may contain a destructive change. */
+  /**
+   * Blocks a healthy node whose configuration cannot be compared, because a restart loads the
+   * properties file, which may contain a destructive change.
+   */
   private Optional<BlockReason> checkConfigKnown(NodeAssessment node) {
-    return node.isReady()
-            && snapshot.node(node.nodeId()).configDiff() instanceof Missing<?>(String reason)
-        ? Optional.of(new BlockReason.ConfigUnknown(node.nodeId(), reason))
-        : Optional.empty();
+    NodeStatus status = snapshot.node(node.nodeId());
+    if (node.isReady() && status.configDiff() instanceof Missing<?>(String reason)) {
+      return Optional.of(new BlockReason.ConfigUnknown(node.nodeId(), reason));
+    }
+    return Optional.empty();
+  }
+
+  private Optional<BlockReason> checkVoterChange(NodeAssessment node, Set<Integer> batchIds) {
+    Optional<Set<Integer>> desiredVoters = snapshot.node(node.nodeId()).startupConfig().voterIds();
+    if (desiredVoters.isEmpty()) {
+      return Optional.empty();
+    }
+    return quorum.checkVoterChange(desiredVoters.get(), batchIds);
   }
 
   private Optional<BlockReason> checkReassignments(NodeAssessment node) {
