@@ -40,6 +40,13 @@ public record ConfigChange(
         : Optional.empty();
   }
 
+  /** Creates a change whose values are secret or unknown. */
+  static ConfigChange withoutValues(
+      String key, Action action, Source source, boolean destructive, boolean unknownKey) {
+    return new ConfigChange(
+        key, key, action, source, source, null, null, null, destructive, unknownKey);
+  }
+
   /** Returns the effect on a node that the roll excludes. */
   public ConfigChange skipped() {
     return switch (action) {

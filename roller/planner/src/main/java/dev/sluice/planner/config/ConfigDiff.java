@@ -77,33 +77,25 @@ public record ConfigDiff(
    */
   public static List<ConfigChange> destructiveOnPeers(
       DesiredConfig desired, List<CurrentConfig> peers, ConfigKeyCatalog catalog) {
-    var changesByPeer =
-        peers.stream()
-            .map(
-                peer ->
-                    between(
-                            desired,
-                            peer.withoutBrokerOverrides(),
-                            catalog,
-                            Set.of(),
-                            ConfigApprovals.NONE,
-                            new ConfigFileChanges.Undetermined())
-                        .changes()
-                        .stream()
-                        .filter(ConfigChange::destructive)
-                        .toList())
-            .toList();
-    return changesByPeer.stream()
-        .limit(1)
-        .flatMap(List::stream)
-        .filter(change -> !DestructiveConfigs.NODE_SPECIFIC_KEYS.contains(change.key()))
-        .filter(
-            change ->
-                changesByPeer.stream()
-                    .allMatch(
-                        changes ->
-                            changes.stream().map(ConfigChange::key).anyMatch(change.key()::equals)))
-        .toList();
+    if (peers.isEmpty()) {
+      return List.of();
+    }
+    var common = new ArrayList<>(destructiveOnPeer(desired, peers.getFirst(), catalog));
+    common.removeIf(change -> DestructiveConfigs.NODE_SPECIFIC_KEYS.contains(change.key()));
+    for (CurrentConfig peer : peers.subList(1, peers.size())) {
+      List<String> keys =
+          destructiveOnPeer(desired, peer, catalog).stream().map(ConfigChange::key).toList();
+      common.removeIf(change -> !keys.contains(change.key()));
+    }
+    return List.copyOf(common);
+  }
+
+  private static List<ConfigChange> destructiveOnPeer(
+      DesiredConfig desired, CurrentConfig peer, ConfigKeyCatalog catalog) {
+    CurrentConfig shared = peer.withoutBrokerOverrides();
+    var edits = new ConfigFileChanges.Undetermined();
+    ConfigDiff diff = between(desired, shared, catalog, Set.of(), ConfigApprovals.NONE, edits);
+    return diff.changes().stream().filter(ConfigChange::destructive).toList();
   }
 
   /** Marks the changes as skipped, for a node that the roll excludes. */
@@ -122,14 +114,11 @@ public record ConfigDiff(
 
   /** Returns the value that an operation is about to replace. */
   public OriginalConfig originalOf(ConfigOperation operation) {
-    Optional<String> value = storedValue(operation.key(), operation.scope());
-    return new OriginalConfig(
-        operation.key(),
-        operation.scope(),
-        value,
-        value
-            .filter(text -> managed.contains(new ManagedConfig(operation.key(), text)))
-            .isPresent());
+    String key = operation.key();
+    Optional<String> value = storedValue(key, operation.scope());
+    boolean setBySluice =
+        value.isPresent() && managed.contains(new ManagedConfig(key, value.get()));
+    return new OriginalConfig(key, operation.scope(), value, setBySluice);
   }
 
   /**
@@ -142,14 +131,9 @@ public record ConfigDiff(
       String key = original.key();
       Optional<String> current = storedValue(key, original.scope());
       if (!current.equals(original.value())) {
-        restores.add(
-            original
-                .value()
-                .map(value -> ThreadPoolResizeRule.step(key, current.orElse(null), value))
-                .<ConfigOperation>map(
-                    value -> new ConfigOperation.Set(key, original.scope(), value, false))
-                .orElseGet(() -> new ConfigOperation.Delete(key, original.scope())));
+        restores.add(operationToRestore(original, current));
       } else if (original.managed()) {
+        // The value is back, and Sluice had set it, so a later roll may change it again.
         reclaimed.add(new ManagedConfig(key, original.value().orElseThrow()));
       }
     }
@@ -163,6 +147,16 @@ public record ConfigDiff(
         fingerprint,
         compared,
         stored);
+  }
+
+  private static ConfigOperation operationToRestore(
+      OriginalConfig original, Optional<String> current) {
+    String key = original.key();
+    if (original.value().isEmpty()) {
+      return new ConfigOperation.Delete(key, original.scope());
+    }
+    String value = ThreadPoolResizeRule.step(key, current.orElse(null), original.value().get());
+    return new ConfigOperation.Set(key, original.scope(), value, /* secret= */ false);
   }
 
   private Optional<String> storedValue(String key, ConfigUpdateMode scope) {

@@ -64,29 +64,21 @@ final class ConfigDiffCalculator {
     this.catalog = catalog;
     this.approvals = approvals;
     this.managed = new HashSet<>(recorded);
-    managed.removeIf(
-        config ->
-            actual.described()
-                && !config.value().equals(storedValue(config.key(), Source.DYNAMIC_BROKER)));
+    if (actual.described()) {
+      // A value that someone else has replaced or deleted no longer belongs to Sluice.
+      managed.removeIf(
+          config -> !config.value().equals(storedValue(config.key(), Source.DYNAMIC_BROKER)));
+    }
   }
 
   ConfigDiff calculate() {
-    Set<String> keys = new TreeSet<>();
-    desired.values().keySet().forEach(key -> keys.add(ConfigSynonyms.primary(key)));
-    actual
-        .entries()
-        .forEach(
-            (key, entry) -> {
-              if (entry.source() != Source.DEFAULT) {
-                keys.add(ConfigSynonyms.primary(key));
-              }
-            });
-    editedKeys.forEach(key -> keys.add(ConfigSynonyms.primary(key)));
-    // These come last because they depend on whether another key requires a restart.
-    var securityKeys = keys.stream().filter(this::isVisibleSecurityKey).toList();
+    Set<String> keys = keysToCompare();
+    // Security keys come last, because they depend on whether another key requires a restart.
+    List<String> securityKeys = keys.stream().filter(this::isVisibleSecurityKey).toList();
     securityKeys.forEach(keys::remove);
     keys.forEach(this::compare);
     securityKeys.forEach(this::compare);
+
     operations.sort(Comparator.comparing(ConfigOperation::key));
     changes.sort(Comparator.comparing(ConfigChange::key));
     Collections.sort(restartKeys);
@@ -97,85 +89,103 @@ final class ConfigDiffCalculator {
         managed,
         desiredClusterDefaults,
         rejectedAtStartup,
-        fileChanges instanceof ConfigFileChanges.Exact(_, var fingerprint)
-            ? fingerprint
-            : Optional.empty(),
-        true,
-        storedConfigs());
+        fingerprint(),
+        /* compared= */ true,
+        storedDynamicConfigs());
   }
 
-  private List<ConfigOperation.Set> storedConfigs() {
+  /** Returns the primary name of each setting that is desired, is set on the node or was edited. */
+  private Set<String> keysToCompare() {
+    Set<String> keys = new TreeSet<>();
+    desired.values().keySet().forEach(key -> keys.add(ConfigSynonyms.primary(key)));
+    editedKeys.forEach(key -> keys.add(ConfigSynonyms.primary(key)));
+    for (var entry : actual.entries().entrySet()) {
+      if (entry.getValue().source() != Source.DEFAULT) {
+        keys.add(ConfigSynonyms.primary(entry.getKey()));
+      }
+    }
+    return keys;
+  }
+
+  /** Returns the node's dynamic configs, except secrets, for a rollback to compare with. */
+  private List<ConfigOperation.Set> storedDynamicConfigs() {
     List<ConfigOperation.Set> stored = new ArrayList<>();
-    actual
-        .entries()
-        .forEach(
-            (key, entry) -> {
-              if (!entry.sensitive() && isDynamic(key) && !catalog.mayBeSecret(key)) {
-                String perBroker = storedValue(key, Source.DYNAMIC_BROKER);
-                if (perBroker != null) {
-                  stored.add(
-                      new ConfigOperation.Set(key, ConfigUpdateMode.PER_BROKER, perBroker, false));
-                }
-                String clusterWide = storedValue(key, Source.DYNAMIC_CLUSTER);
-                if (clusterWide != null) {
-                  stored.add(
-                      new ConfigOperation.Set(
-                          key, ConfigUpdateMode.CLUSTER_WIDE, clusterWide, false));
-                }
-              }
-            });
+    for (String key : actual.entries().keySet()) {
+      if (!hasDynamicValue(key) || isHidden(key)) {
+        continue;
+      }
+      String perBroker = storedValue(key, Source.DYNAMIC_BROKER);
+      if (perBroker != null) {
+        stored.add(new ConfigOperation.Set(key, ConfigUpdateMode.PER_BROKER, perBroker, false));
+      }
+      String clusterWide = storedValue(key, Source.DYNAMIC_CLUSTER);
+      if (clusterWide != null) {
+        stored.add(new ConfigOperation.Set(key, ConfigUpdateMode.CLUSTER_WIDE, clusterWide, false));
+      }
+    }
     return stored;
   }
 
+  /** Compares one setting, and records the update, restart or report that it needs. */
   private void compare(String key) {
-    ConfigKeyInfo keyInfo = catalog.find(key).orElse(null);
-    CurrentConfigEntry entry = actual.entries().get(key);
-    boolean hidden = catalog.mayBeSecret(key) || (entry != null && entry.sensitive());
-    if ((keyInfo != null && !hidden && !appliesToNode(keyInfo) && !RESTART_KEYS.contains(key))
-        || (desired.ignores(key) && isDynamic(key))
-        || (desired.leavesToPlatform(key) && !editedKeys.contains(key))) {
+    if (isExcluded(key)) {
       return;
     }
-    if (keyInfo != null && !hidden && actual.described()) {
-      new Setting(key, keyInfo).compare();
-    } else if (entry != null && isDynamic(key)) {
-      boolean requested = approvals.allowsOverwrite(key) || editedKeys.contains(key);
-      changes.add(
-          new ConfigChange(
-              key,
-              key,
-              requested ? Action.CONFLICT : Action.DRIFT,
-              entry.source(),
-              entry.source(),
-              null,
-              null,
-              null,
-              false,
-              false));
+    Optional<ConfigKeyInfo> keyInfo = catalog.find(key);
+    CurrentConfigEntry entry = actual.entries().get(key);
+    if (keyInfo.isPresent() && !isHidden(key) && actual.described()) {
+      new Setting(key, keyInfo.get()).compare();
+    } else if (entry != null && hasDynamicValue(key)) {
+      reportHiddenDynamicValue(key, entry.source());
     } else {
-      compareWithoutValue(key)
-          .ifPresent(
-              action ->
-                  changes.add(
-                      new ConfigChange(
-                          key,
-                          key,
-                          action,
-                          Source.STATIC,
-                          Source.STATIC,
-                          null,
-                          null,
-                          null,
-                          mayBeDestructive(key, action),
-                          restartKeys.contains(key)
-                              && desired.values().containsKey(key)
-                              && !catalog.isKnown(key))));
+      compareHiddenStaticValue(key);
     }
   }
 
+  /** Returns whether the desired file has no say over a setting on this node. */
+  private boolean isExcluded(String key) {
+    Optional<ConfigKeyInfo> keyInfo = catalog.find(key);
+    boolean onlyForOtherRole = keyInfo.isPresent() && !appliesToNode(keyInfo.get());
+    if (onlyForOtherRole && !isHidden(key) && !RESTART_KEYS.contains(key)) {
+      return true;
+    }
+    boolean ignoredOverride = desired.ignores(key) && hasDynamicValue(key);
+    boolean setByStartScript = desired.leavesToPlatform(key) && !editedKeys.contains(key);
+    return ignoredOverride || setByStartScript;
+  }
+
+  /** Returns whether Kafka withholds the value, as it does for passwords and plugin configs. */
+  private boolean isHidden(String key) {
+    CurrentConfigEntry entry = actual.entries().get(key);
+    return catalog.mayBeSecret(key) || (entry != null && entry.sensitive());
+  }
+
+  /** Sluice never replaces a dynamic value that it cannot read, so it only reports the value. */
+  private void reportHiddenDynamicValue(String key, Source source) {
+    boolean changeRequested = approvals.allowsOverwrite(key) || editedKeys.contains(key);
+    Action action = changeRequested ? Action.CONFLICT : Action.DRIFT;
+    changes.add(
+        ConfigChange.withoutValues(
+            key, action, source, /* destructive= */ false, /* unknownKey= */ false));
+  }
+
+  private void compareHiddenStaticValue(String key) {
+    Optional<Action> action = compareWithoutValue(key);
+    if (action.isEmpty()) {
+      return;
+    }
+    boolean destructive = mayBeDestructive(key, action.get());
+    boolean restartsToLoadKey = restartKeys.contains(key) && desired.values().containsKey(key);
+    boolean unknownKey = restartsToLoadKey && !catalog.isKnown(key);
+    changes.add(
+        ConfigChange.withoutValues(key, action.get(), Source.STATIC, destructive, unknownKey));
+  }
+
   /**
-   * Compares a setting whose value cannot be read, and returns empty if it is unchanged. Kafka
-   * lists the names in a node's file even if it withholds their values.
+   * Compares a setting whose value cannot be read, by what is known about edits to the file. Adds
+   * the key to the restart keys if it may have changed.
+   *
+   * @return empty if the setting is unchanged
    */
   private Optional<Action> compareWithoutValue(String key) {
     var names = ConfigSynonyms.of(key).stream().filter(name -> !desired.ignores(name)).toList();
@@ -184,40 +194,50 @@ final class ConfigDiffCalculator {
       boolean certain = isAddedOrRemoved(key) || !sharesDigest(key);
       return Optional.of(certain ? Action.RESTART : Action.MAYBE_CHANGED);
     }
-    if (Collections.disjoint(names, desired.values().keySet())) {
+    boolean inDesiredFile = names.stream().anyMatch(name -> desired.values().containsKey(name));
+    boolean allEditsKnown = fileChanges instanceof ConfigFileChanges.Exact;
+    if (!inDesiredFile || allEditsKnown) {
       return Optional.empty();
     }
-    return switch (fileChanges) {
-      case ConfigFileChanges.Exact _ -> Optional.empty();
-      case ConfigFileChanges.Undetermined _ -> Optional.of(Action.UNVERIFIED);
-      case ConfigFileChanges.Modified _ -> {
-        restartKeys.add(key);
-        yield Optional.of(Action.MAYBE_CHANGED);
-      }
-    };
+    if (fileChanges instanceof ConfigFileChanges.Modified) {
+      restartKeys.add(key);
+      return Optional.of(Action.MAYBE_CHANGED);
+    }
+    return Optional.of(Action.UNVERIFIED);
   }
 
+  private Optional<NodeConfigFingerprint> fingerprint() {
+    if (fileChanges instanceof ConfigFileChanges.Exact exact) {
+      return exact.fingerprint();
+    }
+    return Optional.empty();
+  }
+
+  /** Returns whether the key was hashed with other secrets, any of which may be the edited one. */
   private boolean sharesDigest(String key) {
-    return fileChanges instanceof ConfigFileChanges.Exact(_, var fingerprint)
-        && fingerprint.isPresent()
-        && fingerprint.get().sharesDigest(key);
+    return fingerprint().isPresent() && fingerprint().get().sharesDigest(key);
   }
 
+  /** Kafka lists the keys of the file that a node has loaded, even if it withholds their values. */
   private boolean isAddedOrRemoved(String key) {
-    return actual.described()
-        && desired.values().containsKey(key) != (storedValue(key, Source.STATIC) != null);
+    boolean inDesiredFile = desired.values().containsKey(key);
+    boolean inLoadedFile = storedValue(key, Source.STATIC) != null;
+    return actual.described() && inDesiredFile != inLoadedFile;
   }
 
-  /** Assumes the worst about the old value after a known edit, and otherwise the default. */
+  /** Returns whether the desired value of a setting may be destructive, given no current value. */
   private boolean mayBeDestructive(String key, Action action) {
     String target = resolve(key, this::valueInFile);
     if (action == Action.RESTART) {
+      // The value is known to have changed, so assume the worst about the old value.
       return DestructiveConfigs.isDestructive(key, null, target);
     }
+    // The value may be unchanged, so object only if it is destructive compared with the default.
     String defaultValue = resolve(key, this::defaultValue);
-    return defaultValue != null
-        && !defaultValue.equals(target)
-        && !DestructiveConfigs.NODE_SPECIFIC_KEYS.contains(key)
+    if (defaultValue == null || DestructiveConfigs.NODE_SPECIFIC_KEYS.contains(key)) {
+      return false;
+    }
+    return !defaultValue.equals(target)
         && DestructiveConfigs.isDestructive(key, defaultValue, target);
   }
 
@@ -226,13 +246,17 @@ final class ConfigDiffCalculator {
   }
 
   /**
-   * A new keystore works only with its password, and a listener's settings only with the listener.
+   * Returns whether a setting must wait for a restart although Kafka could update it dynamically.
    */
   private boolean needsRestartToApply(String key) {
-    return RESTART_KEYS.contains(key)
-        || (isVisibleSecurityKey(key)
-            && restartKeys.stream()
-                .anyMatch(other -> other.equals("listeners") || catalog.mayBeSecret(other)));
+    if (RESTART_KEYS.contains(key)) {
+      return true;
+    }
+    // A new keystore works only with its new password, and a listener's settings only with the
+    // listener. If the password or the listener needs a restart, they must change together.
+    boolean restartsForListenerOrSecret =
+        restartKeys.contains("listeners") || restartKeys.stream().anyMatch(catalog::mayBeSecret);
+    return isVisibleSecurityKey(key) && restartsForListenerOrSecret;
   }
 
   private boolean appliesToNode(ConfigKeyInfo keyInfo) {
@@ -240,13 +264,13 @@ final class ConfigDiffCalculator {
         || (actual.controller() && keyInfo.forControllers());
   }
 
-  private boolean isDynamic(String key) {
+  private boolean hasDynamicValue(String key) {
     return storedValue(key, Source.DYNAMIC_BROKER) != null
         || storedValue(key, Source.DYNAMIC_CLUSTER) != null;
   }
 
   private boolean isSetByOperator(String key) {
-    return isDynamic(key) && managed.stream().noneMatch(config -> config.key().equals(key));
+    return hasDynamicValue(key) && managed.stream().noneMatch(config -> config.key().equals(key));
   }
 
   private @Nullable String storedValue(String key, Source source) {
@@ -259,6 +283,7 @@ final class ConfigDiffCalculator {
     return entry == null ? null : entry.value();
   }
 
+  /** Returns the value that the node will load. An ignored key keeps the value that it has now. */
   private @Nullable String valueInFile(String key) {
     return desired.ignores(key) ? storedValue(key, Source.STATIC) : desired.values().get(key);
   }
@@ -271,6 +296,7 @@ final class ConfigDiffCalculator {
     return orElse(reported, catalog.find(key).map(ConfigKeyInfo::defaultValue).orElse(null));
   }
 
+  /** Returns the value of the first synonym that has a value, in the unit of the primary name. */
   private static @Nullable String resolve(String key, Function<String, @Nullable String> values) {
     for (String name : ConfigSynonyms.of(key)) {
       String value = values.apply(name);
@@ -289,12 +315,26 @@ final class ConfigDiffCalculator {
   private final class Setting {
     private final String key;
     private final ConfigKeyInfo keyInfo;
+
+    /** The dynamic value for this broker. */
     private final @Nullable String brokerValue;
+
+    /** The dynamic default for the cluster. */
     private final @Nullable String clusterValue;
+
+    /** The value in the file that the node started with. */
     private final @Nullable String staticValue;
+
+    /** The value in the desired file. */
     private final @Nullable String fileValue;
+
+    /** The value that the running node would use without dynamic configs. */
     private final @Nullable String startupValue;
+
+    /** The value that the node uses now. */
     private final @Nullable String current;
+
+    /** The value that the node should use: the value in the desired file, or else the default. */
     private final @Nullable String target;
 
     Setting(String key, ConfigKeyInfo keyInfo) {
@@ -309,11 +349,12 @@ final class ConfigDiffCalculator {
       target = orElse(fileValue, defaultValue);
       // A node can store a dynamic value without applying it, so the value in use decides.
       current =
-          isDynamic(key)
+          hasDynamicValue(key)
               ? orElse(effectiveValue(key), orElse(brokerValue, clusterValue))
               : startupValue;
     }
 
+    /** Records what it takes to get from the current value to the target. */
     void compare() {
       // With eligible leader replicas (KIP-966), Kafka creates this cluster default itself and
       // rejects per-broker values. The brokers' files decide its value.
@@ -333,10 +374,10 @@ final class ConfigDiffCalculator {
         rejectedAtStartup.add(key);
       }
       if (isEquivalent(current, target)) {
-        reportHiddenClusterDefault();
-      } else if (isProtected()) {
+        reportShadowedClusterDefault();
+      } else if (wouldOverwriteOperator()) {
         boolean fileChanged =
-            fileValue != null && (!isEquivalent(startupValue, target) || !isDynamic(key));
+            fileValue != null && (!isEquivalent(startupValue, target) || !hasDynamicValue(key));
         report(fileChanged ? Action.CONFLICT : Action.DRIFT, source(), current);
       } else if (clusterLevel && target != null) {
         set(ConfigUpdateMode.CLUSTER_WIDE, target);
@@ -345,43 +386,74 @@ final class ConfigDiffCalculator {
       }
     }
 
-    /** A new listener config would shadow the operator's value of the key without the prefix. */
-    private boolean isProtected() {
-      String holder = (isDynamic(key) || staticValue != null) ? key : catalog.baseKey(key);
-      return isSetByOperator(holder) && !approvals.allowsOverwrite(key);
+    /**
+     * Returns whether applying the target would, without approval, displace a dynamic value that
+     * the operator set.
+     */
+    private boolean wouldOverwriteOperator() {
+      // A listener's key that is not set inherits from the key without the listener prefix.
+      boolean hasOwnValue = hasDynamicValue(key) || staticValue != null;
+      String keyInUse = hasOwnValue ? key : catalog.baseKey(key);
+      return isSetByOperator(keyInUse) && !approvals.allowsOverwrite(key);
     }
 
+    /** Reaches the target by deleting or setting the per-broker value, or else by a restart. */
     private void applyToNode() {
-      String revealed = orElse(clusterValue, startupValue);
-      boolean yieldsToCluster =
-          fileValue == null && clusterValue != null && !approvals.allowsOverwrite(key);
-      boolean updatable =
-          keyInfo.updateMode() != ConfigUpdateMode.READ_ONLY
-              && (isDynamic(key) || (valueInFile(key) != null && !needsRestartToApply(key)));
-      if (brokerValue != null
-          && target != null
-          && !yieldsToCluster
-          && ThreadPoolResizeRule.isRejected(key, current, target)) {
-        // A restart would not remove the override, so move it in steps that Kafka accepts.
-        operations.add(
-            new ConfigOperation.Set(
-                key,
-                ConfigUpdateMode.PER_BROKER,
-                ThreadPoolResizeRule.step(key, current, target),
-                false));
-        report(Action.SET, Source.DYNAMIC_BROKER, target);
-      } else if (brokerValue != null
-          && (isEquivalent(revealed, target) || yieldsToCluster || target == null)) {
-        operations.add(new ConfigOperation.Delete(key, ConfigUpdateMode.PER_BROKER));
-        report(Action.DELETE, Source.DYNAMIC_BROKER, revealed);
-      } else if (updatable && target != null) {
+      if (brokerValue != null) {
+        // If the file no longer sets the key, the operator's cluster default takes over.
+        boolean yieldsToCluster =
+            fileValue == null && clusterValue != null && !approvals.allowsOverwrite(key);
+        if (target == null || yieldsToCluster) {
+          deleteBrokerValue();
+          return;
+        }
+        if (ThreadPoolResizeRule.isRejected(key, current, target)) {
+          // A restart would not remove the override, so move it in steps that Kafka accepts.
+          String step = ThreadPoolResizeRule.step(key, current, target);
+          operations.add(new ConfigOperation.Set(key, ConfigUpdateMode.PER_BROKER, step, false));
+          report(Action.SET, Source.DYNAMIC_BROKER, target);
+          return;
+        }
+        if (isEquivalent(valueWithoutBrokerValue(), target)) {
+          deleteBrokerValue();
+          return;
+        }
+      }
+      if (target != null && canUpdateDynamically()) {
         set(ConfigUpdateMode.PER_BROKER, target);
       } else {
-        ConfigSynonyms.of(key).stream()
-            .filter(name -> !isEquivalent(valueInFile(name), storedValue(name, Source.STATIC)))
-            .forEach(restartKeys::add);
-        report(Action.RESTART, Source.STATIC, target);
+        requireRestart();
       }
+    }
+
+    private boolean canUpdateDynamically() {
+      if (keyInfo.updateMode() == ConfigUpdateMode.READ_ONLY) {
+        return false;
+      }
+      if (hasDynamicValue(key)) {
+        return true; // A restart would not help, because the dynamic value overrides the file.
+      }
+      boolean fileUsesPrimaryName = valueInFile(key) != null;
+      return fileUsesPrimaryName && !needsRestartToApply(key);
+    }
+
+    private @Nullable String valueWithoutBrokerValue() {
+      return orElse(clusterValue, startupValue);
+    }
+
+    private void deleteBrokerValue() {
+      operations.add(new ConfigOperation.Delete(key, ConfigUpdateMode.PER_BROKER));
+      report(Action.DELETE, Source.DYNAMIC_BROKER, valueWithoutBrokerValue());
+    }
+
+    /** Requests a restart for each synonym that differs between the loaded and the desired file. */
+    private void requireRestart() {
+      for (String name : ConfigSynonyms.of(key)) {
+        if (!isEquivalent(valueInFile(name), storedValue(name, Source.STATIC))) {
+          restartKeys.add(name);
+        }
+      }
+      report(Action.RESTART, Source.STATIC, target);
     }
 
     private void set(ConfigUpdateMode scope, String value) {
@@ -392,34 +464,32 @@ final class ConfigDiffCalculator {
           value);
     }
 
-    private void reportHiddenClusterDefault() {
+    private void reportShadowedClusterDefault() {
       if (brokerValue != null && clusterValue != null && !isEquivalent(clusterValue, target)) {
         report(Action.SHADOWED, Source.DYNAMIC_CLUSTER, current);
       }
     }
 
-    /** Omits the values, because config providers usually supply secrets. */
+    /**
+     * Reports a desired value such as <code>${file:...}</code>, which only the node can resolve.
+     * The report omits all values, because config providers usually supply secrets.
+     */
     private void reportPlaceholder() {
-      Action action;
-      if (isDynamic(key)) {
-        action =
-            isProtected() && !editedKeys.contains(desiredKey()) ? Action.DRIFT : Action.CONFLICT;
+      if (hasDynamicValue(key)) {
+        boolean changeRequested = !wouldOverwriteOperator() || editedKeys.contains(desiredKey());
+        Action action = changeRequested ? Action.CONFLICT : Action.DRIFT;
+        reportWithoutValues(action, source(), /* destructive= */ false);
       } else {
-        action = compareWithoutValue(key).orElse(Action.UNRESOLVED);
+        Action action = compareWithoutValue(key).orElse(Action.UNRESOLVED);
+        boolean destructive = DestructiveConfigs.isDestructive(key, current, null);
+        reportWithoutValues(action, Source.STATIC, destructive);
       }
-      boolean destructive = !isDynamic(key) && DestructiveConfigs.isDestructive(key, current, null);
+    }
+
+    private void reportWithoutValues(Action action, Source scope, boolean destructive) {
       changes.add(
           new ConfigChange(
-              key,
-              desiredKey(),
-              action,
-              isDynamic(key) ? source() : Source.STATIC,
-              source(),
-              null,
-              null,
-              null,
-              destructive,
-              false));
+              key, desiredKey(), action, scope, source(), null, null, null, destructive, false));
     }
 
     private void report(Action action, Source scope, @Nullable String resulting) {
@@ -440,6 +510,7 @@ final class ConfigDiffCalculator {
               false));
     }
 
+    /** Returns the synonym that the desired file uses, or else the primary name. */
     private String desiredKey() {
       return ConfigSynonyms.of(key).stream()
           .filter(name -> desired.values().containsKey(name))
@@ -447,11 +518,13 @@ final class ConfigDiffCalculator {
           .orElse(key);
     }
 
+    /** Returns where the current value comes from. */
     private Source source() {
-      if (!isDynamic(key) && staticValue != null) {
+      if (!hasDynamicValue(key) && staticValue != null) {
         return Source.STATIC;
       }
-      CurrentConfigEntry entry = actual.entries().get(isDynamic(key) ? key : catalog.baseKey(key));
+      CurrentConfigEntry entry =
+          actual.entries().get(hasDynamicValue(key) ? key : catalog.baseKey(key));
       return entry == null ? Source.DEFAULT : entry.source();
     }
 

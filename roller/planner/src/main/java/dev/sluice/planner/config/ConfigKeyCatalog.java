@@ -78,21 +78,14 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys, Set<String
     var unlisted =
         new ConfigKeyInfo(
             ConfigUpdateMode.READ_ONLY, ConfigKeyInfo.ValueType.TEXT, null, true, true);
-    node.entries()
-        .forEach(
-            (key, entry) -> {
-              if (!entry.sensitive() && !key.startsWith(LISTENER_PREFIX)) {
-                ConfigKeyInfo info = keys.getOrDefault(key, unlisted);
-                adapted.put(
-                    key,
-                    new ConfigKeyInfo(
-                        info.updateMode(),
-                        info.valueType(),
-                        entry.bySource().get(CurrentConfigEntry.Source.DEFAULT),
-                        info.forControllers(),
-                        info.forBrokers()));
-              }
-            });
+    for (var entry : node.entries().entrySet()) {
+      String key = entry.getKey();
+      CurrentConfigEntry reported = entry.getValue();
+      if (!reported.sensitive() && !key.startsWith(LISTENER_PREFIX)) {
+        String defaultValue = reported.bySource().get(CurrentConfigEntry.Source.DEFAULT);
+        adapted.put(key, keys.getOrDefault(key, unlisted).withDefault(defaultValue));
+      }
+    }
     return new ConfigKeyCatalog(adapted, bundledNames);
   }
 

@@ -25,6 +25,10 @@ public record ConfigKeyInfo(
     Objects.requireNonNull(valueType, "valueType");
   }
 
+  ConfigKeyInfo withDefault(@Nullable String value) {
+    return new ConfigKeyInfo(updateMode, valueType, value, forControllers, forBrokers);
+  }
+
   /** Determines how values are parsed for comparison. */
   public enum ValueType {
     BOOLEAN,

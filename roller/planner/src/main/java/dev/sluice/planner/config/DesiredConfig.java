@@ -3,6 +3,7 @@ package dev.sluice.planner.config;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -11,7 +12,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,31 +50,30 @@ public record DesiredConfig(
    */
   public Map<String, String> valuesToFingerprint(CurrentConfig current) {
     Map<String, String> selected = new TreeMap<>();
-    values.forEach(
-        (key, value) -> {
-          CurrentConfigEntry entry = current.entries().get(key);
-          if (!current.broker()
-              || entry == null
-              || entry.sensitive()
-              || isPlaceholder(value)
-              || PER_NODE_KEYS.contains(key)) {
-            selected.put(key, value);
-          }
-        });
+    for (var config : values.entrySet()) {
+      String key = config.getKey();
+      CurrentConfigEntry reported = current.entries().get(key);
+      boolean withheld = reported == null || reported.sensitive();
+      boolean resolvedAtStartup = isPlaceholder(config.getValue()) || PER_NODE_KEYS.contains(key);
+      if (!current.broker() || withheld || resolvedAtStartup) {
+        selected.put(key, config.getValue());
+      }
+    }
     return selected;
   }
 
   /** Returns the IDs in {@code controller.quorum.voters}, or empty if the file does not tell. */
   public Optional<Set<Integer>> voterIds() {
-    return managedValue(VOTERS_KEY)
-        .filter(voters -> !voters.isBlank())
-        .map(
-            voters ->
-                VOTER_ID
-                    .matcher(voters)
-                    .results()
-                    .map(id -> Integer.valueOf(id.group(1)))
-                    .collect(Collectors.toSet()));
+    String voters = managedValue(VOTERS_KEY).orElse("");
+    if (voters.isBlank()) {
+      return Optional.empty();
+    }
+    Set<Integer> ids = new HashSet<>();
+    var matcher = VOTER_ID.matcher(voters);
+    while (matcher.find()) {
+      ids.add(Integer.valueOf(matcher.group(1)));
+    }
+    return Optional.of(ids);
   }
 
   /** Returns the default min ISR, or empty if the file does not tell. */
@@ -98,10 +97,13 @@ public record DesiredConfig(
     return errors;
   }
 
+  /** Returns the value in the file, unless the key is ignored or the value is a placeholder. */
   private Optional<String> managedValue(String key) {
-    return Optional.ofNullable(values.get(key))
-        .filter(value -> !ignores(key) && !isPlaceholder(value))
-        .map(String::strip);
+    String value = values.get(key);
+    if (value == null || ignores(key) || isPlaceholder(value)) {
+      return Optional.empty();
+    }
+    return Optional.of(value.strip());
   }
 
   static boolean isPlaceholder(@Nullable String value) {
@@ -109,13 +111,14 @@ public record DesiredConfig(
   }
 
   /**
-   * Returns whether the node gets this key from elsewhere. A file without a node ID is a shared
-   * template.
+   * Returns whether the file omits a key that a start script or Kafka itself sets for each node.
    */
   boolean leavesToPlatform(String key) {
-    return !values.containsKey(key)
-        && (ID_KEYS.contains(key)
-            || (PER_NODE_KEYS.contains(key) && Collections.disjoint(ID_KEYS, values.keySet())));
+    if (values.containsKey(key)) {
+      return false;
+    }
+    boolean sharedByNodes = Collections.disjoint(ID_KEYS, values.keySet());
+    return ID_KEYS.contains(key) || (sharedByNodes && PER_NODE_KEYS.contains(key));
   }
 
   public boolean ignores(String key) {

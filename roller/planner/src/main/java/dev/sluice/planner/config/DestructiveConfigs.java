@@ -27,8 +27,7 @@ final class DestructiveConfigs {
           "log.retention.bytes",
           "log.local.retention.ms",
           "log.local.retention.bytes" ->
-          !isAtLeast("-1", to)
-              && (isAtLeast("-1", from) || !isAtLeast(to, from)); // Negative means no limit.
+          mayShortenRetention(from, to);
       case "min.insync.replicas",
           "transaction.state.log.min.isr",
           "share.coordinator.state.topic.min.isr",
@@ -58,9 +57,22 @@ final class DestructiveConfigs {
     };
   }
 
-  private static boolean isAtLeast(@Nullable String value, @Nullable String minIsr) {
+  private static boolean mayShortenRetention(@Nullable String from, @Nullable String to) {
+    if (isUnlimited(to)) {
+      return false;
+    }
+    return isUnlimited(from) || !isAtLeast(to, from);
+  }
+
+  /** A negative retention sets no limit. */
+  private static boolean isUnlimited(@Nullable String retention) {
+    return isAtLeast("-1", retention);
+  }
+
+  /** Compares two numbers, and returns false if either is unknown or malformed. */
+  private static boolean isAtLeast(@Nullable String value, @Nullable String minimum) {
     try {
-      return value != null && minIsr != null && Long.parseLong(value) >= Long.parseLong(minIsr);
+      return value != null && minimum != null && Long.parseLong(value) >= Long.parseLong(minimum);
     } catch (NumberFormatException _) {
       return false;
     }

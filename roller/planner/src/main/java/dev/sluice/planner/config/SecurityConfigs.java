@@ -10,6 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the settings that decide who may connect to a node, and what they may do there. A change
@@ -66,37 +67,57 @@ public final class SecurityConfigs {
 
   private static boolean isWeakened(
       String key, Map<String, String> before, Map<String, String> after) {
-    Map<String, String> listeners = protocols(before);
     if (key.equals(PROTOCOLS)) {
-      // A new listener is another way in, so it must be as strict as every earlier one.
-      return protocols(after).entrySet().stream()
-          .anyMatch(
-              listener ->
-                  (listeners.containsKey(listener.getKey())
-                          ? Stream.of(listeners.get(listener.getKey()))
-                          : listeners.values().stream())
-                      .anyMatch(earlier -> losesLayer(earlier, listener.getValue())));
+      return hasWeakerListener(protocols(before), protocols(after));
     }
     Matcher matcher = KEY.matcher(key);
     if (!matcher.matches()) {
-      return losesLayer(before.getOrDefault(key, ""), after.getOrDefault(key, ""));
+      // The only other key is INTER_BROKER_LISTENER, whose value is a security protocol.
+      return dropsSaslOrTls(before.getOrDefault(key, ""), after.getOrDefault(key, ""));
     }
     String setting = matcher.group("setting");
-    String listener = matcher.group("listener");
-    Collection<String> affected =
-        listener == null
-            ? listeners.values()
-            : List.of(listeners.getOrDefault(listener.toUpperCase(Locale.ROOT), ""));
-    // A setting cannot weaken a protection that the node did not have.
-    boolean wasInUse =
-        (setting.startsWith("ssl.") || setting.startsWith("sasl."))
-            ? affected.stream()
-                .anyMatch(
-                    protocol -> protocol.contains(setting.startsWith("ssl.") ? "SSL" : "SASL"))
-            : !before.getOrDefault(AUTHORIZER, "").isBlank();
+    if (!wasInUse(setting, matcher.group("listener"), before)) {
+      return false; // A setting cannot weaken a protection that the node did not have.
+    }
+    // A listener without a value of its own uses the value of the key without the prefix.
     String from = before.getOrDefault(key, before.getOrDefault(setting, ""));
     String to = after.getOrDefault(key, after.getOrDefault(setting, ""));
-    return wasInUse && !from.equals(to) && weakens(setting, from, to);
+    return !from.equals(to) && weakens(setting, from, to);
+  }
+
+  /** Compares two maps from listener name to security protocol. */
+  private static boolean hasWeakerListener(Map<String, String> before, Map<String, String> after) {
+    for (var listener : after.entrySet()) {
+      String oldProtocol = before.get(listener.getKey());
+      // A new listener is another way in, so it must be as strict as every earlier listener.
+      Collection<String> toMatch = oldProtocol == null ? before.values() : List.of(oldProtocol);
+      if (toMatch.stream().anyMatch(protocol -> dropsSaslOrTls(protocol, listener.getValue()))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Returns whether the node used what a setting configures: TLS, SASL or an authorizer.
+   *
+   * @param listener the listener that the setting is limited to, or null for all listeners
+   */
+  private static boolean wasInUse(
+      String setting, @Nullable String listener, Map<String, String> configs) {
+    if (!setting.startsWith("ssl.") && !setting.startsWith("sasl.")) {
+      return hasAuthorizer(configs);
+    }
+    String layer = setting.startsWith("ssl.") ? "SSL" : "SASL";
+    Map<String, String> protocols = protocols(configs);
+    if (listener != null) {
+      return protocols.getOrDefault(listener.toUpperCase(Locale.ROOT), "").contains(layer);
+    }
+    return protocols.values().stream().anyMatch(protocol -> protocol.contains(layer));
+  }
+
+  private static boolean hasAuthorizer(Map<String, String> configs) {
+    return !configs.getOrDefault(AUTHORIZER, "").isBlank();
   }
 
   /**
@@ -114,25 +135,28 @@ public final class SecurityConfigs {
   }
 
   /**
-   * Returns the keys whose value could have changed unseen, although they are set before and after.
+   * Returns the keys, such as {@code super.users}, whose values Kafka hides, so that a change would
+   * go unseen. A node without an authorizer has none that matter.
    */
   public static List<String> findHidden(Map<String, String> configs) {
-    return configs.getOrDefault(AUTHORIZER, "").isBlank()
-        ? List.of()
-        : configs.keySet().stream()
-            .filter(key -> HIDDEN.equals(configs.get(key)))
-            .sorted()
-            .toList();
+    if (!hasAuthorizer(configs)) {
+      return List.of();
+    }
+    return configs.keySet().stream()
+        .filter(key -> HIDDEN.equals(configs.get(key)))
+        .sorted()
+        .toList();
   }
 
   private static int clientAuthLevel(String value) {
     return Math.max(0, CLIENT_AUTH_LEVELS.indexOf(value.strip().toLowerCase(Locale.ROOT)));
   }
 
-  private static boolean losesLayer(String from, String to) {
+  private static boolean dropsSaslOrTls(String from, String to) {
     return Stream.of("SASL", "SSL").anyMatch(layer -> from.contains(layer) && !to.contains(layer));
   }
 
+  /** Returns the security protocol of each listener, by the listener's name. */
   private static Map<String, String> protocols(Map<String, String> configs) {
     return Stream.of(configs.getOrDefault(PROTOCOLS, "").split(",", -1))
         .map(entry -> entry.split(":", 2))
