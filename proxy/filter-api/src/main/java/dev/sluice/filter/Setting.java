@@ -170,13 +170,13 @@ public final class Setting<T> {
   }
 
   /** Returns a description of the valid values if the value is invalid, or empty otherwise. */
-  public Optional<String> validate(Object value) {
+  public Optional<String> findUnmetExpectation(Object value) {
     return kind.type.isInstance(value) && validator.test(cast(value))
         ? Optional.empty()
         : Optional.of(expected);
   }
 
-  /** Casts a value that has passed {@link #validate}. */
+  /** Casts a value that has passed {@link #findUnmetExpectation}. */
   @SuppressWarnings("unchecked")
   T cast(Object value) {
     return (T) value;

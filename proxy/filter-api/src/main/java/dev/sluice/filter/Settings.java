@@ -40,7 +40,7 @@ public final class Settings {
         throw new IllegalArgumentException("Missing required setting '" + setting.name() + "'");
       }
       setting
-          .validate(value)
+          .findUnmetExpectation(value)
           .ifPresent(
               expected -> {
                 throw new IllegalArgumentException(

@@ -50,7 +50,7 @@ class SettingsTest {
 
   @Test
   void shouldRejectValueOfWrongType() {
-    assertThat(TIMEOUT.validate("1s")).contains("a duration such as 10s");
+    assertThat(TIMEOUT.findUnmetExpectation("1s")).contains("a duration such as 10s");
   }
 
   @Test

@@ -69,7 +69,7 @@ public final class Proxy {
   private static final Duration EVENT_LOOP_SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
   private final ProxyContext context;
-  private final ListenerRegistries listenerContext;
+  private final ListenerRegistries listenerRegistries;
   private final EventLoopGroup workerGroup;
   private final ControlExecutor controlExecutor;
   private final EventLoopWatchdog watchdog;
@@ -110,8 +110,8 @@ public final class Proxy {
             new SetupPool(config.network().maxLoginPorts()),
             clock,
             new AtomicLong()::incrementAndGet);
-    this.listenerContext = new ListenerRegistries();
-    inherited.ifPresent(state -> listenerContext.sockets().inherit(state.sockets()));
+    this.listenerRegistries = new ListenerRegistries();
+    inherited.ifPresent(state -> listenerRegistries.sockets().inherit(state.sockets()));
     var registries = new ClusterRegistries();
     inherited.ifPresent(state -> registries.clusterIds().inherit(state.clusterIds()));
     inherited.ifPresent(state -> registries.crls().inherit(state.crls()));
@@ -119,7 +119,7 @@ public final class Proxy {
         new VirtualClusterManager(
             config,
             context,
-            listenerContext,
+            listenerRegistries,
             listeners,
             registries,
             inherited.map(TakeOverControl.State::routing),
@@ -129,7 +129,7 @@ public final class Proxy {
     this.reloads = new ReloadQueue(clusterManager, context);
     this.shutdownDelay = config.shutdown().delay();
     this.takeOver =
-        new TakeOverControl(controlExecutor, clusterManager, reloads, listenerContext.sockets());
+        new TakeOverControl(controlExecutor, clusterManager, reloads, listenerRegistries.sockets());
 
     LOG.atDebug().addKeyValue("transport", transport.name()).log("Proxy created");
   }
@@ -173,7 +173,7 @@ public final class Proxy {
         .clusters()
         .values()
         .forEach(cluster -> ControlExecutor.runGuarded(cluster::runPeriodicChecks));
-    listenerContext.sniPorts().logSuppressed();
+    listenerRegistries.sniPorts().logSuppressed();
   }
 
   // Visible for testing.
@@ -352,7 +352,7 @@ public final class Proxy {
                         return completedFuture(
                             onRejected.apply(CommandRejections.takeOverInProgress()));
                       }
-                      return cluster.isReserved()
+                      return cluster.isReservedForReload()
                           ? completedFuture(onRejected.apply(CommandRejections.reloadInProgress()))
                           : command.apply(cluster);
                     }));

@@ -188,7 +188,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
                 .contains(session.getCipherSuite());
     var problem =
         allowed
-            ? Objects.requireNonNull(verifier).checkCertificate(session, null)
+            ? Objects.requireNonNull(verifier).findCertificateProblem(session, null)
             : Optional.of(
                 session.getProtocol() + " with " + session.getCipherSuite() + " is not allowed");
     if (problem.isPresent()) {
@@ -217,7 +217,7 @@ public final class ManagementConnector implements ManagementTlsReloader {
   }
 
   @Override
-  public synchronized Optional<String> validate(ManagementConfig next) {
+  public synchronized Optional<String> findProblem(ManagementConfig next) {
     try {
       if (next.tls().isPresent()) {
         var _ = loadReplacement(next.tls().get());

@@ -77,7 +77,7 @@ record FilterSection(
         };
     var expected =
         value.isPresent()
-            ? setting.validate(value.get())
+            ? setting.findUnmetExpectation(value.get())
             : Optional.of(setting.kind().description());
     expected.ifPresent(node::reject);
     return expected.isEmpty() ? value : Optional.empty();

@@ -419,7 +419,7 @@ public final class ConfigReloader {
 
   private Optional<Disposition> validateTls(ManagementConfig next) {
     return tlsReloader
-        .validate(next)
+        .findProblem(next)
         .map(error -> new ConfigIssue(Severity.ERROR, "management.tls", 1, 1, error))
         .map(error -> new Disposition.Invalid(List.of(error)));
   }

@@ -12,7 +12,7 @@ public interface ManagementTlsReloader {
   ManagementTlsReloader NONE =
       new ManagementTlsReloader() {
         @Override
-        public Optional<String> validate(ManagementConfig next) {
+        public Optional<String> findProblem(ManagementConfig next) {
           return Optional.empty();
         }
 
@@ -24,7 +24,7 @@ public interface ManagementTlsReloader {
       };
 
   /** Returns an error message if the new TLS settings are unusable. Blocks on file I/O. */
-  Optional<String> validate(ManagementConfig next);
+  Optional<String> findProblem(ManagementConfig next);
 
   /** Applies the new TLS settings. Blocks on file I/O. */
   void reconfigure(ManagementConfig next);

@@ -26,7 +26,7 @@ public final class CommandRejections {
   }
 
   /** Returns the rejection of a restart in the given state, if it is not possible. */
-  static Optional<TransitionResult.Rejected> checkRestart(VirtualClusterState state) {
+  static Optional<TransitionResult.Rejected> findRestartRejection(VirtualClusterState state) {
     if (state.isReloading()) {
       return Optional.of(reloadInProgress());
     }

@@ -51,7 +51,7 @@ public final class DryRun {
 
   /** Predicts {@link VirtualCluster#restart}. */
   public CompletionStage<DryRunResult> restart(RestartMode mode) {
-    return CommandRejections.checkRestart(cluster.state())
+    return CommandRejections.findRestartRejection(cluster.state())
         .map(rejection -> reject(rejection.reason().message()))
         .orElseGet(
             () ->
@@ -93,7 +93,7 @@ public final class DryRun {
         connection -> connection.predict(policy, successor);
 
     return next.upstream()
-        .probeBootstrapServers()
+        .findBootstrapErrors()
         .thenCompose(
             errors ->
                 predict(

@@ -343,7 +343,7 @@ final class GenerationFactory {
                 .toList();
     var issuerError =
         baseline.changesIssuer(config)
-            ? context.logins().fetchSigningKeys()
+            ? context.logins().findSigningKeysProblem()
             : CompletableFuture.completedFuture(Optional.<String>empty());
     return toStage(LoginTrial.run(context.upstream(), changed, proxy.workerGroup().next()))
         .thenCombine(

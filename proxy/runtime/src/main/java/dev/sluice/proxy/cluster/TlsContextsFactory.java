@@ -59,7 +59,8 @@ final class TlsContextsFactory {
           var context =
               SslContextLoader.forGateway(gateway.tls().get(), jdkEngineLogger(config, location));
           var rejection =
-              serving.flatMap(current -> checkReplacement(gateway, context, current.tlsContexts()));
+              serving.flatMap(
+                  current -> findReplacementProblem(gateway, context, current.tlsContexts()));
           if (rejection.isPresent()) {
             throw new InitializationException(ERROR_CODE, location + ": " + rejection.get());
           }
@@ -106,7 +107,7 @@ final class TlsContextsFactory {
    * Returns why a reload must not apply a certificate, if clients would reject it. A problem that
    * the gateway already has does not block a reload.
    */
-  private static Optional<String> checkReplacement(
+  private static Optional<String> findReplacementProblem(
       GatewayConfig gateway, ServerTlsContext next, TlsContexts serving) {
     var expiry = next.certificate().notAfter();
     if (expiry.isBefore(Instant.now()) && !isInUse(next.certificate(), gateway.name(), serving)) {

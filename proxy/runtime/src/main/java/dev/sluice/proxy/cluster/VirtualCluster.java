@@ -131,7 +131,7 @@ public final class VirtualCluster {
       VirtualClusterLifecycle initial,
       ProxyConfig proxyConfig,
       ProxyContext proxy,
-      ListenerRegistries listenerContext,
+      ListenerRegistries listenerRegistries,
       ClusterRegistries registries,
       LifecycleListener listener) {
     this.proxyConfig = proxyConfig;
@@ -147,7 +147,7 @@ public final class VirtualCluster {
     this.portMetrics = new BrokerPortMetrics(proxy.meterRegistry(), config.name());
     this.healthMonitor = new UpstreamHealthMonitor(config.name(), proxy);
     this.loginMonitor = new LoginMonitor(config.name(), proxy);
-    this.listenerManager = new ListenerManager(config.name(), proxy, listenerContext);
+    this.listenerManager = new ListenerManager(config.name(), proxy, listenerRegistries);
     var resources =
         GenerationFactory.ClusterResources.create(
             proxy, listenerManager, metrics, memory, registries);
@@ -380,7 +380,7 @@ public final class VirtualCluster {
 
   /** Replaces the serving generation with one of the same configuration, as a reload would. */
   public CompletionStage<TransitionResult> restart(RestartMode mode) {
-    var rejection = CommandRejections.checkRestart(state());
+    var rejection = CommandRejections.findRestartRejection(state());
     return rejection.isPresent()
         ? CompletableFuture.completedFuture(rejection.get())
         : replaceGeneration(config(), Optional.of(mode));
@@ -430,7 +430,7 @@ public final class VirtualCluster {
    * Reserves the virtual cluster for a reload, which may first have to wait for ports. Operators'
    * commands are rejected meanwhile, and an automatic retry waits.
    */
-  public void setReserved(boolean reserved) {
+  public void setReservedForReload(boolean reserved) {
     this.reserved = reserved;
     if (!reserved && state() instanceof VirtualClusterState.Failed failed) {
       failed.retryDecision().nextRetry().ifPresent(this::scheduleRetry);
@@ -438,7 +438,7 @@ public final class VirtualCluster {
     wakeWaiters();
   }
 
-  public boolean isReserved() {
+  public boolean isReservedForReload() {
     return reserved;
   }
 

@@ -54,7 +54,7 @@ public final class VirtualClusterManager {
 
   private final ProxyConfig config;
   private final ProxyContext proxy;
-  private final ListenerRegistries listenerContext;
+  private final ListenerRegistries listenerRegistries;
   private final Runnable onShutdownComplete;
   private final ClusterRegistries registries;
   private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
@@ -90,7 +90,7 @@ public final class VirtualClusterManager {
   public VirtualClusterManager(
       ProxyConfig config,
       ProxyContext proxy,
-      ListenerRegistries listenerContext,
+      ListenerRegistries listenerRegistries,
       List<LifecycleListener> initialListeners,
       ClusterRegistries registries,
       Optional<List<RoutingSnapshot>> inherited,
@@ -101,7 +101,7 @@ public final class VirtualClusterManager {
     this.registries = registries;
     this.config = config;
     this.proxy = proxy;
-    this.listenerContext = listenerContext;
+    this.listenerRegistries = listenerRegistries;
     this.takingOver = inherited.isPresent();
     this.onShutdownComplete = onShutdownComplete;
 
@@ -112,7 +112,7 @@ public final class VirtualClusterManager {
     for (var clusterConfig : config.virtualClusters()) {
       registries
           .clusterIds()
-          .changeWarning(clusterConfig)
+          .findClusterChangeWarning(clusterConfig)
           .ifPresent(warning -> LOG.atWarn().log("{}", warning));
       var name = clusterConfig.name();
       var cluster =
@@ -200,7 +200,7 @@ public final class VirtualClusterManager {
   private VirtualCluster createCluster(
       VirtualClusterConfig cluster, VirtualClusterLifecycle initial) {
     return new VirtualCluster(
-        cluster, initial, config, proxy, listenerContext, registries, this::onTransition);
+        cluster, initial, config, proxy, listenerRegistries, registries, this::onTransition);
   }
 
   private Barrier currentBarrier() {
@@ -390,7 +390,7 @@ public final class VirtualClusterManager {
       return;
     }
     prepared.completeExceptionally(new IllegalStateException("This process was asked to stop."));
-    listenerContext.sockets().closeUnusedInherited();
+    listenerRegistries.sockets().closeUnusedInherited();
     LOG.atInfo()
         .addKeyValue("reason", shutdownResult().orElseThrow().reason())
         .addKeyValue("shutdownTimeout", DurationFormat.format(config.network().shutdownTimeout()))

@@ -95,7 +95,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
       closeUntrusted(endpoint.gateway() + " listens only on loopback");
     } else if (endpoint.sniHosts().isPresent()) {
       // An SNI port reads the header before it knows the gateway.
-      ProxyProtocolHeaderReader.check(channel, gateway).ifPresent(this::closeUntrusted);
+      ProxyProtocolHeaderReader.findSenderProblem(channel, gateway).ifPresent(this::closeUntrusted);
     }
     closeIfUntrusted();
     return true;
@@ -237,8 +237,8 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   /** Returns why a generation does not trust the client or the broker, if it does not. */
   public Optional<String> findDistrust(TrustPolicy policy) {
     return policy
-        .checkClient(state.clientChannel(), endpoint)
-        .or(() -> path.clientInfo().verified().flatMap(policy::checkLogin))
+        .findClientProblem(state.clientChannel(), endpoint)
+        .or(() -> path.clientInfo().verified().flatMap(policy::findLoginProblem))
         .map(problem -> "the client is not trusted: " + problem)
         .or(() -> findBrokerDistrust(policy));
   }
@@ -246,7 +246,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   private Optional<String> findBrokerDistrust(TrustPolicy policy) {
     return path.broker()
         .currentChannel()
-        .flatMap(channel -> policy.checkBroker(channel, state.context()))
+        .flatMap(channel -> policy.findBrokerProblem(channel, state.context()))
         .map(problem -> "the broker is not trusted: " + problem);
   }
 

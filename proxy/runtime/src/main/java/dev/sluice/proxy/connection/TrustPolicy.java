@@ -25,39 +25,40 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
    * Returns why a client is not trusted, if it is not. A handshake in progress passes, so it must
    * be checked again when it completes. That check also covers resumed sessions.
    */
-  Optional<String> checkClient(SocketChannel client, GatewayEndpoint endpoint) {
+  Optional<String> findClientProblem(SocketChannel client, GatewayEndpoint endpoint) {
     var successor = endpoints.successorOf(endpoint);
     if (successor.isPresent()) {
-      return checkClient(client, successor.get(), endpoint.gateway().config().tls().isPresent());
+      return findClientProblem(
+          client, successor.get(), endpoint.gateway().config().tls().isPresent());
     }
     // The clients of a removed gateway are drained, unless no gateway trusts their TLS session.
     var problems =
-        endpoints.gateways().stream().map(gateway -> checkSession(client, gateway)).toList();
+        endpoints.gateways().stream().map(gateway -> findSessionProblem(client, gateway)).toList();
     return problems.stream().allMatch(Optional::isPresent) ? problems.getFirst() : Optional.empty();
   }
 
-  private Optional<String> checkClient(
+  private Optional<String> findClientProblem(
       SocketChannel client, NodeAddressMapping gateway, boolean tls) {
     if (!tls && gateway.config().tls().isPresent()) {
       return Optional.of(gateway + " requires TLS");
     }
     return ProxyProtocolHeaderReader.hasHeader(client)
-        ? ProxyProtocolHeaderReader.check(client, gateway.config())
-            .or(() -> checkSession(client, gateway))
-        : checkSession(client, gateway);
+        ? ProxyProtocolHeaderReader.findSenderProblem(client, gateway.config())
+            .or(() -> findSessionProblem(client, gateway))
+        : findSessionProblem(client, gateway);
   }
 
   /**
    * Returns why a client that the proxy has authenticated is no longer accepted, if it is not. A
    * generation that passes logins through drains such clients instead.
    */
-  Optional<String> checkLogin(VerifiedClient client) {
+  Optional<String> findLoginProblem(VerifiedClient client) {
     return context.config().logins().isEmpty()
         ? Optional.empty()
         : context.logins().findRefusal(client);
   }
 
-  private Optional<String> checkSession(SocketChannel client, NodeAddressMapping gateway) {
+  private Optional<String> findSessionProblem(SocketChannel client, NodeAddressMapping gateway) {
     var tls = context.tlsContexts().gatewayContexts().get(gateway.name());
     if (tls == null) {
       return Optional.empty();
@@ -66,8 +67,8 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
         .flatMap(
             session ->
                 session
-                    .checkProtocol(tls.context())
-                    .or(() -> session.checkCertificate(tls.context())));
+                    .findProtocolProblem(tls.context())
+                    .or(() -> session.findCertificateProblem(tls.context())));
   }
 
   /**
@@ -75,7 +76,7 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
    *
    * @param current the context that the connection uses now
    */
-  Optional<String> checkBroker(SocketChannel broker, SharedConnectionContext current) {
+  Optional<String> findBrokerProblem(SocketChannel broker, SharedConnectionContext current) {
     var session = VerifiedSession.of(broker).orElse(null);
     var tls = upstreamTlsFor(current);
     if (session == null || tls == null) {
@@ -83,8 +84,8 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
     }
     // After a change of protocols, a switch replaces the broker connection if it can.
     return current.generation() == context.generation()
-        ? session.checkProtocol(tls).or(() -> session.checkCertificate(tls))
-        : session.checkCertificate(tls);
+        ? session.findProtocolProblem(tls).or(() -> session.findCertificateProblem(tls))
+        : session.findCertificateProblem(tls);
   }
 
   /**

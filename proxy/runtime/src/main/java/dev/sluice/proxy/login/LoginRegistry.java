@@ -179,7 +179,7 @@ public final class LoginRegistry implements AutoCloseable {
   /**
    * Fetches the signing keys of {@code authentication.oauth}, and returns their problem, if any.
    */
-  public CompletionStage<Optional<String>> fetchSigningKeys() {
+  public CompletionStage<Optional<String>> findSigningKeysProblem() {
     return oauth.orElseThrow().keys().refresh(0).thenApply(SigningKeys.Fetched::problem);
   }
 

@@ -50,7 +50,7 @@ public final class ProxyProtocolHeaderReader extends ByteToMessageDecoder {
    * Appends a reader to the pipeline unless the PROXY protocol is disabled.
    *
    * @param gateways the gateways that the connection may be for. It is rejected if none accepts it,
-   *     so with more than one, the caller must {@link #check} it again after routing.
+   *     so with more than one, the caller must {@link #findSenderProblem} it again after routing.
    * @param onClientAddress receives the client's address; not called for the load balancer's own
    *     connections
    * @param onRejected receives the error for a missing, untrusted or malformed header, and must
@@ -77,7 +77,7 @@ public final class ProxyProtocolHeaderReader extends ByteToMessageDecoder {
    * Returns why a gateway rejects a connection's header, or the lack of one, if it does.
    * Thread-safe.
    */
-  public static Optional<String> check(SocketChannel client, GatewayConfig gateway) {
+  public static Optional<String> findSenderProblem(SocketChannel client, GatewayConfig gateway) {
     if (hasHeader(client)) {
       var sender = AcceptedConnection.remoteAddressOf(client);
       return gateway.acceptsProxyHeaderFrom(sender)
@@ -106,10 +106,10 @@ public final class ProxyProtocolHeaderReader extends ByteToMessageDecoder {
     if (state == ProtocolDetectionState.DETECTED) {
       client.attr(HEADER_RECEIVED).set(true);
     }
-    if (gateways.stream().allMatch(gateway -> check(client, gateway).isPresent())) {
+    if (gateways.stream().allMatch(gateway -> findSenderProblem(client, gateway).isPresent())) {
       rejected = true;
       in.skipBytes(in.readableBytes());
-      onRejected.accept(check(client, gateways.getFirst()).orElseThrow());
+      onRejected.accept(findSenderProblem(client, gateways.getFirst()).orElseThrow());
       return;
     }
     if (state == ProtocolDetectionState.DETECTED) {

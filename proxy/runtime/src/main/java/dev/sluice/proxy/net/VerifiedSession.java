@@ -89,18 +89,18 @@ public final class VerifiedSession {
   }
 
   /** Returns why a context does not allow the protocol or cipher suite, if it does not. */
-  public Optional<String> checkProtocol(SslContext context) {
-    return PeerVerifier.of(context).checkProtocol(session);
+  public Optional<String> findProtocolProblem(SslContext context) {
+    return PeerVerifier.of(context).findProtocolProblem(session);
   }
 
   /**
    * Returns why a context does not trust the peer, if it does not. After a success, repeating the
    * check with the same certificates and CRLs is cheap.
    */
-  public Optional<String> checkCertificate(SslContext context) {
+  public Optional<String> findCertificateProblem(SslContext context) {
     var verifier = PeerVerifier.of(context);
     var checkedDigest = verifier.trustDigest(); // The CRLs can change during the check.
-    var problem = verifier.checkCertificate(session, trustDigest);
+    var problem = verifier.findCertificateProblem(session, trustDigest);
     if (problem.isEmpty()) {
       trustDigest = checkedDigest;
     }

@@ -99,7 +99,7 @@ final class Reload {
         clusters
             .registries()
             .clusterIds()
-            .changeWarning(plan.config(change.name()))
+            .findClusterChangeWarning(plan.config(change.name()))
             .ifPresent(warnings::add);
         var onPreviousPorts =
             plan.config(change.name()).gateways().stream()
@@ -140,7 +140,7 @@ final class Reload {
       } else if (portSwap.isPresent()) {
         complete(report(change, Outcome.FAILED, portSwap.get()));
       } else {
-        clusters.cluster(change.name()).ifPresent(cluster -> cluster.setReserved(true));
+        clusters.cluster(change.name()).ifPresent(cluster -> cluster.setReservedForReload(true));
         UnexpectedErrors.watch(
             allOf(change.portOwners().stream().map(this::resultOf).toList())
                 .thenCompose(
@@ -394,7 +394,7 @@ final class Reload {
             applied ? "Reloaded" : "Failed to reload",
             name,
             report.message());
-    clusters.cluster(name).ifPresent(cluster -> cluster.setReserved(false));
+    clusters.cluster(name).ifPresent(cluster -> cluster.setReservedForReload(false));
     resultOf(name).complete(report);
   }
 

@@ -161,7 +161,7 @@ public final class ReloadQueue {
   }
 
   private static boolean isFree(VirtualCluster cluster) {
-    return !cluster.isReserved() && !cluster.state().isReloading();
+    return !cluster.isReservedForReload() && !cluster.state().isReloading();
   }
 
   /** Returns what a reload would do. Does not wait for other reloads. */

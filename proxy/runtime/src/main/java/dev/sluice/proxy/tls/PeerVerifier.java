@@ -149,7 +149,7 @@ public final class PeerVerifier {
   }
 
   /** Returns why the session's protocol or cipher suite is not allowed, if it is not. */
-  public Optional<String> checkProtocol(SSLSession session) {
+  public Optional<String> findProtocolProblem(SSLSession session) {
     if (!protocols.contains(session.getProtocol())) {
       return Optional.of("tls.protocols does not allow " + session.getProtocol());
     }
@@ -165,7 +165,8 @@ public final class PeerVerifier {
    * @param verifiedDigest the {@link #trustDigest} of a verifier that has accepted the session, if
    *     any. If it is this one's, the chain is validated again only once a CRL has expired.
    */
-  public Optional<String> checkCertificate(SSLSession session, @Nullable String verifiedDigest) {
+  public Optional<String> findCertificateProblem(
+      SSLSession session, @Nullable String verifiedDigest) {
     if (trustManager == null) {
       return Optional.empty();
     }

@@ -88,11 +88,11 @@ public final class BrokerConnector {
     requiredTrust.set(context);
   }
 
-  private Optional<String> checkRequiredTrust(Channel channel) {
+  private Optional<String> findTrustProblem(Channel channel) {
     var context = requiredTrust.get();
     return context == null
         ? Optional.empty()
-        : VerifiedSession.of(channel).flatMap(session -> session.checkCertificate(context));
+        : VerifiedSession.of(channel).flatMap(session -> session.findCertificateProblem(context));
   }
 
   /** Returns whether a newer generation's trust settings can make a connection fail. */
@@ -242,7 +242,7 @@ public final class BrokerConnector {
         .handshakeFuture()
         .addListener(
             handshake -> {
-              var distrust = checkRequiredTrust(channel);
+              var distrust = findTrustProblem(channel);
               if (distrust.isPresent()) {
                 SocketChannels.forceClose(channel);
                 result.setFailure(failure("the broker is not trusted: " + distrust.get(), true));

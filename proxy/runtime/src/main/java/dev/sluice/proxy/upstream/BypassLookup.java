@@ -137,7 +137,7 @@ public final class BypassLookup {
             upstream.connectorFor(Optional.empty()).connect(address, eventLoop),
             eventLoop,
             channel ->
-                AccessProbes.send(
+                BrokerRequests.send(
                         channel, CLIENT_ID, request, (short) 1, new SaslHandshakeResponseData())
                     .addListener(_ -> channel.close()));
     return NettyFutures.handle(

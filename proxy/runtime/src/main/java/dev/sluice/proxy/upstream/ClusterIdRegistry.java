@@ -60,7 +60,7 @@ public final class ClusterIdRegistry {
   }
 
   /** Returns a warning if the configuration gives clients another Kafka cluster. */
-  public synchronized Optional<String> changeWarning(VirtualClusterConfig config) {
+  public synchronized Optional<String> findClusterChangeWarning(VirtualClusterConfig config) {
     return config
         .clusterId()
         .flatMap(

@@ -232,7 +232,7 @@ public final class PermissionProbe {
   private <T extends ApiMessage> Future<Boolean> ask(
       ApiMessage request, int version, T response, Consumer<T> reader) {
     return NettyFutures.map(
-        AccessProbes.send(channel, request, (short) version, response),
+        BrokerRequests.send(channel, request, (short) version, response),
         channel.eventLoop(),
         it -> {
           reader.accept(it);

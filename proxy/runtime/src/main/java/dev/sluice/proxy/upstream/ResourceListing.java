@@ -110,7 +110,7 @@ public final class ResourceListing {
         upstream.logIn(connection, login, loop),
         loop,
         channel ->
-            AccessProbes.send(channel, request, version, response)
+            BrokerRequests.send(channel, request, version, response)
                 .addListener(_ -> channel.close()));
   }
 }

@@ -312,7 +312,7 @@ public final class UpstreamCluster {
   }
 
   /** Probes the bootstrap servers. Returns their errors if none responds, on the control thread. */
-  public CompletionStage<Optional<String>> probeBootstrapServers() {
+  public CompletionStage<Optional<String>> findBootstrapErrors() {
     var result = new CompletableFuture<Optional<String>>();
     var errors = new ArrayList<String>();
     for (var server : bootstrapServers) {

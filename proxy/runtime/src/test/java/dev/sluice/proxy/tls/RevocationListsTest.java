@@ -160,7 +160,7 @@ class RevocationListsTest {
     var problem =
         await()
             .until(
-                () -> verifier.checkCertificate(session, verifier.trustDigest()),
+                () -> verifier.findCertificateProblem(session, verifier.trustDigest()),
                 Optional::isPresent);
 
     assertThat(problem.orElseThrow()).contains("CRL of 'CN=test' expired at");

@@ -85,7 +85,7 @@ public final class ConnectionSetup implements SetupStages {
           reason -> {
             boolean untrusted =
                 ProxyProtocolHeaderReader.hasHeader(channel)
-                    && ProxyProtocolHeaderReader.check(channel, gateway).isPresent();
+                    && ProxyProtocolHeaderReader.findSenderProblem(channel, gateway).isPresent();
             state.close(
                 untrusted ? DisconnectCause.UNTRUSTED : DisconnectCause.BAD_REQUEST, reason);
           });

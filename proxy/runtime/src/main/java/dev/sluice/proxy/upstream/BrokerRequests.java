@@ -8,8 +8,8 @@ import io.netty.util.concurrent.Future;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Sends one of the proxy's own requests on a broker connection, and decodes the response. */
-final class AccessProbes {
-  private AccessProbes() {}
+final class BrokerRequests {
+  private BrokerRequests() {}
 
   static <T extends ApiMessage> Future<T> send(
       Channel channel, ApiMessage request, short version, T response) {
