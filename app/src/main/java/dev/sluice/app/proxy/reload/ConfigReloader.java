@@ -23,12 +23,14 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -36,7 +38,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -84,7 +85,7 @@ public final class ConfigReloader {
   /** The files to watch. Replaced after each reload, because the watcher asks twice a second. */
   private volatile Set<Path> referencedFiles;
 
-  /** The content that the configuration file had when it was last read. */
+  /** The digest that the configuration file had when it was last read, and who read it. */
   private volatile FileVersion lastRead;
 
   private record FileVersion(SortedMap<Path, String> digests, long reloadNumber) {}
@@ -168,8 +169,8 @@ public final class ConfigReloader {
   }
 
   /**
-   * Sets the listener that gets the digest of the configuration file whenever a reload reads it,
-   * and the end of that reload.
+   * Sets a listener that is called whenever a reload has read the configuration file. It receives
+   * the file's digest, and a stage that completes when the reload ends.
    */
   void setLoadListener(BiConsumer<SortedMap<Path, String>, CompletionStage<?>> listener) {
     loadListener = listener;
@@ -184,17 +185,19 @@ public final class ConfigReloader {
   }
 
   /**
-   * Reloads the file if it has a valid checksum. Without one, it may have lost its end and still be
-   * valid.
+   * Reloads the file if it has a valid checksum, and otherwise returns empty. A half-written file
+   * can be a valid configuration, so only the checksum shows that the file is complete.
    */
   Optional<Submission> reloadIfChecksummed(String trigger) {
     return submit(trigger, configFile::loadIfChecksummed);
   }
 
+  /** Numbers and starts a reload, unless the loader returns no configuration. */
   private Optional<Submission> submit(
       String trigger, Supplier<Optional<ProxyConfigLoader.Result>> loader) {
     applyRevocations();
     synchronized (lock) {
+      // The digest is taken before loading, so that the watcher detects an edit in between.
       var digests = FileWatcher.digests(configFile.path().stream().toList());
       var loaded = loader.get();
       if (loaded.isEmpty()) {
@@ -204,15 +207,17 @@ public final class ConfigReloader {
       history.recordStart(pending.number());
       lastRead = new FileVersion(digests, pending.number());
 
-      var result =
-          reload(pending, loaded.get())
-              .thenApply(disposition -> complete(pending.toResult(disposition), false));
+      var outcome = reload(pending, loaded.get());
+      var result = outcome.thenApply(disposition -> completeReload(pending.toResult(disposition)));
       loadListener.accept(digests, result);
       return Optional.of(new Submission(pending.number(), result));
     }
   }
 
-  /** Comes before anything that can fail or wait, so that nothing delays a revocation. */
+  /**
+   * Applies newer CRLs and users files. Call this before anything that can fail or wait, so that a
+   * broken configuration cannot keep a revoked client connected.
+   */
   private void applyRevocations() {
     tlsReloader.reloadCrls();
     proxy.applyRevocations().toCompletableFuture().join();
@@ -223,47 +228,54 @@ public final class ConfigReloader {
     if (!(loaded instanceof Accepted(var next, var warnings))) {
       return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
     }
-    var rejection = validate(next);
+    var rejection = findRejection(next);
     if (rejection.isPresent()) {
       return completedFuture(rejection.get());
     }
     desired = next;
-    // One virtual cluster may use the new files long before another has finished its drain.
-    referencedFiles =
-        Stream.concat(referencedFiles.stream(), next.referencedFiles().keySet().stream())
-            .collect(Collectors.toSet());
-    reconfigure(next.management());
+    // Watch both the old and the new files until the reload ends. One virtual cluster may use the
+    // new files long before another has finished its drain.
+    var oldAndNewFiles = new HashSet<>(referencedFiles);
+    oldAndNewFiles.addAll(next.referencedFiles().keySet());
+    referencedFiles = oldAndNewFiles;
+    reconfigureManagement(next.management());
     LOG.atInfo()
         .addKeyValue("reload", pending.number())
         .addKeyValue("trigger", pending.trigger())
         .addKeyValue("source", pending.source())
         .log("Reloading");
-    return proxy
-        .reload(next.proxy().virtualClusters())
-        .thenApply(
-            report -> {
-              if (report.outcome() != Outcome.SUPERSEDED && report.outcome() != Outcome.ABORTED) {
-                var existing =
-                    proxy.configs().stream()
-                        .map(VirtualClusterConfig::name)
-                        .collect(Collectors.toSet());
-                running = running.afterReload(next.digests(), failedChanges(report), existing);
-              }
-              return new Disposition.Completed(report, warnings);
-            });
+    var reloaded = proxy.reload(next.proxy().virtualClusters());
+    return reloaded.thenApply(
+        report -> {
+          updateRunningDigests(next, report);
+          return new Disposition.Completed(report, warnings);
+        });
   }
 
-  /** Returns the virtual clusters that differ from the file after its reload. */
+  /** Records which parts of the requested configuration the proxy runs after a reload. */
+  private void updateRunningDigests(ProxyServerConfig requested, ReloadReport report) {
+    if (report.outcome() == Outcome.SUPERSEDED || report.outcome() == Outcome.ABORTED) {
+      return;
+    }
+    var existingNames =
+        proxy.configs().stream().map(VirtualClusterConfig::name).collect(Collectors.toSet());
+    running = running.afterReload(requested.digests(), failedChanges(report), existingNames);
+  }
+
+  /** Returns the names of the virtual clusters that still differ from the file after its reload. */
   static Set<String> failedChanges(ReloadReport report) {
-    return report.clusters().stream()
-        .filter(cluster -> cluster.outcome() == Outcome.FAILED)
-        .map(ReloadReport.ClusterReport::change)
-        .filter(change -> change.kind() != ClusterChange.Kind.RETRIED)
-        .map(ClusterChange::name)
-        .collect(Collectors.toSet());
+    var names = new HashSet<String>();
+    for (var cluster : report.clusters()) {
+      // A virtual cluster that was only retried has the file's configuration, even if it failed.
+      boolean onlyRetried = cluster.change().kind() == ClusterChange.Kind.RETRIED;
+      if (cluster.outcome() == Outcome.FAILED && !onlyRetried) {
+        names.add(cluster.change().name());
+      }
+    }
+    return names;
   }
 
-  private void reconfigure(ManagementConfig next) {
+  private void reconfigureManagement(ManagementConfig next) {
     tlsReloader.reconfigure(next);
     management = next;
   }
@@ -275,52 +287,56 @@ public final class ConfigReloader {
    */
   CompletionStage<Optional<ReloadResult>> renew(String trigger) {
     applyRevocations();
-    var requestedAt = clock.instant();
-    long startNanos = System.nanoTime();
-    Optional<Disposition> managementError;
-    synchronized (lock) {
-      var renewed = management.withFiles(FileReference::reread);
-      managementError = renewed.equals(management) ? Optional.empty() : validateTls(renewed);
-      if (managementError.isEmpty()) {
-        reconfigure(renewed);
-      }
-    }
-    return proxy
-        .renew(renewableDigests())
-        .thenApply(
-            report -> {
-              if (managementError.isEmpty()
-                  && report.outcome() == Outcome.UNCHANGED
-                  && !history.hasRenewalFailed()) {
-                return Optional.empty();
-              }
-              var pending =
-                  new PendingReload(
-                      lastNumber.incrementAndGet(),
-                      trigger,
-                      configFile.source(),
-                      requestedAt,
-                      startNanos);
-              var disposition =
-                  managementError.orElse(new Disposition.Completed(report, List.of()));
-              return Optional.of(complete(pending.toResult(disposition), true));
-            });
+    // The renewal gets its number at the end, and only if it has something to report.
+    var pending = newPendingReload(0, trigger, configFile.source());
+    var managementError = renewManagementTlsOrFindError();
+    var renewed = proxy.renew(renewableDigests());
+    return renewed.thenApply(report -> completeRenewal(pending, managementError, report));
   }
 
+  private Optional<Disposition> renewManagementTlsOrFindError() {
+    synchronized (lock) {
+      var renewed = management.withFiles(FileReference::reread);
+      if (!renewed.equals(management)) {
+        var error = findManagementTlsError(renewed);
+        if (error.isPresent()) {
+          return error;
+        }
+      }
+      reconfigureManagement(renewed);
+      return Optional.empty();
+    }
+  }
+
+  private Optional<ReloadResult> completeRenewal(
+      PendingReload pending, Optional<Disposition> managementError, ReloadReport report) {
+    boolean nothingHappened = managementError.isEmpty() && report.outcome() == Outcome.UNCHANGED;
+    // After a failed renewal, even "unchanged" is recorded, because it clears that failure.
+    if (nothingHappened && !history.hasRenewalFailed()) {
+      return Optional.empty();
+    }
+    var disposition = managementError.orElse(new Disposition.Completed(report, List.of()));
+    var result = pending.withNumber(lastNumber.incrementAndGet()).toResult(disposition);
+    referencedFiles = filesInUse();
+    history.recordResult(result, /* renewal= */ true);
+    publish(result);
+    return Optional.of(result);
+  }
+
+  /** Returns the current digests of the files that a renewal may load. Blocks on file I/O. */
   private Map<Path, String> renewableDigests() {
     var digests = new HashMap<>(FileWatcher.digests(referencedFiles));
-    // An unapplied edit may name other brokers, and a new discovery password may be meant for
-    // those.
-    // The running brokers must not get that password.
+    // An edit that is not applied yet may name other brokers. A new discovery password may be meant
+    // for those brokers, so it must not be sent to the current ones.
     if (findEditedFile().isPresent()) {
-      proxy.configs().stream()
-          .flatMap(target -> target.discoveryProperties().stream())
-          .forEach(file -> digests.remove(file.path()));
+      for (var cluster : proxy.configs()) {
+        cluster.discoveryProperties().ifPresent(file -> digests.remove(file.path()));
+      }
     }
     return digests;
   }
 
-  /** Returns the configuration file unless the proxy runs its content. Blocks on file I/O. */
+  /** Returns the configuration file if it differs from what the proxy runs. Blocks on file I/O. */
   Optional<Path> findEditedFile() {
     return configFile.path().filter(path -> !FileReference.digestOf(path).equals(running.file()));
   }
@@ -344,13 +360,16 @@ public final class ConfigReloader {
         inUse.addAll(cluster.config().files());
       }
     }
-    var changed =
-        inUse.stream()
-            .filter(file -> !file.reread().equals(file))
-            .map(FileReference::path)
-            .sorted();
-    var files = Stream.concat(findEditedFile().stream(), changed).distinct().toList();
-    return new Unapplied(files, files.isEmpty() ? List.of() : history.failures());
+    var changed = new TreeSet<Path>();
+    for (var file : inUse) {
+      if (!file.reread().equals(file)) {
+        changed.add(file.path());
+      }
+    }
+    var files = new LinkedHashSet<Path>();
+    findEditedFile().ifPresent(files::add);
+    files.addAll(changed);
+    return new Unapplied(List.copyOf(files), files.isEmpty() ? List.of() : history.failures());
   }
 
   /** See {@link ConfigDigests#offer}. */
@@ -387,7 +406,9 @@ public final class ConfigReloader {
     var loaded = configFile.loadPosted(text);
     if (loaded instanceof Accepted(var posted, _)) {
       var errors = PostedCredentialsValidator.validate(posted, desired);
-      loaded = errors.isEmpty() ? loaded : new Rejected(errors);
+      if (!errors.isEmpty()) {
+        loaded = new Rejected(errors);
+      }
     }
     return new Submission(0, plan(loaded).thenApply(pending::toResult));
   }
@@ -396,12 +417,12 @@ public final class ConfigReloader {
     if (!(loaded instanceof Accepted(var next, var warnings))) {
       return completedFuture(new Disposition.Invalid(((Rejected) loaded).issues()));
     }
-    var rejection = validate(next);
-    return rejection.isPresent()
-        ? completedFuture(rejection.get())
-        : proxy
-            .planReload(next.proxy().virtualClusters())
-            .thenApply(report -> new Disposition.Completed(report, warnings));
+    var rejection = findRejection(next);
+    if (rejection.isPresent()) {
+      return completedFuture(rejection.get());
+    }
+    var planned = proxy.planReload(next.proxy().virtualClusters());
+    return planned.thenApply(report -> new Disposition.Completed(report, warnings));
   }
 
   private PendingReload newPendingReload(long number, String trigger, String source) {
@@ -409,33 +430,48 @@ public final class ConfigReloader {
   }
 
   /** Returns the reason to reject the whole configuration, if any. */
-  private Optional<Disposition> validate(ProxyServerConfig next) {
+  private Optional<Disposition> findRejection(ProxyServerConfig next) {
     var changedPaths = NonReloadableSections.changedPaths(desired, next);
     if (!changedPaths.isEmpty()) {
       return Optional.of(new Disposition.RestartRequired(changedPaths));
     }
-    return validateTls(next.management());
+    return findManagementTlsError(next.management());
   }
 
-  private Optional<Disposition> validateTls(ManagementConfig next) {
-    return tlsReloader
-        .findProblem(next)
-        .map(error -> new ConfigIssue(Severity.ERROR, "management.tls", 1, 1, error))
-        .map(error -> new Disposition.Invalid(List.of(error)));
+  private Optional<Disposition> findManagementTlsError(ManagementConfig next) {
+    var problem = tlsReloader.findProblem(next);
+    if (problem.isEmpty()) {
+      return Optional.empty();
+    }
+    var issue = new ConfigIssue(Severity.ERROR, "management.tls", 1, 1, problem.get());
+    return Optional.of(new Disposition.Invalid(List.of(issue)));
   }
 
-  private ReloadResult complete(ReloadResult result, boolean renewal) {
-    var files = new HashSet<Path>();
-    management.tls().ifPresent(tls -> files.addAll(tls.digests().keySet()));
-    proxy.configs().forEach(cluster -> cluster.files().forEach(file -> files.add(file.path())));
-    referencedFiles = files;
-    history.recordResult(result, renewal);
-    if (!renewal
-        && result.disposition() instanceof Disposition.Completed(var report, _)
-        && (result.succeeded() || report.outcome() == Outcome.PARTIALLY_APPLIED)) {
+  private ReloadResult completeReload(ReloadResult result) {
+    referencedFiles = filesInUse();
+    history.recordResult(result, /* renewal= */ false);
+    boolean partiallyApplied =
+        result.disposition() instanceof Disposition.Completed(var report, _)
+            && report.outcome() == Outcome.PARTIALLY_APPLIED;
+    if (result.succeeded() || partiallyApplied) {
       activeSource =
           new ConfigSource(result.source(), clock.instant(), result.number(), result.succeeded());
     }
+    publish(result);
+    return result;
+  }
+
+  /** Returns the renewable files of the management API and of all virtual clusters. */
+  private Set<Path> filesInUse() {
+    var files = new HashSet<Path>();
+    management.tls().ifPresent(tls -> files.addAll(tls.digests().keySet()));
+    for (var cluster : proxy.configs()) {
+      cluster.files().forEach(file -> files.add(file.path()));
+    }
+    return files;
+  }
+
+  private void publish(ReloadResult result) {
     log(result);
     for (var listener : listeners) {
       try {
@@ -444,7 +480,6 @@ public final class ConfigReloader {
         LOG.atError().setCause(e).log("Uncaught exception in reload listener");
       }
     }
-    return result;
   }
 
   private static void log(ReloadResult result) {
@@ -453,12 +488,13 @@ public final class ConfigReloader {
       if (issue.severity() == Severity.WARNING && issue.path().equals("management.bindAddress")) {
         continue;
       }
-      (issue.severity() == Severity.ERROR ? LOG.atError() : LOG.atWarn())
+      LOG.atLevel(issue.severity() == Severity.ERROR ? Level.ERROR : Level.WARN)
           .addKeyValue("reload", result.number())
           .log("{}", issue.format(result.source()));
     }
-    var level = result.disposition() instanceof Disposition.Completed ? Level.WARN : Level.ERROR;
-    LOG.atLevel(result.succeeded() ? Level.INFO : level)
+    boolean rejected = !(result.disposition() instanceof Disposition.Completed);
+    var failureLevel = rejected ? Level.ERROR : Level.WARN;
+    LOG.atLevel(result.succeeded() ? Level.INFO : failureLevel)
         .addKeyValue("reload", result.number())
         .addKeyValue("trigger", result.trigger())
         .addKeyValue("source", result.source())

@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.reload;
 
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
 import dev.sluice.proxy.net.UnexpectedErrors;
+import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.time.Duration;
 import java.util.Collections;
@@ -54,11 +55,12 @@ public final class ConfigWatcher implements AutoCloseable {
             reloader::referencedFiles,
             reloader.loadedDigests(),
             () -> renewal.start("referenced file change"));
-    // A reload may load content that no poll has seen, or finish after a newer renewal.
     reloader.setLoadListener(
-        (digests, end) -> {
+        (digests, reloadEnded) -> {
+          // The reload may have read content that no poll has seen.
           fileWatcher.onLoaded(digests);
-          var _ = end.thenRun(referenceWatcher::reportAgain);
+          // A slow reload may replace the files of a newer renewal, so the renewal is repeated.
+          var _ = reloadEnded.thenRun(referenceWatcher::reportAgain);
         });
     watchers = List.of(fileWatcher, referenceWatcher);
   }
@@ -70,7 +72,8 @@ public final class ConfigWatcher implements AutoCloseable {
   private void onConfigFileChanged() {
     var trigger = "configuration file change";
     reload.start(trigger);
-    // Discovery credentials may have waited for an edit that is now undone.
+    // Discovery credentials are not renewed while the file has an unapplied edit. If this change
+    // has undone the edit, they can be renewed now.
     if (reloader.findEditedFile().isEmpty()) {
       renewal.start(trigger);
     }
@@ -81,29 +84,31 @@ public final class ConfigWatcher implements AutoCloseable {
     if (submission.isPresent()) {
       return submission.get().result().thenApply(Optional::of);
     }
-    reloader
-        .findEditedFile()
-        .ifPresent(
-            file ->
-                LOG.atInfo().log(
-                    "{} has changed and has no valid checksum. Apply it with 'sluice reload'.",
-                    file));
+    var edited = reloader.findEditedFile();
+    if (edited.isPresent()) {
+      LOG.atInfo().log(
+          "{} has changed and has no valid checksum. Apply it with 'sluice reload'.", edited.get());
+    }
     return CompletableFuture.completedFuture(Optional.empty());
   }
 
-  /**
-   * A configuration can be invalid only because a file that it names is late. A virtual cluster
-   * that had already failed follows its failure policy. An attempt that has closed connections is
-   * not repeated, because it would do so again.
-   */
   private static boolean isWorthRetrying(ReloadResult result) {
-    if (!(result.disposition() instanceof Disposition.Completed(var report, _))) {
-      return result.disposition() instanceof Disposition.Invalid;
+    return switch (result.disposition()) {
+      // The configuration may name a file that has not been delivered yet.
+      case Disposition.Invalid _ -> true;
+      case Disposition.RestartRequired _ -> false;
+      case Disposition.Completed(var report, _) -> isWorthRetrying(report);
+    };
+  }
+
+  private static boolean isWorthRetrying(ReloadReport report) {
+    for (var cluster : report.clusters()) {
+      if (cluster.outcome() == Outcome.FAILED && cluster.drain().isPresent()) {
+        return false; // The failed attempt closed connections, and each retry would do so again.
+      }
     }
-    return !ConfigReloader.failedChanges(report).isEmpty()
-        && report.clusters().stream()
-            .noneMatch(
-                cluster -> cluster.outcome() == Outcome.FAILED && cluster.drain().isPresent());
+    // An unchanged virtual cluster that has failed is left to its failure policy.
+    return !ConfigReloader.failedChanges(report).isEmpty();
   }
 
   @Override
@@ -112,7 +117,7 @@ public final class ConfigWatcher implements AutoCloseable {
     timer.shutdownNow();
   }
 
-  /** A reload or a renewal, with its retries. Starting it again cancels those. */
+  /** A reload or a renewal that is retried with backoff. A new start cancels pending retries. */
   private final class Task {
 
     private final Function<String, CompletionStage<Optional<ReloadResult>>> action;
@@ -130,28 +135,30 @@ public final class ConfigWatcher implements AutoCloseable {
       run(trigger, starts.incrementAndGet(), FIRST_RETRY_DELAY);
     }
 
-    private void run(String trigger, long start, Duration retryDelay) {
-      if (reloader.isWatchEnabled()) {
-        UnexpectedErrors.watch(
-            action
-                .apply(trigger)
-                .thenAccept(
-                    result -> {
-                      if (result.filter(ConfigWatcher::isWorthRetrying).isPresent()) {
-                        var _ =
-                            timer.schedule(
-                                () -> retry(start, retryDelay),
-                                retryDelay.toMillis(),
-                                TimeUnit.MILLISECONDS);
-                      }
-                    }));
+    private void run(String trigger, long startNumber, Duration retryDelay) {
+      if (!reloader.isWatchEnabled()) {
+        return;
+      }
+      var attempt = action.apply(trigger);
+      UnexpectedErrors.watch(
+          attempt.thenAccept(result -> maybeScheduleRetry(result, startNumber, retryDelay)));
+    }
+
+    private void maybeScheduleRetry(
+        Optional<ReloadResult> result, long startNumber, Duration delay) {
+      if (result.isPresent() && isWorthRetrying(result.get())) {
+        Runnable retry = () -> retry(startNumber, delay);
+        var _ = timer.schedule(retry, delay.toMillis(), TimeUnit.MILLISECONDS);
       }
     }
 
-    private void retry(long start, Duration lastDelay) {
-      if (start == starts.get() && stillNeeded.getAsBoolean()) {
-        run("retry", start, Collections.min(List.of(lastDelay.multipliedBy(2), MAX_RETRY_DELAY)));
+    private void retry(long startNumber, Duration lastDelay) {
+      boolean superseded = startNumber != starts.get();
+      if (superseded || !stillNeeded.getAsBoolean()) {
+        return;
       }
+      var nextDelay = Collections.min(List.of(lastDelay.multipliedBy(2), MAX_RETRY_DELAY));
+      run("retry", startNumber, nextDelay);
     }
   }
 }

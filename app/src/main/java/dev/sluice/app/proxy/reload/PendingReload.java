@@ -13,6 +13,10 @@ import java.time.Instant;
 record PendingReload(
     long number, String trigger, String source, Instant requestedAt, long startNanos) {
 
+  PendingReload withNumber(long newNumber) {
+    return new PendingReload(newNumber, trigger, source, requestedAt, startNanos);
+  }
+
   ReloadResult toResult(Disposition disposition) {
     var duration = Duration.ofNanos(System.nanoTime() - startNanos);
     return new ReloadResult(number, trigger, source, requestedAt, duration, disposition);

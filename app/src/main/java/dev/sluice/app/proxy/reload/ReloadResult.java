@@ -6,8 +6,8 @@ import dev.sluice.app.console.Plurals;
 import dev.sluice.proxy.reload.ReloadReport;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * The result of a reload request.
@@ -86,28 +86,34 @@ public record ReloadResult(
    */
   public String problem() {
     return switch (disposition) {
-      case Disposition.Invalid(var issues) -> {
-        long errors = issues.stream().filter(issue -> issue.severity() == Severity.ERROR).count();
-        yield "The configuration from %s has %s, and was not applied."
-            .formatted(source, Plurals.count(errors, "error"));
-      }
-
+      case Disposition.Invalid(var issues) -> describeErrors(issues);
       case Disposition.RestartRequired(var sections) ->
           "Changing %s requires a process restart. Nothing was applied."
               .formatted(String.join(", ", sections));
-      case Disposition.Completed(var report, _) ->
-          switch (report.outcome()) {
-            case SUPERSEDED -> "The reload was superseded by a newer one before it started.";
-            case ABORTED -> "The proxy shut down before the reload completed.";
-            default ->
-                report.clusters().stream()
-                    .filter(cluster -> !cluster.outcome().succeeded())
-                    .map(cluster -> cluster.change().name())
-                    .collect(
-                        Collectors.joining(
-                            ", ", "The reload failed for these virtual clusters: ", "."));
-          };
+      case Disposition.Completed(var report, _) -> describeFailure(report);
     };
+  }
+
+  private String describeErrors(List<ConfigIssue> issues) {
+    long errors = issues.stream().filter(issue -> issue.severity() == Severity.ERROR).count();
+    return "The configuration from %s has %s, and was not applied."
+        .formatted(source, Plurals.count(errors, "error"));
+  }
+
+  private static String describeFailure(ReloadReport report) {
+    if (report.outcome() == ReloadReport.Outcome.SUPERSEDED) {
+      return "The reload was superseded by a newer one before it started.";
+    }
+    if (report.outcome() == ReloadReport.Outcome.ABORTED) {
+      return "The proxy shut down before the reload completed.";
+    }
+    var failed = new ArrayList<String>();
+    for (var cluster : report.clusters()) {
+      if (!cluster.outcome().succeeded()) {
+        failed.add(cluster.change().name());
+      }
+    }
+    return "The reload failed for these virtual clusters: " + String.join(", ", failed) + ".";
   }
 
   /** Returns all values of {@link #outcome} except the one for dry runs. */

@@ -4,6 +4,7 @@ import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.FileReference;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +22,7 @@ import java.util.Optional;
  */
 public record Baseline(Optional<VirtualClusterConfig> config, List<String> failingClients) {
 
-  /** Tolerates nothing. */
+  /** Treats every setting as new, so each of these problems fails the generation. */
   public static final Baseline NONE = new Baseline(Optional.empty(), List.of());
 
   public static Baseline of(VirtualClusterConfig config) {
@@ -29,36 +30,45 @@ public record Baseline(Optional<VirtualClusterConfig> config, List<String> faili
   }
 
   /** Returns the previous configuration, if it connected to the same listener of the brokers. */
-  Optional<VirtualClusterConfig> findTarget(VirtualClusterConfig next) {
+  Optional<VirtualClusterConfig> configIfSameTarget(VirtualClusterConfig next) {
     return config
         .filter(it -> it.bootstrapServers().equals(next.bootstrapServers()))
         .filter(it -> it.upstreamTlsSettings().equals(next.upstreamTlsSettings()));
   }
 
-  /** Returns the clients whose logins the brokers must accept. */
+  /** Returns the clients whose broker login is new or changed, and must therefore be tried. */
   List<ClientPrincipal> findChangedClients(VirtualClusterConfig next) {
-    var previous = new HashMap<ClientPrincipal, List<FileReference>>();
-    for (var login : findTarget(next).map(VirtualClusterConfig::logins).orElse(List.of())) {
-      login.clients().forEach(client -> previous.put(client, login.files()));
+    var previousFiles = new HashMap<ClientPrincipal, List<FileReference>>();
+    for (var login : configIfSameTarget(next).map(VirtualClusterConfig::logins).orElse(List.of())) {
+      login.clients().forEach(client -> previousFiles.put(client, login.files()));
     }
-    return next.logins().stream()
-        .flatMap(
-            login ->
-                login.clients().stream()
-                    .filter(client -> !login.files().equals(previous.get(client))))
-        .filter(client -> !failingClients.contains(client.toString()))
-        .toList();
+    var changed = new ArrayList<ClientPrincipal>();
+    for (var login : next.logins()) {
+      for (var client : login.clients()) {
+        boolean sameLogin = login.files().equals(previousFiles.get(client));
+        if (!sameLogin && !isAlreadyFailing(client)) {
+          changed.add(client);
+        }
+      }
+    }
+    return changed;
   }
 
-  /** Returns whether the signing keys of the identity provider must be available. */
+  /** Returns whether any client depends on an OAuth identity provider whose settings are new. */
   boolean changesIssuer(VirtualClusterConfig next) {
-    var previous = config.filter(it -> !it.logins().isEmpty());
-    return !previous.flatMap(Baseline::issuerOf).equals(issuerOf(next))
-        && next.mappedClients()
-            .anyMatch(
-                client ->
-                    client.type() == ClientPrincipal.Type.TOKEN_SUBJECT
-                        && !failingClients.contains(client.toString()));
+    // A configuration without logins has never used its identity provider.
+    boolean hadLogins = config.isPresent() && !config.get().logins().isEmpty();
+    Optional<List<?>> previousIssuer = hadLogins ? issuerOf(config.get()) : Optional.empty();
+    if (previousIssuer.equals(issuerOf(next))) {
+      return false;
+    }
+    return next.mappedClients()
+        .filter(client -> client.type() == ClientPrincipal.Type.TOKEN_SUBJECT)
+        .anyMatch(client -> !isAlreadyFailing(client));
+  }
+
+  private boolean isAlreadyFailing(ClientPrincipal client) {
+    return failingClients.contains(client.toString());
   }
 
   private static Optional<List<?>> issuerOf(VirtualClusterConfig config) {
@@ -67,11 +77,11 @@ public record Baseline(Optional<VirtualClusterConfig> config, List<String> faili
 
   /** Returns whether the gateway has sent its clients to the same addresses before. */
   boolean hasBypass(GatewayConfig gateway) {
-    return config.stream()
-        .flatMap(it -> it.gateways().stream())
-        .anyMatch(
-            it ->
-                it.name().equals(gateway.name())
-                    && it.bypassServers().equals(gateway.bypassServers()));
+    if (config.isEmpty()) {
+      return false;
+    }
+    return config.get().gateways().stream()
+        .filter(previous -> previous.name().equals(gateway.name()))
+        .anyMatch(previous -> previous.bypassServers().equals(gateway.bypassServers()));
   }
 }

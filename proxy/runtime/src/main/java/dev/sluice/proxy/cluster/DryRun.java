@@ -9,6 +9,7 @@ import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import java.util.List;
 import java.util.Optional;
@@ -38,10 +39,12 @@ public final class DryRun {
 
   /** Predicts a drain that an operator requests. */
   public CompletionStage<DryRunResult> drain() {
+    // The state machine is pure, so asking it changes nothing.
     var update = cluster.lifecycle().handle(cluster.drainRequest(), proxy.clock().instant());
-    return update.result() instanceof TransitionResult.Rejected rejected
-        ? reject(rejected.reason().message())
-        : stop(ConnectionImpact.disconnect("the virtual cluster stops"));
+    if (update.result() instanceof TransitionResult.Rejected rejected) {
+      return reject(rejected.reason().message());
+    }
+    return stop(ConnectionImpact.disconnect("the virtual cluster stops"));
   }
 
   /** Predicts an operation that stops the virtual cluster, with one impact on all connections. */
@@ -51,12 +54,11 @@ public final class DryRun {
 
   /** Predicts {@link VirtualCluster#restart}. */
   public CompletionStage<DryRunResult> restart(RestartMode mode) {
-    return CommandRejections.findRestartRejection(cluster.state())
-        .map(rejection -> reject(rejection.reason().message()))
-        .orElseGet(
-            () ->
-                replaceGeneration(
-                    cluster.config(), mode == RestartMode.CLOSE_CONNECTIONS, Set.of()));
+    var rejection = CommandRejections.findRestartRejection(cluster.state());
+    if (rejection.isPresent()) {
+      return reject(rejection.get().reason().message());
+    }
+    return predictReplacement(cluster.config(), mode == RestartMode.CLOSE_CONNECTIONS, Set.of());
   }
 
   /**
@@ -66,57 +68,61 @@ public final class DryRun {
    */
   public CompletionStage<DryRunResult> reconfigure(
       VirtualClusterConfig config, Set<String> replaced) {
-    return replaceGeneration(config, false, replaced);
+    return predictReplacement(config, /* closeConnections= */ false, replaced);
   }
 
-  private CompletionStage<DryRunResult> replaceGeneration(
+  /** Prepares a temporary generation, predicts the switch to it, and releases it again. */
+  private CompletionStage<DryRunResult> predictReplacement(
       VirtualClusterConfig config, boolean closeConnections, Set<String> replaced) {
     var generations = cluster.generations();
     var current = generations.get(cluster.lifecycle().generation());
-
     var baseline = Baseline.of(current.config());
-    return toStage(
-            prepare(config, generations.resources(), Optional.of(current), baseline, replaced))
-        .handle(
-            (next, failure) ->
-                failure != null
-                    ? reject(String.valueOf(failure.getMessage()))
-                    : predictSwitch(next, SwitchDecision.choose(current, next, closeConnections))
-                        .whenComplete((_, _) -> next.release()))
+    var prepared =
+        prepare(config, generations.resources(), Optional.of(current), baseline, replaced);
+    return toStage(prepared)
+        .handle((_, _) -> predictAndRelease(current, prepared, closeConnections))
         .thenCompose(Function.identity());
   }
 
-  private CompletionStage<DryRunResult> predictSwitch(Generation next, SwitchDecision planned) {
+  private CompletionStage<DryRunResult> predictAndRelease(
+      Generation current, Future<Generation> prepared, boolean closeConnections) {
+    if (!prepared.isSuccess()) {
+      return reject(String.valueOf(prepared.cause().getMessage()));
+    }
+    var next = prepared.getNow();
+    var decision = SwitchDecision.choose(current, next, closeConnections);
+    return predictSwitch(next, decision).whenComplete((_, _) -> next.release());
+  }
+
+  private CompletionStage<DryRunResult> predictSwitch(Generation next, SwitchDecision decision) {
     var policy = next.trustPolicy();
-    var successor = SwitchDecision.successor(planned.mode(), planned.reason(), next, false);
+    var successor =
+        SwitchDecision.successor(decision.mode(), decision.reason(), next, /* restart= */ false);
     Function<ClientConnection, ConnectionImpact> impact =
         connection -> connection.predict(policy, successor);
 
-    return next.upstream()
-        .findBootstrapErrors()
-        .thenCompose(
-            errors ->
-                predict(
-                    Optional.of(planned),
-                    impact,
-                    errors.map(text -> "No bootstrap server responds: " + text + "."),
-                    next.warnings()));
+    var bootstrapErrors = next.upstream().findBootstrapErrors();
+    return bootstrapErrors.thenCompose(
+        errors -> {
+          var outageWarning = errors.map(text -> "No bootstrap server responds: " + text + ".");
+          return predict(Optional.of(decision), impact, outageWarning, next.warnings());
+        });
   }
 
   /**
    * What the check of a virtual cluster that is not serving has found.
    *
-   * @param confirmed whether a broker has reported the expected cluster ID, without which the
-   *     tenant may not have been checked either
+   * @param confirmed whether a broker has reported the expected cluster ID. If none has, an overlap
+   *     with another virtual cluster's topic prefix may have gone unnoticed too.
    * @param warnings the permissions that clients would lose
    */
   public record StartCheck(boolean confirmed, List<String> warnings) {}
 
   /**
-   * Checks a change to a virtual cluster that is not serving.
+   * Checks whether a virtual cluster that is not serving could start with a configuration.
    *
    * @param replaced the virtual clusters that are changed or removed first
-   * @return a stage that fails with the reason why the change would
+   * @return a stage that fails with the error that the real start would have
    */
   public static CompletionStage<StartCheck> start(
       VirtualClusterConfig requested,
@@ -127,14 +133,12 @@ public final class DryRun {
     var resources = GenerationFactory.ClusterResources.temporary(requested, registries, proxy);
     var control = proxy.controlExecutor();
     var prepared = prepare(requested, resources, Optional.empty(), baseline, replaced);
-    return toStage(
-        NettyFutures.map(
-            prepared,
-            control,
-            generation -> {
-              generation.release();
-              return new StartCheck(generation.upstream().isConfirmed(), generation.warnings());
-            }));
+    return toStage(NettyFutures.map(prepared, control, DryRun::releaseAndReport));
+  }
+
+  private static StartCheck releaseAndReport(Generation generation) {
+    generation.release();
+    return new StartCheck(generation.upstream().isConfirmed(), generation.warnings());
   }
 
   /** Prepares a generation without filters or ports, which the caller must release. */
@@ -146,56 +150,51 @@ public final class DryRun {
       Set<String> replaced) {
     var control = resources.proxy().controlExecutor();
     var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
+    var servingRouting = serving.map(Generation::routing);
+    var purpose = GenerationFactory.Purpose.DRY_RUN;
     var factory =
         new GenerationFactory(
-            0,
-            config,
-            gateways,
-            resources,
-            serving,
-            serving.map(Generation::routing),
-            baseline,
-            GenerationFactory.Purpose.DRY_RUN);
+            0, config, gateways, resources, serving, servingRouting, baseline, purpose);
     return NettyFutures.then(
-        factory.start(),
-        control,
-        generation -> {
-          var overlap = generation.upstream().identity().findOverlap(replaced);
-          if (overlap.isPresent()) {
-            generation.release();
-            return control.newFailedFuture(GenerationFactory.tenantOverlap(overlap.get()));
-          }
-          return control.newSucceededFuture(generation);
-        });
+        factory.start(), control, prepared -> failIfTenantOverlaps(prepared, replaced, control));
   }
 
-  /** Evaluates the function for each connection that is not closing yet, on its event loop. */
+  /** Fails if the generation's topic prefix overlaps with that of a virtual cluster that stays. */
+  private static Future<Generation> failIfTenantOverlaps(
+      Generation generation, Set<String> replaced, EventExecutor control) {
+    var overlap = generation.upstream().identity().findOverlap(replaced);
+    if (overlap.isPresent()) {
+      generation.release();
+      return control.newFailedFuture(GenerationFactory.tenantOverlap(overlap.get()));
+    }
+    return control.newSucceededFuture(generation);
+  }
+
+  /** Collects the impact on each connection that is not closing yet. */
   private CompletionStage<DryRunResult> predict(
       Optional<SwitchDecision> decision,
       Function<ClientConnection, ConnectionImpact> impact,
-      Optional<String> warning,
-      List<String> losses) {
-    var clients =
-        cluster
-            .generations()
-            .connections()
-            .filter(connection -> !connection.isClosing())
-            .map(
-                connection ->
-                    CompletableFuture.supplyAsync(
-                        () -> describe(connection, impact.apply(connection)),
-                        connection.eventLoop()))
-            .toList();
-    return CompletableFuture.allOf(clients.toArray(CompletableFuture<?>[]::new))
-        .handleAsync(
-            (_, failure) -> {
-              if (failure != null) {
-                throw new IllegalStateException("Cannot inspect the connections", failure);
-              }
-              var impacts = clients.stream().map(CompletableFuture::resultNow);
-              return new DryRunResult.Planned(decision, ImpactPreview.of(impacts, warning), losses);
-            },
-            proxy.controlExecutor());
+      Optional<String> outageWarning,
+      List<String> permissionWarnings) {
+    var open = cluster.generations().connections().filter(connection -> !connection.isClosing());
+    var clients = open.map(connection -> describeOnEventLoop(connection, impact)).toList();
+    var allDescribed = CompletableFuture.allOf(clients.toArray(CompletableFuture<?>[]::new));
+    return allDescribed.handleAsync(
+        (_, failure) -> {
+          if (failure != null) {
+            throw new IllegalStateException("Cannot inspect the connections", failure);
+          }
+          var impacts = clients.stream().map(CompletableFuture::resultNow);
+          var preview = ImpactPreview.of(impacts, outageWarning);
+          return new DryRunResult.Planned(decision, preview, permissionWarnings);
+        },
+        proxy.controlExecutor());
+  }
+
+  private static CompletableFuture<ImpactPreview.Client> describeOnEventLoop(
+      ClientConnection connection, Function<ClientConnection, ConnectionImpact> impact) {
+    return CompletableFuture.supplyAsync(
+        () -> describe(connection, impact.apply(connection)), connection.eventLoop());
   }
 
   private static ImpactPreview.Client describe(

@@ -53,7 +53,9 @@ final class GatewayBypass {
   }
 
   /**
-   * Starts with the addresses of the same bypass in another generation. Returns whether it has one.
+   * Copies the verified addresses from the serving generation, if it has the same bypass.
+   *
+   * @return whether the serving generation has the same bypass
    */
   boolean inherit(Generation serving) {
     for (var other : serving.bypasses()) {
@@ -79,23 +81,25 @@ final class GatewayBypass {
             .toList();
     var brokers = new HashMap<>(upstream.brokers().liveBrokers());
     lookingUp = true;
-    return NettyFutures.handle(
-        BypassLookup.run(
-            upstream, gateway.config().bypassServers(), mechanisms, proxy.workerGroup().next()),
-        proxy.controlExecutor(),
-        lookup -> {
-          lookingUp = false;
-          lastLookupNanos = System.nanoTime();
-          if (lookup.isSuccess()) {
-            brokers.keySet().retainAll(lookup.getNow().keySet());
-            advertise(lookup.getNow(), brokers);
-            lastWarning = "";
-            LOG.atInfo()
-                .addKeyValue("virtualCluster", virtualCluster)
-                .log("Verified the bypass addresses of {}: {}", gateway, lookup.getNow());
-          }
-          return lookup;
-        });
+    var servers = gateway.config().bypassServers();
+    var lookup = BypassLookup.run(upstream, servers, mechanisms, proxy.workerGroup().next());
+    return NettyFutures.handle(lookup, proxy.controlExecutor(), _ -> onLookedUp(lookup, brokers));
+  }
+
+  private Future<Map<Integer, Endpoint>> onLookedUp(
+      Future<Map<Integer, Endpoint>> lookup, Map<Integer, Endpoint> brokers) {
+    lookingUp = false;
+    lastLookupNanos = System.nanoTime();
+    if (lookup.isSuccess()) {
+      var addresses = lookup.getNow();
+      brokers.keySet().retainAll(addresses.keySet());
+      advertise(addresses, brokers);
+      lastWarning = "";
+      LOG.atInfo()
+          .addKeyValue("virtualCluster", virtualCluster)
+          .log("Verified the bypass addresses of {}: {}", gateway, addresses);
+    }
+    return lookup;
   }
 
   private void advertise(Map<Integer, Endpoint> addresses, Map<Integer, Endpoint> brokers) {
@@ -104,19 +108,21 @@ final class GatewayBypass {
     gateway.bypass(clientAddresses);
   }
 
-  /** Repeats the lookup if a broker needs it. Call periodically after the first one. */
+  /** Repeats the lookup if a live broker is not verified. Call periodically after a lookup. */
   void poll(ConnectionRegistry connections) {
-    if (!lookingUp
-        && System.nanoTime() - lastLookupNanos >= RETRY_DELAY.toNanos()
-        && !verifiedBrokers.entrySet().containsAll(upstream.brokers().liveBrokers().entrySet())) {
-      lookUp(connections.stream())
-          .addListener(
-              lookup -> {
-                if (!lookup.isSuccess()) {
-                  warn(lookup.cause());
-                }
-              });
+    if (lookingUp || System.nanoTime() - lastLookupNanos < RETRY_DELAY.toNanos()) {
+      return;
     }
+    if (verifiedBrokers.entrySet().containsAll(upstream.brokers().liveBrokers().entrySet())) {
+      return;
+    }
+    var lookup = lookUp(connections.stream());
+    lookup.addListener(
+        _ -> {
+          if (!lookup.isSuccess()) {
+            warn(lookup.cause());
+          }
+        });
   }
 
   /** Logs why a lookup has failed, unless the previous one failed for the same reason. */

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.cluster;
 
 import static dev.sluice.proxy.net.NettyFutures.toStage;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.lifecycle.listener.ListenerKey;
@@ -11,6 +12,7 @@ import dev.sluice.proxy.config.NodeAddressMapping;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.ClientConnection;
 import dev.sluice.proxy.connection.ConnectionRegistry;
 import dev.sluice.proxy.connection.TrustPolicy;
 import dev.sluice.proxy.connection.setup.ConnectionLimiter;
@@ -22,6 +24,7 @@ import dev.sluice.proxy.listener.GatewayEndpoints;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.listener.PortBindException;
+import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.login.ClientProperties;
 import dev.sluice.proxy.login.LoginRegistry;
 import dev.sluice.proxy.memory.MemoryBudget;
@@ -36,6 +39,7 @@ import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.PeerVerifier;
+import dev.sluice.proxy.upstream.Admission;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.ClusterIdentity;
 import dev.sluice.proxy.upstream.LoginTrial;
@@ -48,6 +52,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -66,8 +71,8 @@ import org.jspecify.annotations.Nullable;
  * thread and share one deadline.
  *
  * <p>The deadline and {@link #cancel} do not wait for that thread, which may hang in a filter or in
- * the file system. They complete {@code failure}, which releases everything acquired so far, and at
- * once whatever the current step still acquires.
+ * the file system. Instead, each step registers its resources with {@link #onFailure}. A failure
+ * releases the registered resources, and a resource that is registered later is released at once.
  *
  * <p>Call the methods on the control thread.
  */
@@ -78,7 +83,7 @@ final class GenerationFactory {
   /** How long to wait for the brokers, if the generation can serve without them. */
   private static final Duration DISCOVERY_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The same for a new target, a bypass, or a login while another generation or process serves. */
+  /** How long to wait for the brokers, if their answer decides whether a change is accepted. */
   private static final Duration LONG_DISCOVERY_TIMEOUT = Duration.ofSeconds(10);
 
   /** Why a generation is prepared. */
@@ -123,8 +128,8 @@ final class GenerationFactory {
     }
 
     /**
-     * Returns resources that leave no trace, for the dry run of a virtual cluster that is not
-     * serving.
+     * Returns resources for the dry run of a virtual cluster that is not serving. They publish no
+     * metrics and take none of the proxy's memory budget.
      */
     static ClusterResources temporary(
         VirtualClusterConfig config, ClusterRegistries registries, ProxyContext proxy) {
@@ -146,8 +151,13 @@ final class GenerationFactory {
   private final VirtualClusterConfig config;
   private final List<NodeAddressMapping> gateways;
   private final ClusterResources cluster;
+
+  /** The generation that serves clients during this preparation, if any. */
   private final Optional<Generation> serving;
-  private final Optional<RoutingSnapshot> previous;
+
+  /** The routing of the serving generation or, in a take-over, of the previous process. */
+  private final Optional<RoutingSnapshot> servingRouting;
+
   private final Baseline baseline;
   private final boolean dryRun;
   private final ProxyContext proxy;
@@ -159,23 +169,18 @@ final class GenerationFactory {
   private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
 
   /** The ports that are held or being bound. Used only on the control thread. */
-  private CompletableFuture<Set<ListenerKey>> ports = CompletableFuture.completedFuture(Set.of());
+  private CompletableFuture<Set<ListenerKey>> ports = completedFuture(Set.of());
 
+  /** The current step, which the message of a timeout names. */
   private volatile String step = "resolving the bootstrap servers";
 
-  /**
-   * Creates the factory of one generation.
-   *
-   * @param serving the generation that is serving meanwhile, if any
-   * @param previous the routing of that generation, or of a process that is serving meanwhile
-   */
   GenerationFactory(
       int number,
       VirtualClusterConfig config,
       List<NodeAddressMapping> gateways,
       ClusterResources cluster,
       Optional<Generation> serving,
-      Optional<RoutingSnapshot> previous,
+      Optional<RoutingSnapshot> servingRouting,
       Baseline baseline,
       Purpose purpose) {
     this.baseline = baseline;
@@ -184,7 +189,7 @@ final class GenerationFactory {
     this.gateways = gateways;
     this.cluster = cluster;
     this.serving = serving;
-    this.previous = previous;
+    this.servingRouting = servingRouting;
     this.dryRun = purpose == Purpose.DRY_RUN;
     this.proxy = cluster.proxy();
     this.identity = cluster.clusterIds().open(config);
@@ -192,7 +197,7 @@ final class GenerationFactory {
     onFailure(identity::close);
   }
 
-  /** Starts the preparation. If it fails, it does so after its ports have closed. */
+  /** Starts the preparation. A failure is reported only after the ports have closed again. */
   Future<Generation> start() {
     var control = proxy.controlExecutor();
     var timer = control.schedule(this::onTimeout, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
@@ -207,24 +212,20 @@ final class GenerationFactory {
     return result;
   }
 
+  /** Runs all steps. Blocks the virtual thread, and throws at the first step that fails. */
   private Generation prepare() throws Exception {
-    // An outage of the DNS must not keep a change from a virtual cluster that is serving.
-    if (serving
-        .filter(current -> current.config().bootstrapServers().equals(config.bootstrapServers()))
-        .isEmpty()) {
+    // Servers that are in use are not resolved again, so that a DNS outage cannot block a reload.
+    if (!isServingSameBootstrapServers()) {
       await(() -> toStage(UpstreamCluster.resolveBootstrapServers(config, proxy)));
     }
 
     begin("loading the TLS files");
-    var probes =
-        cluster
-            .registries()
-            .probes()
-            .subscribe(config, createdNanos, serving.map(Generation::upstream));
+    var servingUpstream = serving.map(Generation::upstream);
+    var probes = cluster.registries().probes().subscribe(config, createdNanos, servingUpstream);
     var tls = TlsContextsFactory.load(config, serving, cluster.registries().crls());
 
     begin("loading the discovery credentials");
-    var credentials = loadCredentials(tls);
+    var credentials = loadDiscoveryCredentials(tls);
     begin("loading the logins");
     var logins = new LoginRegistry(config, serving.map(Generation::logins), proxy.clock());
     onFailure(logins::close);
@@ -241,7 +242,7 @@ final class GenerationFactory {
     begin("resolving the bind addresses");
     var endpoints =
         await(() -> toStage(GatewayEndpoints.resolve(gateways, proxy.controlExecutor())));
-    failIfPresent(findReassignedPort(context));
+    verifyPortsKeepTheirBrokers(context);
 
     begin("checking the certificates of open connections");
     if (serving.isPresent() && !tls.equals(TlsContexts.PLAINTEXT)) {
@@ -253,9 +254,12 @@ final class GenerationFactory {
     var listenerKeys = bind(dryRun ? List.of() : endpoints.all());
 
     begin("discovering the brokers");
-    await(() -> toStage(upstream.discover(discoveryTimeout(), previous)));
+    await(() -> toStage(upstream.discover(discoveryTimeout(), servingRouting)));
     await(this::afterEarlierTenants);
-    failIfPresent(onControlThread(() -> findUpstreamError(context).or(this::claimTenant)));
+    var targetError = onControlThread(() -> claimTargetOrFindError(context));
+    if (targetError.isPresent()) {
+      throw targetError.get();
+    }
 
     var warnings = List.<String>of();
     if (!config.logins().isEmpty()) {
@@ -268,48 +272,71 @@ final class GenerationFactory {
     for (var gateway : gateways) {
       if (gateway.config().isBypassed()) {
         begin("checking the brokers' client addresses");
-        bypasses.add(bypass(gateway, upstream));
+        bypasses.add(prepareBypass(gateway, upstream));
       }
     }
-    // A revocation since the files were loaded has not reached this generation.
-    var _ = newContexts(tls).reloadCrls();
+    // Revocations reach only prepared generations, so catch up on any since the files were loaded.
+    var _ = newlyLoadedContexts(tls).reloadCrls();
     var _ = logins.reloadUsers();
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
     return new Generation(connections, endpoints, listenerKeys, bypasses, warnings);
   }
 
-  private TlsContexts newContexts(TlsContexts tls) {
+  private boolean isServingSameBootstrapServers() {
+    return serving.isPresent()
+        && serving.get().config().bootstrapServers().equals(config.bootstrapServers());
+  }
+
+  /** Returns the TLS contexts that this generation does not share with the serving one. */
+  private TlsContexts newlyLoadedContexts(TlsContexts tls) {
     return tls.without(serving.map(Generation::tlsContexts).orElse(TlsContexts.PLAINTEXT));
   }
 
-  /** Unverified addresses fail only a new bypass, and not the startup or an unrelated change. */
-  private GatewayBypass bypass(NodeAddressMapping gateway, UpstreamCluster upstream)
+  /**
+   * Looks up the broker addresses to which a gateway with {@code bypass} sends its clients. A
+   * failed lookup rejects a new bypass. For an existing bypass it is only logged, so that it cannot
+   * block a start or an unrelated change.
+   */
+  private GatewayBypass prepareBypass(NodeAddressMapping gateway, UpstreamCluster upstream)
       throws Exception {
-    var obstacle = config.findBypassObstacle(gateway.config());
-    if (obstacle.isEmpty() && serving.isPresent()) {
-      // A reload can restore a filter or a login only while the clients are still here.
-      var current = serving.get().config();
-      obstacle =
-          current
-              .findBypassObstacle(gateway.config())
-              .map(reason -> "in the running configuration, " + reason);
-    }
-    failIfPresent(obstacle.map(reason -> bypassRefused(gateway, reason)));
+    verifyBypassIsAllowed(gateway);
     var bypass = new GatewayBypass(config.name(), gateway, upstream, proxy);
-    boolean unchanged =
-        serving.isPresent()
-            ? onControlThread(() -> bypass.inherit(serving.get()))
-            : baseline.hasBypass(gateway.config());
+    boolean alreadyBypassed;
+    if (serving.isPresent()) {
+      alreadyBypassed = onControlThread(() -> bypass.inherit(serving.get()));
+    } else {
+      alreadyBypassed = baseline.hasBypass(gateway.config());
+    }
     try {
-      await(
-          () -> toStage(bypass.lookUp(serving.stream().flatMap(it -> it.connections().stream()))));
+      await(() -> toStage(bypass.lookUp(openConnections())));
     } catch (IOException e) {
-      if (!unchanged) {
+      if (!alreadyBypassed) {
         throw bypassRefused(gateway, e.getMessage());
       }
       proxy.controlExecutor().execute(() -> bypass.warn(e));
     }
     return bypass;
+  }
+
+  private Stream<ClientConnection> openConnections() {
+    return serving.isPresent() ? serving.get().connections().stream() : Stream.empty();
+  }
+
+  /** Refuses to send clients directly to the brokers if they depend on a filter or a login. */
+  private void verifyBypassIsAllowed(NodeAddressMapping gateway) throws InitializationException {
+    var obstacle = config.findBypassObstacle(gateway.config());
+    if (obstacle.isPresent()) {
+      throw bypassRefused(gateway, obstacle.get());
+    }
+    if (serving.isEmpty()) {
+      return;
+    }
+    // The filter or login must be removed by an earlier reload. If its removal is a mistake, the
+    // operator can undo it only while the clients still connect to the proxy.
+    var runningObstacle = serving.get().config().findBypassObstacle(gateway.config());
+    if (runningObstacle.isPresent()) {
+      throw bypassRefused(gateway, "in the running configuration, " + runningObstacle.get());
+    }
   }
 
   private static InitializationException bypassRefused(
@@ -318,7 +345,10 @@ final class GenerationFactory {
         "bypass_refused", "Cannot bypass %s: %s.".formatted(gateway, reason));
   }
 
-  /** The {@link LoginMonitor} tries the unchanged logins later, and only warns about them. */
+  /**
+   * Fails unless the new and changed logins work. The {@link LoginMonitor} tries the unchanged
+   * logins later, and only warns about them.
+   */
   private void verifyLogins(SharedConnectionContext context) throws Exception {
     var errors = await(() -> findLoginErrors(context));
     if (!errors.isEmpty()) {
@@ -328,42 +358,56 @@ final class GenerationFactory {
   }
 
   private CompletionStage<List<String>> findLoginErrors(SharedConnectionContext context) {
-    // Only the loaded key shows whether the proxy's own certificate has another subject.
-    boolean newSubject =
-        serving
-            .filter(
-                current -> current.config().bootstrapServers().equals(config.bootstrapServers()))
-            .filter(current -> !context.hasSameUpstreamSettings(current.connections().context()))
-            .isPresent();
-    var changed =
-        (newSubject ? Baseline.NONE : baseline)
-            .findChangedClients(config).stream()
-                .flatMap(client -> context.logins().loginOf(client).stream())
-                .distinct()
-                .toList();
-    var issuerError =
-        baseline.changesIssuer(config)
-            ? context.logins().findSigningKeysProblem()
-            : CompletableFuture.completedFuture(Optional.<String>empty());
-    return toStage(LoginTrial.run(context.upstream(), changed, proxy.workerGroup().next()))
-        .thenCombine(
-            issuerError,
-            (logins, issuer) -> Stream.concat(logins.values().stream(), issuer.stream()).toList());
+    var changedLogins = findChangedLogins(context);
+    CompletionStage<Optional<String>> issuerError = completedFuture(Optional.empty());
+    if (baseline.changesIssuer(config)) {
+      issuerError = context.logins().findSigningKeysProblem();
+    }
+    var loginErrors =
+        toStage(LoginTrial.run(context.upstream(), changedLogins, proxy.workerGroup().next()));
+    return loginErrors.thenCombine(
+        issuerError,
+        (byLogin, issuer) -> Stream.concat(byLogin.values().stream(), issuer.stream()).toList());
   }
 
-  private List<String> comparePermissions(SharedConnectionContext context) throws Exception {
-    if (serving.isPresent()) {
-      var current = serving.get();
-      boolean sameCluster =
-          !current.routing().isTargetChanged(config)
-              || current.clusterId().equals(context.upstream().clusterId());
-      return sameCluster
-          ? await(
-              () -> new PermissionComparison(current.upstream(), current.logins(), context).run())
-          : List.of();
+  private List<BrokerLogin> findChangedLogins(SharedConnectionContext context) {
+    // A renewed certificate of the proxy can have another subject, which makes every login new to
+    // the brokers. The baseline cannot show that, so the loaded TLS settings are compared.
+    boolean upstreamTlsChanged =
+        isServingSameBootstrapServers()
+            && !context.hasSameUpstreamSettings(serving.get().connections().context());
+    var comparedWith = upstreamTlsChanged ? Baseline.NONE : baseline;
+    var logins = new LinkedHashSet<BrokerLogin>();
+    for (var client : comparedWith.findChangedClients(config)) {
+      context.logins().loginOf(client).ifPresent(logins::add);
     }
-    var before = baseline.findTarget(config).filter(it -> !it.logins().equals(config.logins()));
-    var logins = before.flatMap(it -> LoginRegistry.tryLoadBrokerLogins(it, proxy.clock()));
+    return List.copyOf(logins);
+  }
+
+  /** Returns warnings about the permissions that clients lose with their new broker logins. */
+  private List<String> comparePermissions(SharedConnectionContext context) throws Exception {
+    if (serving.isEmpty()) {
+      return comparePermissionsWithBaseline(context);
+    }
+    var current = serving.get();
+    boolean movesToAnotherCluster =
+        current.routing().isTargetChanged(config)
+            && !current.clusterId().equals(context.upstream().clusterId());
+    if (movesToAnotherCluster) {
+      return List.of();
+    }
+    return await(
+        () -> new PermissionComparison(current.upstream(), current.logins(), context).run());
+  }
+
+  /** Loads the previous logins just for the comparison, because no serving generation has them. */
+  private List<String> comparePermissionsWithBaseline(SharedConnectionContext context)
+      throws Exception {
+    var previous = baseline.configIfSameTarget(config);
+    if (previous.isEmpty() || previous.get().logins().equals(config.logins())) {
+      return List.of();
+    }
+    var logins = LoginRegistry.tryLoadBrokerLogins(previous.get(), proxy.clock());
     if (logins.isEmpty()) {
       return List.of();
     }
@@ -373,6 +417,7 @@ final class GenerationFactory {
     }
   }
 
+  /** Publishes the result of {@link #prepare}, unless a timeout or a cancellation came first. */
   private void finish(Future<? super Generation> prepared) {
     if (!prepared.isSuccess()) {
       fail(prepared.cause());
@@ -390,14 +435,18 @@ final class GenerationFactory {
                 .formatted(DurationFormat.format(TIMEOUT), step)));
   }
 
+  /** Releases all resources, and then fails the result. Only the first failure counts. */
   private void fail(Throwable cause) {
-    if (!result.isDone() && failure.complete(cause)) {
-      // Binding is quick, so this can wait for it to know which ports are held.
-      var _ =
-          ports
-              .thenCompose(keys -> toStage(cluster.listeners().release(keys)))
-              .whenComplete((_, _) -> result.setFailure(cause));
+    if (result.isDone()) {
+      return;
     }
+    boolean firstFailure = failure.complete(cause); // Runs the actions of onFailure.
+    if (!firstFailure) {
+      return;
+    }
+    // A bind in progress ends quickly, and only its result says which ports to release.
+    var portsClosed = ports.thenCompose(keys -> toStage(cluster.listeners().release(keys)));
+    var _ = portsClosed.whenComplete((_, _) -> result.setFailure(cause));
   }
 
   /** Releases a resource when the preparation fails, or now if it has failed already. */
@@ -417,17 +466,12 @@ final class GenerationFactory {
   }
 
   /**
-   * Starts an action on the control thread and waits for its result, unless a failure comes first.
+   * Starts an action on the control thread, and blocks the virtual thread until the action
+   * completes. A timeout or cancellation of the preparation ends the wait with an exception.
    */
   private <T> T await(Supplier<CompletionStage<T>> action) throws Exception {
-    var stage =
-        CompletableFuture.completedFuture(action)
-            .thenComposeAsync(
-                start -> {
-                  checkNotFailed();
-                  return start.get();
-                },
-                proxy.controlExecutor());
+    CompletableFuture<T> stage =
+        completedFuture(action).thenComposeAsync(this::startUnlessFailed, proxy.controlExecutor());
     onFailure(() -> stage.cancel(false));
     try {
       return stage.get();
@@ -436,34 +480,30 @@ final class GenerationFactory {
     }
   }
 
+  private <T> CompletionStage<T> startUnlessFailed(Supplier<CompletionStage<T>> action) {
+    checkNotFailed();
+    return action.get();
+  }
+
   private <T> T onControlThread(Supplier<T> action) throws Exception {
-    return await(() -> CompletableFuture.completedFuture(action.get()));
+    return await(() -> completedFuture(action.get()));
   }
 
-  private static void failIfPresent(Optional<InitializationException> problem)
+  private Optional<ClientProperties> loadDiscoveryCredentials(TlsContexts tls)
       throws InitializationException {
-    if (problem.isPresent()) {
-      throw problem.get();
-    }
-  }
-
-  private Optional<ClientProperties> loadCredentials(TlsContexts tls)
-      throws InitializationException {
-    // Newer content of the file may be meant for the brokers of a configuration that is not
-    // applied.
-    var loaded =
-        serving
-            .filter(
-                current ->
-                    current.config().discoveryProperties().equals(config.discoveryProperties()))
-            .flatMap(current -> current.upstream().credentials());
-    if (loaded.isPresent()) {
-      return Optional.of(loaded.get().withTls(tls.upstreamContext()));
-    }
     var file = config.discoveryProperties();
-    return file.isEmpty()
-        ? Optional.empty()
-        : Optional.of(ClientProperties.load(file.get().path(), tls.upstreamContext()));
+    if (file.isEmpty()) {
+      return Optional.empty();
+    }
+    // Credentials in use are not read again. The file may already hold the password for the brokers
+    // of a configuration that is not applied yet, and the current brokers must not get it.
+    if (serving.isPresent() && serving.get().config().discoveryProperties().equals(file)) {
+      var inUse = serving.get().upstream().credentials();
+      if (inUse.isPresent()) {
+        return Optional.of(inUse.get().withTls(tls.upstreamContext()));
+      }
+    }
+    return Optional.of(ClientProperties.load(file.get().path(), tls.upstreamContext()));
   }
 
   private UpstreamCluster createUpstream(
@@ -501,19 +541,30 @@ final class GenerationFactory {
         cluster.reconnectBarrier());
   }
 
-  /** A generation that knows no brokers has not given clients any broker's port. */
-  private Optional<InitializationException> findReassignedPort(SharedConnectionContext context) {
-    var remedy = ". Add IDs at the end of nodeIdRanges, or move to unused ports.";
-    return serving
-        .map(Generation::routing)
-        .filter(routing -> !routing.brokers().isEmpty())
-        .flatMap(routing -> routing.findReassignedPort(List.of(Generation.routing(context))))
-        .map(problem -> new InitializationException("port_reassigned", problem + remedy));
+  /** Fails if a port that clients know as one broker's would lead to another broker. */
+  private void verifyPortsKeepTheirBrokers(SharedConnectionContext context)
+      throws InitializationException {
+    if (serving.isEmpty()) {
+      return;
+    }
+    var current = serving.get().routing();
+    if (current.brokers().isEmpty()) {
+      return; // No client has been told a broker's port yet.
+    }
+    var problem = current.findReassignedPort(List.of(Generation.routing(context)));
+    if (problem.isPresent()) {
+      var remedy = ". Add IDs at the end of nodeIdRanges, or move to unused ports.";
+      throw new InitializationException("port_reassigned", problem.get() + remedy);
+    }
   }
 
   private Set<ListenerKey> bind(Collection<GatewayEndpoint> endpoints) throws Exception {
     try {
-      return await(() -> ports = toStage(cluster.listeners().acquire(endpoints)));
+      return await(
+          () -> {
+            ports = toStage(cluster.listeners().acquire(endpoints));
+            return ports;
+          });
     } catch (PortBindException e) {
       throw e.toInitializationException(
           onControlThread(() -> cluster.listeners().findPortOwners(e.portsInUse())));
@@ -525,89 +576,99 @@ final class GenerationFactory {
   }
 
   private Duration discoveryTimeout() {
-    boolean newTarget = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
-    boolean login = previous.isPresent() && config.discoveryProperties().isPresent();
-    return newTarget || login || hasBypass() ? LONG_DISCOVERY_TIMEOUT : DISCOVERY_TIMEOUT;
+    boolean replacesWorkingConfig = servingRouting.isPresent();
+    boolean verifiesTarget = replacesWorkingConfig && servingRouting.get().isTargetChanged(config);
+    boolean verifiesCredentials = replacesWorkingConfig && config.discoveryProperties().isPresent();
+    if (verifiesTarget || verifiesCredentials || hasBypass()) {
+      return LONG_DISCOVERY_TIMEOUT;
+    }
+    return DISCOVERY_TIMEOUT;
   }
 
-  /** The wait is limited, so that a virtual cluster that hangs does not fail this one. */
+  /**
+   * Waits for the earlier virtual clusters whose tenants (topic prefixes) could overlap with this
+   * one's, so that the first in the configuration wins. The wait is limited, so that a virtual
+   * cluster that hangs does not fail this one.
+   */
   private CompletionStage<Boolean> afterEarlierTenants() {
-    return cluster
-        .clusterIds()
-        .afterEarlierTenants(identity)
-        .toCompletableFuture()
+    var initialized = cluster.clusterIds().afterEarlierTenants(identity).toCompletableFuture();
+    return initialized
         .thenApply(_ -> true)
         .completeOnTimeout(false, LONG_DISCOVERY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * A TLS error or rejected credentials count only if another generation or process is serving, so
-   * that a bad configuration does not replace a working one. Otherwise they are only logged.
-   */
-  private Optional<InitializationException> findUpstreamError(SharedConnectionContext context) {
-    var upstream = context.upstream();
-    // Keeping the serving generation would keep trusting a broker that the new CRLs revoke.
-    var tls = newContexts(context.tlsContexts()).upstreamContext();
-    if (tls != null && PeerVerifier.of(tls).hasRejectedRevokedCertificate()) {
-      return Optional.empty();
-    }
-    boolean wasAnonymous =
-        serving.filter(current -> current.upstream().allowsAnonymousClients()).isPresent();
-    // Settings that are already in use are not the cause, and must not block an unrelated change.
-    boolean sameSettings =
-        serving.filter(current -> current.upstream().hasSameSettings(upstream)).isPresent();
-    var error =
-        sameSettings ? rejection(upstream) : tlsFailure(upstream).or(() -> rejection(upstream));
-    if (error.isPresent() && previous.isPresent()) {
+  /** Claims the generation's tenant in the target cluster, or returns why it cannot serve there. */
+  private Optional<InitializationException> claimTargetOrFindError(
+      SharedConnectionContext context) {
+    var error = findUpstreamError(context);
+    if (error.isPresent()) {
       return error;
     }
-    return upstream.findTargetError(previous, wasAnonymous);
-  }
-
-  private Optional<InitializationException> claimTenant() {
-    // A dry run asks afterwards, because only its caller knows which tenants would be gone by then.
-    return dryRun ? Optional.empty() : identity.claim().map(GenerationFactory::tenantOverlap);
+    // DryRun checks the tenant itself, because it knows which virtual clusters would be gone.
+    if (!dryRun && identity.claim() instanceof Admission.Refused(var overlap)) {
+      return Optional.of(tenantOverlap(overlap));
+    }
+    return Optional.empty();
   }
 
   static InitializationException tenantOverlap(String overlap) {
     return new InitializationException("tenant_overlap", "The " + overlap + ".");
   }
 
-  private static Optional<InitializationException> tlsFailure(UpstreamCluster upstream) {
-    return upstream
-        .tlsFailure()
-        .map(
-            cause ->
-                new InitializationException(
-                    "upstream_tls_failed",
-                    "Cannot connect to the target cluster with TLS: "
-                        + cause
-                        + ". Check targetCluster.tls."));
+  /** Returns why the result of broker discovery rules out this generation, if it does. */
+  private Optional<InitializationException> findUpstreamError(SharedConnectionContext context) {
+    var upstream = context.upstream();
+    var newTls = newlyLoadedContexts(context.tlsContexts()).upstreamContext();
+    if (newTls != null && PeerVerifier.of(newTls).hasRejectedRevokedCertificate()) {
+      // An error would keep the serving generation, which still trusts the revoked broker.
+      return Optional.empty();
+    }
+    // Wrong TLS settings or credentials must not replace a configuration that works. If nothing is
+    // serving, they are only logged.
+    if (servingRouting.isPresent()) {
+      var error = findTlsError(upstream).or(() -> findCredentialsError(upstream));
+      if (error.isPresent()) {
+        return error;
+      }
+    }
+    boolean wasAnonymous = serving.isPresent() && serving.get().upstream().allowsAnonymousClients();
+    return upstream.findTargetError(servingRouting, wasAnonymous);
   }
 
-  /**
-   * Credentials that were revoked while in use must not block an unrelated change. New content of
-   * the same file replaces working credentials only after a broker has accepted it.
-   */
-  private Optional<InitializationException> rejection(UpstreamCluster upstream) {
-    var inUse =
-        serving
-            .map(Generation::config)
-            .filter(current -> current.bootstrapServers().equals(config.bootstrapServers()))
-            .flatMap(VirtualClusterConfig::discoveryProperties);
+  private Optional<InitializationException> findTlsError(UpstreamCluster upstream) {
+    if (serving.isPresent() && serving.get().upstream().hasSameSettings(upstream)) {
+      // A failure of settings that are already in use must not block an unrelated change.
+      return Optional.empty();
+    }
+    var cause = upstream.tlsFailure();
+    if (cause.isEmpty()) {
+      return Optional.empty();
+    }
+    var message =
+        "Cannot connect to the target cluster with TLS: %s. Check targetCluster.tls."
+            .formatted(cause.get());
+    return Optional.of(new InitializationException("upstream_tls_failed", message));
+  }
+
+  /** Returns why new discovery credentials must not replace the ones in use, if they must not. */
+  private Optional<InitializationException> findCredentialsError(UpstreamCluster upstream) {
+    Optional<FileReference> inUse = Optional.empty();
+    if (isServingSameBootstrapServers()) {
+      inUse = serving.get().config().discoveryProperties();
+    }
     var next = config.discoveryProperties();
     if (inUse.equals(next)) {
+      // Credentials that were revoked while in use must not block an unrelated change.
       return Optional.empty();
     }
-    boolean renewed = inUse.map(FileReference::path).equals(next.map(FileReference::path));
-    if (!upstream.credentialsRejected() && (!renewed || upstream.hasDiscovered())) {
-      return Optional.empty();
+    // New content of the same file replaces working credentials only after a broker accepts it.
+    boolean sameFile = inUse.map(FileReference::path).equals(next.map(FileReference::path));
+    boolean unprovenRenewal = sameFile && !upstream.hasDiscovered();
+    if (upstream.credentialsRejected() || unprovenRenewal) {
+      var cause = upstream.discoveryError().orElse("no broker has responded");
+      var message = "Cannot discover the brokers: " + cause + ".";
+      return Optional.of(new InitializationException("discovery_rejected", message));
     }
-    return Optional.of(
-        new InitializationException(
-            "discovery_rejected",
-            "Cannot discover the brokers: "
-                + upstream.discoveryError().orElse("no broker has responded")
-                + "."));
+    return Optional.empty();
   }
 }

@@ -41,7 +41,7 @@ public final class GenerationManager {
   private final ListenerManager listenerManager;
   private final NavigableMap<Integer, Generation> active = new ConcurrentSkipListMap<>();
 
-  /** The active generations that remain only for connections that wait for their switch. */
+  /** The replaced generations that stay active until their last connection has moved or closed. */
   private final Set<Integer> retired = new TreeSet<>();
 
   /** The configuration of the next generation, while its files are being read. */
@@ -87,27 +87,18 @@ public final class GenerationManager {
    *
    * @param config completes when the digests of its files are known
    * @param serving the generation that is serving meanwhile, if any
-   * @param baseline used if no generation is serving; empty if only renewable files have changed
+   * @param changedFrom the previous settings, or empty if only renewable files differ from them;
+   *     ignored if a generation is serving
    * @param onResult receives the result, unless the preparation is cancelled
    */
   void prepare(
       int number,
       Future<VirtualClusterConfig> config,
       Optional<Generation> serving,
-      Optional<Baseline> baseline,
+      Optional<Baseline> changedFrom,
       Consumer<Future<Generation>> onResult) {
     var control = resources.proxy().controlExecutor();
-    Runnable proceed =
-        () -> {
-          if (config.equals(pendingConfig)) {
-            pendingConfig = null;
-            if (config.isSuccess()) {
-              startFactory(number, config.getNow(), serving, baseline, onResult);
-            } else {
-              onResult.accept(control.newFailedFuture(config.cause()));
-            }
-          }
-        };
+    Runnable proceed = () -> onConfigRead(number, config, serving, changedFrom, onResult);
     pendingConfig = config;
     if (config.isSuccess()) {
       proceed.run();
@@ -117,51 +108,78 @@ public final class GenerationManager {
     }
   }
 
-  private void startFactory(
+  private void onConfigRead(
+      int number,
+      Future<VirtualClusterConfig> config,
+      Optional<Generation> serving,
+      Optional<Baseline> changedFrom,
+      Consumer<Future<Generation>> onResult) {
+    if (!config.equals(pendingConfig)) {
+      return; // The preparation was cancelled while the files were being read.
+    }
+    pendingConfig = null;
+    if (!config.isSuccess()) {
+      onResult.accept(resources.proxy().controlExecutor().newFailedFuture(config.cause()));
+      return;
+    }
+    var factory = createFactory(number, config.getNow(), serving, changedFrom);
+    preparing = factory;
+    var result = factory.start();
+    result.addListener(_ -> onPreparationEnded(number, factory, result, onResult));
+  }
+
+  private GenerationFactory createFactory(
       int number,
       VirtualClusterConfig config,
       Optional<Generation> serving,
-      Optional<Baseline> baseline,
-      Consumer<Future<Generation>> onResult) {
-    var process = Optional.ofNullable(inherited);
-    var previous =
-        serving.map(Generation::routing).or(() -> process.flatMap(InheritedRouting::namesake));
-
-    var gateways = new ArrayList<NodeAddressMapping>();
-    for (var gateway : config.gateways()) {
-      var nodeIds = process.map(routing -> routing.nodeIdsByPort(gateway)).orElse(Map.of());
-      var mapping = new NodeAddressMapping(gateway, admittedGateways, nodeIds);
-      mapping.sniHosts().ifPresent(listenerManager::addKnownHosts);
-      gateways.add(mapping);
+      Optional<Baseline> changedFrom) {
+    Optional<RoutingSnapshot> servingRouting;
+    Baseline baseline;
+    if (serving.isPresent()) {
+      servingRouting = Optional.of(serving.get().routing());
+      baseline = Baseline.of(serving.get().config());
+    } else {
+      servingRouting = inherited == null ? Optional.empty() : inherited.withSameName();
+      baseline = changedFrom.orElse(Baseline.of(config));
     }
-    var before =
-        serving.map(it -> Baseline.of(it.config())).or(() -> baseline).orElse(Baseline.of(config));
-    var factory =
-        new GenerationFactory(
-            number,
-            config,
-            gateways,
-            resources,
-            serving,
-            previous,
-            before,
-            GenerationFactory.Purpose.SERVE);
-    preparing = factory;
-    var result = factory.start();
-
-    result.addListener(
-        _ -> {
-          if (factory.equals(preparing)) {
-            preparing = null;
-            if (result.isSuccess()) {
-              activate(number, result.getNow());
-            }
-            onResult.accept(result);
-          }
-        });
+    var gateways = createAddressMappings(config);
+    var purpose = GenerationFactory.Purpose.SERVE;
+    return new GenerationFactory(
+        number, config, gateways, resources, serving, servingRouting, baseline, purpose);
   }
 
-  /** Adds a prepared generation, which starts with the brokers that its predecessors know. */
+  /** Maps each gateway's addresses to brokers, keeping the ports that clients already know. */
+  private List<NodeAddressMapping> createAddressMappings(VirtualClusterConfig config) {
+    var mappings = new ArrayList<NodeAddressMapping>();
+    for (var gateway : config.gateways()) {
+      Map<Integer, Integer> inheritedNodeIds =
+          inherited == null ? Map.of() : inherited.nodeIdsByPort(gateway);
+      var mapping = new NodeAddressMapping(gateway, admittedGateways, inheritedNodeIds);
+      mapping.sniHosts().ifPresent(listenerManager::addKnownHosts);
+      mappings.add(mapping);
+    }
+    return mappings;
+  }
+
+  private void onPreparationEnded(
+      int number,
+      GenerationFactory factory,
+      Future<Generation> result,
+      Consumer<Future<Generation>> onResult) {
+    if (!factory.equals(preparing)) {
+      return; // The preparation was cancelled.
+    }
+    preparing = null;
+    if (result.isSuccess()) {
+      activate(number, result.getNow());
+    }
+    onResult.accept(result);
+  }
+
+  /**
+   * Adds a prepared generation. If it has not discovered any brokers, it starts with the addresses
+   * that an earlier generation or the previous process knew for the same target.
+   */
   private void activate(int number, Generation generation) {
     var brokers = generation.upstream().brokers();
     for (var previous : active.descendingMap().values()) {
@@ -199,11 +217,9 @@ public final class GenerationManager {
   }
 
   private void recheckTrust() {
-    active
-        .values()
-        .forEach(
-            generation ->
-                generation.connections().recheckTrust(resources.proxy().controlExecutor()));
+    for (var generation : active.values()) {
+      generation.connections().recheckTrust(resources.proxy().controlExecutor());
+    }
   }
 
   /** Applies a generation's trust settings to the connections of all generations. */
@@ -218,19 +234,18 @@ public final class GenerationManager {
     generation.upstream().identity().onServing();
     resources.registries().crls().remember(generation.config(), generation.tlsContexts());
     admittedGateways = generation.endpoints().gateways();
-    generation
-        .upstream()
-        .firstDiscovery()
-        .addListener(
-            _ -> {
-              if (active.containsValue(generation)) {
-                discoveryComplete = true;
-              }
-            });
+    generation.upstream().firstDiscovery().addListener(_ -> onFirstDiscovery(generation));
     listenerManager.admit(
         generation.endpoints(),
         generation.connections()::tryAccept,
-        generation.connections().context().config().limits().maxConnectionsPerAddress());
+        generation.config().limits().maxConnectionsPerAddress());
+  }
+
+  private void onFirstDiscovery(Generation generation) {
+    // The generation may have been released before the brokers answered.
+    if (active.containsValue(generation)) {
+      discoveryComplete = true;
+    }
   }
 
   /** Releases a generation that has not served, including what its preparation acquires later. */
@@ -244,8 +259,9 @@ public final class GenerationManager {
     var factory = preparing;
     preparing = null;
     if (factory != null) {
-      cancelled =
-          CompletableFuture.allOf(cancelled, toStage(factory.cancel()).handle((_, _) -> true));
+      // A cancelled preparation fails once its ports have closed, so the failure is expected.
+      var portsClosed = toStage(factory.cancel()).handle((_, _) -> true);
+      cancelled = CompletableFuture.allOf(cancelled, portsClosed);
     }
   }
 
@@ -257,7 +273,8 @@ public final class GenerationManager {
   /**
    * Releases a generation that has finished serving, and any earlier one that remains.
    *
-   * @param awaitSwitches whether to keep each until its connections have left
+   * @param awaitSwitches true to keep each generation until its connections have moved to the next
+   *     one, and false to force-close them now
    */
   void retire(int generation, boolean awaitSwitches) {
     retired.add(generation);
@@ -273,17 +290,16 @@ public final class GenerationManager {
     if (retired.isEmpty()) {
       return;
     }
-    retired.stream()
-        .filter(generation -> get(generation).connections().isEmpty())
-        .toList()
-        .forEach(this::releaseResources);
+    var unused = retired.stream().filter(number -> get(number).connections().isEmpty()).toList();
+    unused.forEach(this::releaseResources);
   }
 
   private void releaseResources(int generation) {
     retired.remove(generation);
     var released = active.remove(generation);
     if (released != null) {
-      var _ = listenerManager.release(released.release());
+      var listenerKeys = released.release();
+      var _ = listenerManager.release(listenerKeys);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.proxy.cluster;
 
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact.Effect;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -42,15 +43,11 @@ public record ImpactPreview(List<ImpactPreview.ClientGroup> clients, Optional<St
   public record ClientGroup(Client client, int connections) {}
 
   static ImpactPreview of(Stream<Client> connections, Optional<String> warning) {
-    return new ImpactPreview(
-        connections
-            .collect(Collectors.toMap(client -> client, _ -> 1, Integer::sum))
-            .entrySet()
-            .stream()
-            .map(entry -> new ClientGroup(entry.getKey(), entry.getValue()))
-            .sorted(MOST_AFFECTED_FIRST)
-            .toList(),
-        warning);
+    var counts = connections.collect(Collectors.toMap(client -> client, _ -> 1, Integer::sum));
+    var groups = new ArrayList<ClientGroup>();
+    counts.forEach((client, count) -> groups.add(new ClientGroup(client, count)));
+    groups.sort(MOST_AFFECTED_FIRST);
+    return new ImpactPreview(groups, warning);
   }
 
   /** Returns the number of connections with the given effect. */

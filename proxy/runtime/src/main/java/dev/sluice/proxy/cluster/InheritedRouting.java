@@ -36,7 +36,7 @@ final class InheritedRouting {
   }
 
   /** Returns the previous routing of the virtual cluster with the same name, if there is one. */
-  Optional<RoutingSnapshot> namesake() {
+  Optional<RoutingSnapshot> withSameName() {
     return sources.stream().filter(this::hasSameName).findFirst();
   }
 

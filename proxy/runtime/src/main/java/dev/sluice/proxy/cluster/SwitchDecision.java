@@ -13,7 +13,7 @@ import java.util.TreeSet;
  * it from {@link #choose}.
  *
  * @param changedSections the sections in which the generations differ; empty in a restart
- * @param reason why all connections are closed, as a sentence fragment; unused in place
+ * @param reason why all connections are closed, as a sentence fragment; empty if they are kept
  */
 public record SwitchDecision(SwitchMode mode, Set<ConfigSection> changedSections, String reason) {
 
@@ -41,15 +41,17 @@ public record SwitchDecision(SwitchMode mode, Set<ConfigSection> changedSections
             SwitchMode.DRAIN, changed, "the target is a different Kafka cluster");
       }
     }
+    // The changed section that needs the most disruptive mode decides.
     for (var mode : List.of(SwitchMode.DRAIN, SwitchMode.HANDOVER)) {
       var causes = changed.stream().filter(section -> section.minimumMode() == mode).toList();
       if (!causes.isEmpty()) {
         return new SwitchDecision(mode, changed, ConfigSection.labels(causes) + " changed");
       }
     }
-    return closeConnections
-        ? new SwitchDecision(SwitchMode.HANDOVER, changed, "the restart closes all connections")
-        : new SwitchDecision(SwitchMode.IN_PLACE, changed, "");
+    if (closeConnections) {
+      return new SwitchDecision(SwitchMode.HANDOVER, changed, "the restart closes all connections");
+    }
+    return new SwitchDecision(SwitchMode.IN_PLACE, changed, "");
   }
 
   /** Tells the operator what changes, and why clients must reconnect if they must. */
@@ -58,19 +60,21 @@ public record SwitchDecision(SwitchMode mode, Set<ConfigSection> changedSections
         changedSections.isEmpty()
             ? "Restarted."
             : "Changed " + ConfigSection.labels(changedSections) + ".";
-    return mode == SwitchMode.IN_PLACE
-        ? change
-        : change + " Clients must reconnect because " + reason + ".";
+    if (mode == SwitchMode.IN_PLACE) {
+      return change;
+    }
+    return change + " Clients must reconnect because " + reason + ".";
   }
 
   /**
    * Returns what the next generation means for the open connections.
    *
-   * @param restart whether to renew the broker connections that are kept
+   * @param restart whether the clients that stay connected get new broker connections
    */
   static Successor successor(SwitchMode mode, String reason, Generation next, boolean restart) {
-    return mode == SwitchMode.IN_PLACE
-        ? new Successor.InPlace(next.connections().context(), restart)
-        : new Successor.None(ConnectionImpact.reconnect(reason));
+    if (mode == SwitchMode.IN_PLACE) {
+      return new Successor.InPlace(next.connections().context(), restart);
+    }
+    return new Successor.None(ConnectionImpact.reconnect(reason));
   }
 }

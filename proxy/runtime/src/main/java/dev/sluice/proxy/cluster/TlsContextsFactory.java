@@ -31,67 +31,89 @@ final class TlsContextsFactory {
   private TlsContextsFactory() {}
 
   /**
-   * Loads the files, but keeps each context of the serving generation whose settings and files are
-   * the same in both configurations. A file that is unusable now then fails only its own renewal. A
-   * restart keeps no context. Blocking.
+   * Loads the TLS contexts for the brokers and the gateways. Blocking.
+   *
+   * <p>A context whose settings and files are unchanged is taken from the serving generation, so
+   * that one damaged file cannot block the renewal of another. A restart loads everything again.
    *
    * @param serving the generation that is serving, if any
    */
   static TlsContexts load(
       VirtualClusterConfig config, Optional<Generation> serving, CrlRegistry crls)
       throws InitializationException {
-    var location = "targetCluster";
-    try {
-      @Nullable SslContext upstreamContext = null;
-      if (config.upstreamTls().isPresent()) {
-        upstreamContext = loadTarget(config, serving, crls);
-      }
-      var gatewayContexts = new HashMap<String, ServerTlsContext>();
-      for (var gateway : config.gateways()) {
-        location = "gateway " + gateway.name();
-        var unchanged =
-            serving
-                .filter(current -> !current.config().equals(config))
-                .flatMap(current -> findContext(current, gateway));
-        if (unchanged.isPresent()) {
-          gatewayContexts.put(gateway.name(), unchanged.get());
-        } else if (gateway.tls().isPresent()) {
-          var context =
-              SslContextLoader.forGateway(gateway.tls().get(), jdkEngineLogger(config, location));
-          var rejection =
-              serving.flatMap(
-                  current -> findReplacementProblem(gateway, context, current.tlsContexts()));
-          if (rejection.isPresent()) {
-            throw new InitializationException(ERROR_CODE, location + ": " + rejection.get());
-          }
-          crls.checkGateway(config, gateway, context.context());
-          gatewayContexts.put(gateway.name(), context);
-        }
-      }
-      return new TlsContexts(gatewayContexts, upstreamContext);
-    } catch (TlsMaterialException e) {
-      throw new InitializationException(ERROR_CODE, location + ": " + e.message());
+    @Nullable SslContext upstreamContext = null;
+    if (config.upstreamTls().isPresent()) {
+      upstreamContext = loadTarget(config, serving, crls);
     }
+    var gatewayContexts = new HashMap<String, ServerTlsContext>();
+    for (var gateway : config.gateways()) {
+      if (gateway.tls().isPresent()) {
+        gatewayContexts.put(gateway.name(), loadGateway(config, gateway, serving, crls));
+      }
+    }
+    return new TlsContexts(gatewayContexts, upstreamContext);
   }
 
   private static SslContext loadTarget(
       VirtualClusterConfig config, Optional<Generation> serving, CrlRegistry crls)
-      throws TlsMaterialException {
+      throws InitializationException {
     if (serving.isPresent() && config.keepsUpstreamTlsOf(serving.get().config())) {
       return Objects.requireNonNull(serving.get().tlsContexts().upstreamContext());
     }
-    var context =
-        SslContextLoader.forBrokers(
-            config.upstreamTls().orElseThrow(), jdkEngineLogger(config, "targetCluster"));
-    crls.checkTarget(config, context);
-    return context;
+    var location = "targetCluster";
+    try {
+      var tls = config.upstreamTls().orElseThrow();
+      var context = SslContextLoader.forBrokers(tls, jdkEngineLogger(config, location));
+      crls.checkTarget(config, context);
+      return context;
+    } catch (TlsMaterialException e) {
+      throw unusable(location, e.message());
+    }
   }
 
-  private static Optional<ServerTlsContext> findContext(Generation serving, GatewayConfig gateway) {
-    return serving.config().gateways().stream()
-        .filter(it -> it.name().equals(gateway.name()) && it.tls().equals(gateway.tls()))
-        .findFirst()
-        .map(it -> serving.tlsContexts().gatewayContexts().get(it.name()));
+  private static ServerTlsContext loadGateway(
+      VirtualClusterConfig config,
+      GatewayConfig gateway,
+      Optional<Generation> serving,
+      CrlRegistry crls)
+      throws InitializationException {
+    var unchanged = serving.flatMap(current -> findReusableContext(current, config, gateway));
+    if (unchanged.isPresent()) {
+      return unchanged.get();
+    }
+    var location = "gateway " + gateway.name();
+    try {
+      var tls = gateway.tls().orElseThrow();
+      var context = SslContextLoader.forGateway(tls, jdkEngineLogger(config, location));
+      if (serving.isPresent()) {
+        var problem = findReplacementProblem(gateway, context, serving.get().tlsContexts());
+        if (problem.isPresent()) {
+          throw unusable(location, problem.get());
+        }
+      }
+      crls.checkGateway(config, gateway, context.context());
+      return context;
+    } catch (TlsMaterialException e) {
+      throw unusable(location, e.message());
+    }
+  }
+
+  private static Optional<ServerTlsContext> findReusableContext(
+      Generation serving, VirtualClusterConfig config, GatewayConfig gateway) {
+    boolean restart = serving.config().equals(config);
+    if (restart) {
+      return Optional.empty();
+    }
+    for (var current : serving.config().gateways()) {
+      if (current.name().equals(gateway.name()) && current.tls().equals(gateway.tls())) {
+        return Optional.ofNullable(serving.tlsContexts().gatewayContexts().get(gateway.name()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static InitializationException unusable(String location, String problem) {
+    return new InitializationException(ERROR_CODE, location + ": " + problem);
   }
 
   /** Records the current CRLs of a virtual cluster that has no generation. Blocking. */
@@ -99,7 +121,7 @@ final class TlsContextsFactory {
     try {
       crls.remember(config, load(config.withFiles(FileReference::reread), Optional.empty(), crls));
     } catch (InitializationException _) {
-      // Its start reports that, unless the files have been corrected by then.
+      // The next start of the virtual cluster reports the error, if the files still have it.
     }
   }
 
@@ -134,9 +156,10 @@ final class TlsContextsFactory {
    */
   private static boolean isInUse(CertificateInfo certificate, String gateway, TlsContexts serving) {
     var current = serving.gatewayContexts().get(gateway);
-    return current != null
-        ? current.certificate().equals(certificate)
-        : serving.gatewayContexts().values().stream()
-            .anyMatch(other -> other.certificate().equals(certificate));
+    if (current != null) {
+      return current.certificate().equals(certificate);
+    }
+    return serving.gatewayContexts().values().stream()
+        .anyMatch(other -> other.certificate().equals(certificate));
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.proxy.cluster;
 
 import static dev.sluice.proxy.net.NettyFutures.toStage;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.sluice.lifecycle.InitializationFailure;
 import dev.sluice.lifecycle.LifecycleAction;
@@ -31,6 +32,8 @@ import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.listener.ListenerManager;
 import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.login.BrokerLogin;
+import dev.sluice.proxy.login.LoginProblem;
+import dev.sluice.proxy.login.LoginStatus;
 import dev.sluice.proxy.memory.MemoryBudget;
 import dev.sluice.proxy.metrics.BrokerPortMetrics;
 import dev.sluice.proxy.metrics.CertificateMetrics;
@@ -42,6 +45,7 @@ import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.VirtualClusterTimers;
 import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.UpstreamHealthMonitor;
 import io.netty.util.concurrent.Future;
@@ -67,7 +71,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the lifecycle state machine of one virtual cluster: passes it events and executes its
- * actions. {@link #reconfigure} is its part of a reload.
+ * actions.
+ *
+ * <p>Each configuration that the virtual cluster runs is a numbered {@link Generation}. In a
+ * reload, {@link #reconfigure} prepares the next generation while the current one serves, and then
+ * commits it: new connections go to the next generation, and open connections move to it or are
+ * closed.
  *
  * <p>The accessors for state, configuration and status are thread-safe. All other methods must be
  * called on the control thread.
@@ -109,13 +118,13 @@ public final class VirtualCluster {
   /** The configuration of the newest accepted generation. */
   private VirtualClusterConfig latestConfig;
 
-  /** What the next preparation is compared with, if no generation is serving. */
+  /** Tells the next preparation which settings are new, if no generation is serving. */
   private Baseline baseline = Baseline.NONE;
 
-  /** Whether the last commit was that of a restart. */
+  /** Whether a restart committed the newest generation. A restart renews broker connections. */
   private boolean restarting;
 
-  private boolean reserved;
+  private boolean reservedForReload;
   private Map<Integer, Endpoint> brokersInMetrics = Map.of();
   private long loggedMemoryWaits;
   private Instant nextMemoryWarning = Instant.MIN;
@@ -222,6 +231,19 @@ public final class VirtualCluster {
     var current = snapshot;
     int number = current.lifecycle.generation();
     var generation = generations.find(number);
+    var unmappedNodeIds = new TreeSet<Integer>();
+    var gatewayTls = new TreeMap<String, ServerTlsContext>();
+    List<LoginStatus> logins = List.of();
+    List<LoginProblem> loginProblems = List.of();
+    var configHash = OptionalLong.empty();
+    if (generation.isPresent()) {
+      var running = generation.get();
+      unmappedNodeIds.addAll(running.upstream().unmappedNodeIds());
+      gatewayTls.putAll(running.tlsContexts().gatewayContexts());
+      logins = running.logins().all().stream().map(BrokerLogin::status).toList();
+      loginProblems = running.logins().problems();
+      configHash = OptionalLong.of(current.configHash);
+    }
     return new VirtualClusterStatus(
         current.lifecycle,
         current.config,
@@ -231,18 +253,24 @@ public final class VirtualCluster {
         drainManager.progress(),
         drainManager.lastReport(),
         generations.advertisedBrokers(number),
-        new TreeSet<>(
-            generation.map(it -> it.upstream().unmappedNodeIds()).orElseGet(TreeSet::new)),
-        new TreeMap<>(generation.map(it -> it.tlsContexts().gatewayContexts()).orElse(Map.of())),
+        unmappedNodeIds,
+        gatewayTls,
         listenerManager.retiredPorts(),
         healthMonitor.health(),
         generations.discoveryStatus(number),
-        generation
-            .map(it -> it.logins().all().stream().map(BrokerLogin::status).toList())
-            .orElse(List.of()),
-        generation.map(it -> it.logins().problems()).orElse(List.of()),
+        logins,
+        loginProblems,
         startedLater,
-        generation.isPresent() ? OptionalLong.of(current.configHash) : OptionalLong.empty());
+        configHash);
+  }
+
+  /** Returns the generation of the current state, or empty if it is not prepared or is released. */
+  private Optional<Generation> currentGeneration() {
+    return generations.find(lifecycle().generation());
+  }
+
+  private Optional<Generation> servingGeneration() {
+    return state() instanceof Serving ? currentGeneration() : Optional.empty();
   }
 
   /**
@@ -252,18 +280,19 @@ public final class VirtualCluster {
     generations.checkTimeouts();
     generations.releaseSwitched();
     healthMonitor.poll();
-    loginMonitor.poll(
-        state() instanceof Serving(int number, _) ? generations.find(number) : Optional.empty());
-    generations.find(lifecycle().generation()).ifPresent(Generation::pollBypasses);
+    loginMonitor.poll(servingGeneration());
+    currentGeneration().ifPresent(Generation::pollBypasses);
     updatePortMetrics();
     maybeLogBackpressure();
-    logLimiter.flushSuppressed(
-        (cause, count) ->
-            LOG.atWarn()
-                .addKeyValue("virtualCluster", lifecycle().name())
-                .addKeyValue("cause", cause.label())
-                .addKeyValue("suppressed", count)
-                .log("Closed additional connections that were not logged individually"));
+    logLimiter.flushSuppressed(this::logSuppressedDisconnects);
+  }
+
+  private void logSuppressedDisconnects(DisconnectCause cause, long count) {
+    LOG.atWarn()
+        .addKeyValue("virtualCluster", lifecycle().name())
+        .addKeyValue("cause", cause.label())
+        .addKeyValue("suppressed", count)
+        .log("Closed additional connections that were not logged individually");
   }
 
   private void maybeLogBackpressure() {
@@ -283,38 +312,36 @@ public final class VirtualCluster {
 
   /** Starts probing the brokers of a generation that is prepared but does not serve yet. */
   public void startHealthChecks() {
-    generations
-        .find(lifecycle().generation())
-        .map(Generation::upstream)
-        .ifPresent(healthMonitor::start);
+    currentGeneration().ifPresent(generation -> healthMonitor.start(generation.upstream()));
   }
 
+  /** Publishes the port of each broker, for the gateways that assign ports automatically. */
   @SuppressWarnings("ReferenceEquality") // The map is replaced when it changes, which is rare.
   private void updatePortMetrics() {
-    var brokers =
-        generations
-            .find(lifecycle().generation())
-            .map(it -> it.upstream().brokers().addresses())
-            .orElse(Map.of());
+    var generation = currentGeneration();
+    Map<Integer, Endpoint> brokers =
+        generation.isPresent() ? generation.get().upstream().brokers().addresses() : Map.of();
     if (brokers == brokersInMetrics) {
       return;
     }
     brokersInMetrics = brokers;
     var advertised = new HashMap<>(generations.advertisedBrokers(lifecycle().generation()));
-    config().gateways().stream()
-        .filter(gateway -> !gateway.hasAutomaticPorts())
-        .forEach(gateway -> advertised.remove(gateway.name()));
+    for (var gateway : config().gateways()) {
+      if (!gateway.hasAutomaticPorts()) {
+        advertised.remove(gateway.name());
+      }
+    }
     portMetrics.update(advertised);
   }
 
   /**
    * Prepares the first generation of a new virtual cluster.
    *
-   * @param later see {@link VirtualClusterStatus#startedLater}
+   * @param startedLater false at the start of the process, and true in a reload
    */
-  void initialize(boolean later, Baseline before) {
-    baseline = before;
-    startedLater = later;
+  void initialize(boolean startedLater, Baseline baseline) {
+    this.baseline = baseline;
+    this.startedLater = startedLater;
     prepare(lifecycle().generation(), 1, proxy.controlExecutor().newSucceededFuture(latestConfig));
   }
 
@@ -329,9 +356,7 @@ public final class VirtualCluster {
     return apply(lifecycle().restart(setup, barrier, proxy.clock().instant()), config);
   }
 
-  /**
-   * Replaces the configuration that a virtual cluster without a generation is going to start with.
-   */
+  /** Sets the configuration for the next start. Call only while no generation is prepared. */
   public void reconfigureIdle(VirtualClusterConfig config) {
     baseline = Baseline.of(config);
     latestConfig = config;
@@ -339,6 +364,10 @@ public final class VirtualCluster {
     updateTenantReservation();
   }
 
+  /**
+   * Keeps other virtual clusters from taking this one's tenant (its topic prefix) while it is
+   * drained, because its topics still exist. A serving generation holds the tenant itself.
+   */
   private void updateTenantReservation() {
     if (state() instanceof VirtualClusterState.Stopped(_, var reason, _)
         && reason == VirtualClusterState.StopReason.DRAINED) {
@@ -373,28 +402,38 @@ public final class VirtualCluster {
    * @return the result of the commit, of the failed preparation or of the new start, or a rejection
    */
   public CompletionStage<TransitionResult> reconfigure(VirtualClusterConfig config) {
-    return state() instanceof Serving
-        ? replaceGeneration(config, Optional.empty())
-        : CompletableFuture.completedFuture(submit(config));
+    if (state() instanceof Serving) {
+      return replaceGeneration(config, Optional.empty());
+    }
+    return completedFuture(submit(config));
   }
 
   /** Replaces the serving generation with one of the same configuration, as a reload would. */
   public CompletionStage<TransitionResult> restart(RestartMode mode) {
     var rejection = CommandRejections.findRestartRejection(state());
-    return rejection.isPresent()
-        ? CompletableFuture.completedFuture(rejection.get())
-        : replaceGeneration(config(), Optional.of(mode));
+    if (rejection.isPresent()) {
+      return completedFuture(rejection.get());
+    }
+    return replaceGeneration(config(), Optional.of(mode));
   }
 
-  /** Prepares a generation and then commits it. A failure before the commit changes nothing. */
+  /**
+   * Prepares a generation and then commits it. A failure before the commit changes nothing.
+   *
+   * @param restart the mode of a restart, or empty for a reload
+   */
   private CompletionStage<TransitionResult> replaceGeneration(
       VirtualClusterConfig config, Optional<RestartMode> restart) {
     var submitted = submit(config);
     if (submitted instanceof TransitionResult.Rejected) {
-      return CompletableFuture.completedFuture(submitted);
+      return completedFuture(submitted);
     }
-    return awaitState(it -> !(it.state() instanceof Serving(_, GenerationChange.Preparing _)))
-        .thenApply(_ -> commit(restart));
+    var preparationEnded = awaitState(lifecycle -> !isPreparingNextGeneration(lifecycle));
+    return preparationEnded.thenApply(_ -> commit(restart));
+  }
+
+  private static boolean isPreparingNextGeneration(VirtualClusterLifecycle lifecycle) {
+    return lifecycle.state() instanceof Serving(_, GenerationChange.Preparing _);
   }
 
   /** Starts to prepare a validated configuration as the next generation. */
@@ -408,13 +447,16 @@ public final class VirtualCluster {
     return apply(update);
   }
 
+  /** Replaces the serving generation with the prepared one, in the least disruptive safe way. */
   private TransitionResult commit(Optional<RestartMode> restart) {
     if (!(state() instanceof Serving(int current, GenerationChange.Ready(int next)))) {
-      // The preparation has failed, or a shutdown has cancelled it.
+      // The preparation has failed, or a shutdown has cancelled it. The lifecycle's reason tells
+      // the caller which of the two happened.
       return new TransitionResult.Updated(state(), List.of(), lifecycle().reason());
     }
-    boolean close = restart.equals(Optional.of(RestartMode.CLOSE_CONNECTIONS));
-    var decision = SwitchDecision.choose(generations.get(current), generations.get(next), close);
+    boolean closeConnections = restart.equals(Optional.of(RestartMode.CLOSE_CONNECTIONS));
+    var decision =
+        SwitchDecision.choose(generations.get(current), generations.get(next), closeConnections);
     LOG.atDebug()
         .addKeyValue("virtualCluster", lifecycle().name())
         .addKeyValue("generation", next)
@@ -431,15 +473,16 @@ public final class VirtualCluster {
    * commands are rejected meanwhile, and an automatic retry waits.
    */
   public void setReservedForReload(boolean reserved) {
-    this.reserved = reserved;
+    reservedForReload = reserved;
     if (!reserved && state() instanceof VirtualClusterState.Failed failed) {
+      // A retry that became due during the reservation was skipped.
       failed.retryDecision().nextRetry().ifPresent(this::scheduleRetry);
     }
     wakeWaiters();
   }
 
   public boolean isReservedForReload() {
-    return reserved;
+    return reservedForReload;
   }
 
   /** Applies an event to the state machine and executes the resulting actions. */
@@ -447,11 +490,15 @@ public final class VirtualCluster {
     return apply(lifecycle().handle(event, proxy.clock().instant()));
   }
 
+  /** Applies an update. If it moves to a new generation, the newest configuration takes effect. */
   private TransitionResult apply(VirtualClusterLifecycle.Update update) {
     boolean sameGeneration = update.snapshot().generation() == lifecycle().generation();
     return apply(update, sameGeneration ? config() : latestConfig);
   }
 
+  /**
+   * Publishes the new state with its configuration, notifies the listener, and runs the actions.
+   */
   private TransitionResult apply(
       VirtualClusterLifecycle.Update update, VirtualClusterConfig config) {
     var before = lifecycle();
@@ -469,7 +516,7 @@ public final class VirtualCluster {
   public CompletionStage<VirtualClusterLifecycle> awaitState(
       Predicate<VirtualClusterLifecycle> condition) {
     if (condition.test(lifecycle())) {
-      return CompletableFuture.completedFuture(lifecycle());
+      return completedFuture(lifecycle());
     }
     var future = new CompletableFuture<VirtualClusterLifecycle>();
     waiters.add(new Waiter(condition, future));
@@ -483,12 +530,16 @@ public final class VirtualCluster {
     }
   }
 
-  /** Runs an action once a condition holds, before anything else can change that. */
-  public <T> CompletionStage<T> when(
+  /**
+   * Runs an action as soon as a condition holds. The condition is tested again right before the
+   * action, because another waiter may have run first and changed the state.
+   */
+  public <T> CompletionStage<T> runWhen(
       BooleanSupplier condition, Supplier<CompletionStage<T>> action) {
-    return condition.getAsBoolean()
-        ? action.get()
-        : awaitState(_ -> condition.getAsBoolean()).thenCompose(_ -> when(condition, action));
+    if (condition.getAsBoolean()) {
+      return action.get();
+    }
+    return awaitState(_ -> condition.getAsBoolean()).thenCompose(_ -> runWhen(condition, action));
   }
 
   private void completeWaiters() {
@@ -506,13 +557,13 @@ public final class VirtualCluster {
   /** Waits for the end of the operation that a command has just started or joined. */
   public CompletionStage<CommandOutcome> awaitOutcome(TransitionResult result) {
     if (result instanceof TransitionResult.Rejected) {
-      return CompletableFuture.completedFuture(
-          new CommandOutcome(result, status(), Optional.empty()));
+      return completedFuture(new CommandOutcome(result, status(), Optional.empty()));
     }
-    var report = activeDrainReport();
-    return awaitState(lifecycle -> lifecycle.state().isSettled())
-        .thenApply(_ -> status())
-        .thenCombine(report, (status, drain) -> new CommandOutcome(result, status, drain))
+    var drainReport = activeDrainReport();
+    var finalStatus = awaitState(next -> next.state().isSettled()).thenApply(_ -> status());
+    return finalStatus
+        .thenCombine(drainReport, (status, drain) -> new CommandOutcome(result, status, drain))
+        // The caller may bind the released ports as soon as it has the outcome.
         .thenCompose(outcome -> whenReleased().thenApply(_ -> outcome));
   }
 
@@ -520,10 +571,11 @@ public final class VirtualCluster {
    * Returns a stage that completes once released ports are closed and drain reports are published.
    */
   CompletionStage<?> whenReleased() {
-    return generations
-        .whenCancelled()
-        .thenCompose(
-            _ -> toStage(drainManager.combineWithPendingReports(listenerManager.closeFuture())));
+    return generations.whenCancelled().thenCompose(_ -> whenPortsClosedAndDrainsReported());
+  }
+
+  private CompletionStage<?> whenPortsClosedAndDrainsReported() {
+    return toStage(drainManager.combineWithPendingReports(listenerManager.closeFuture()));
   }
 
   void onRemoved() {
@@ -540,7 +592,8 @@ public final class VirtualCluster {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
           prepare(generation, attempt, refreshFileDigests());
-      // Deferred so that the remaining actions of this transition run first.
+      // The generation was prepared before the drain, so only the event is missing. The event is
+      // deferred so that the remaining actions of this transition run first.
       case LifecycleAction.InstallGeneration(int generation) ->
           proxy.controlExecutor().execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
       case LifecycleAction.AdmitClients(int generation) -> {
@@ -578,72 +631,71 @@ public final class VirtualCluster {
     if (state() instanceof Serving || requested.files().isEmpty()) {
       return proxy.controlExecutor().newSucceededFuture(requested);
     }
-    return NettyFutures.map(
+    var control = proxy.controlExecutor();
+    Future<VirtualClusterConfig> reread =
         NettyFutures.runBlocking(
-            "read-" + requested.name(),
-            proxy.controlExecutor(),
-            () -> requested.withFiles(FileReference::reread)),
-        proxy.controlExecutor(),
-        current -> {
-          if (config().equals(requested)) {
-            reconfigureIdle(current);
-          }
-          return current;
-        });
+            "read-" + requested.name(), control, () -> requested.withFiles(FileReference::reread));
+    return NettyFutures.map(reread, control, refreshed -> adoptFileDigests(requested, refreshed));
   }
 
+  private VirtualClusterConfig adoptFileDigests(
+      VirtualClusterConfig requested, VirtualClusterConfig refreshed) {
+    // A reload may have replaced the configuration while its files were being read.
+    if (config().equals(requested)) {
+      reconfigureIdle(refreshed);
+    }
+    return refreshed;
+  }
+
+  /** Starts to prepare a generation. The result reaches the state machine as an event. */
   private void prepare(int generation, int attempt, Future<VirtualClusterConfig> config) {
-    var serving =
-        state() instanceof Serving
-            ? generations.find(lifecycle().generation())
-            : Optional.<Generation>empty();
-    var before =
-        baseline.config().filter(latestConfig::hasSameSettings).isPresent()
-            ? Optional.<Baseline>empty()
-            : Optional.of(baseline);
-    baseline = Baseline.of(latestConfig); // A retry changes nothing.
+    var previous = baseline.config();
+    boolean sameSettings = previous.isPresent() && latestConfig.hasSameSettings(previous.get());
+    Optional<Baseline> changedFrom = sameSettings ? Optional.empty() : Optional.of(baseline);
+    // If this attempt fails, its retry must not treat the same settings as new again.
+    baseline = Baseline.of(latestConfig);
     generations.prepare(
         generation,
         config,
-        serving,
-        before,
-        result -> handle(onPrepared(generation, attempt, result)));
+        servingGeneration(),
+        changedFrom,
+        result -> onPreparationEnded(generation, attempt, result));
   }
 
-  private LifecycleEvent onPrepared(int generation, int attempt, Future<Generation> result) {
+  private void onPreparationEnded(int generation, int attempt, Future<Generation> result) {
     if (result.isSuccess()) {
-      return new LifecycleEvent.Prepared(generation, attempt);
+      handle(new LifecycleEvent.Prepared(generation, attempt));
+      return;
     }
-    return prepareFailed(generation, attempt, result.cause());
+    var error = toInitializationException(result.cause());
+    var now = proxy.clock().instant();
+    var failure =
+        new InitializationFailure(now, generation, attempt, error.code(), error.message());
+    double jitter = ThreadLocalRandom.current().nextDouble();
+    var retry = proxyConfig.onFailure().decideRetry(attempt, now, jitter);
+    handle(new LifecycleEvent.PrepareFailed(failure, retry));
   }
 
-  private LifecycleEvent prepareFailed(int generation, int attempt, Throwable cause) {
-    var problem = new InitializationException("unexpected", cause.toString());
+  private InitializationException toInitializationException(Throwable cause) {
     if (cause instanceof InitializationException expected) {
-      problem = expected;
-    } else {
-      LOG.atError()
-          .addKeyValue("virtualCluster", lifecycle().name())
-          .setCause(cause)
-          .log("Unexpected error while initializing the virtual cluster");
+      return expected;
     }
-    var now = proxy.clock().instant();
-    return new LifecycleEvent.PrepareFailed(
-        new InitializationFailure(now, generation, attempt, problem.code(), problem.message()),
-        proxyConfig
-            .onFailure()
-            .decideRetry(attempt, now, ThreadLocalRandom.current().nextDouble()));
+    LOG.atError()
+        .addKeyValue("virtualCluster", lifecycle().name())
+        .setCause(cause)
+        .log("Unexpected error while initializing the virtual cluster");
+    return new InitializationException("unexpected", cause.toString());
   }
 
   private void scheduleRetry(Instant retryAt) {
-    timers.schedule(
-        VirtualClusterTimers.Type.RETRY,
-        retryAt,
-        () -> {
-          if (!reserved) {
-            handle(new LifecycleEvent.RetryDue(retryAt));
-          }
-        });
+    timers.schedule(VirtualClusterTimers.Type.RETRY, retryAt, () -> onRetryDue(retryAt));
+  }
+
+  private void onRetryDue(Instant retryAt) {
+    // The end of a reservation schedules the retry again.
+    if (!reservedForReload) {
+      handle(new LifecycleEvent.RetryDue(retryAt));
+    }
   }
 
   /** Sends new connections to a generation, and closes the open ones that it does not trust. */
@@ -654,39 +706,39 @@ public final class VirtualCluster {
     healthMonitor.start(generation.upstream());
   }
 
+  /** Sends new connections to the next generation, and starts to move or close the open ones. */
   private void switchGeneration(LifecycleAction.SwitchGeneration action) {
     var next = generations.get(action.to());
     admit(next);
+
+    var reason = lifecycle().reason().message();
+    var oldConnections = generations.connectionsUpTo(action.from());
+    var successor = SwitchDecision.successor(action.mode(), reason, next, restarting);
+    var scope = new DrainOperation.Scope(oldConnections, successor, next.connections());
     Runnable onRetired = () -> handle(new LifecycleEvent.Quiesced(action.from()));
-    drainManager.start(
-        new DrainOperation.Scope(
-            generations.connectionsUpTo(action.from()),
-            SwitchDecision.successor(
-                action.mode(), lifecycle().reason().message(), next, restarting),
-            next.connections()),
-        action.deadline(),
-        onRetired);
+    drainManager.start(scope, action.deadline(), onRetired);
 
     if (drainManager.outlivesDeadline()) {
-      // The remaining connections switch later, so that they cannot hold up other operations.
+      // The change restricts nobody, so the deadline ends the reload without closing anything. A
+      // connection that is still busy then moves when its requests have completed.
       timers.schedule(VirtualClusterTimers.Type.DEADLINE, action.deadline(), onRetired);
     } else {
       scheduleDeadline(action.deadline());
     }
   }
 
+  /** Stops accepting connections, and starts to close all open connections gracefully. */
   private void quiesce(LifecycleAction.Quiesce quiesce) {
     listenerManager.pauseAccepting();
     if (quiesce.purpose() instanceof DrainPurpose.Reload(int next)) {
+      // A client that the new configuration locks out must not keep its access during the drain.
       generations.enforceTrust(generations.get(next));
     }
-    drainManager.start(
-        new DrainOperation.Scope(
-            generations.connectionsUpTo(quiesce.generation()),
-            new Successor.None(ConnectionImpact.disconnect(lifecycle().reason().message())),
-            null),
-        quiesce.deadline(),
-        () -> handle(new LifecycleEvent.Quiesced(quiesce.generation())));
+    var connections = generations.connectionsUpTo(quiesce.generation());
+    var successor = new Successor.None(ConnectionImpact.disconnect(lifecycle().reason().message()));
+    var scope = new DrainOperation.Scope(connections, successor, /* next= */ null);
+    Runnable onDrained = () -> handle(new LifecycleEvent.Quiesced(quiesce.generation()));
+    drainManager.start(scope, quiesce.deadline(), onDrained);
     scheduleDeadline(quiesce.deadline());
     if (!(quiesce.purpose() instanceof DrainPurpose.Reload)) {
       drainToStop(quiesce.purpose());
@@ -694,12 +746,13 @@ public final class VirtualCluster {
   }
 
   /**
-   * Continues the active drain as one that stops the virtual cluster. No later generation will
-   * serve queued connections, so the draining one does.
+   * Makes the active drain the virtual cluster's last. No later generation will serve the
+   * connections that still arrive, so the draining generation accepts them until the ports close.
    */
   private void drainToStop(DrainPurpose purpose) {
     var drain = drainManager.activeDrain();
-    if (drain.serveLateConnections(listenerManager::closeAll)) {
+    boolean firstRequest = drain.serveLateConnections(listenerManager::closeAll);
+    if (firstRequest) {
       generations.admit(generations.get(lifecycle().generation()));
     }
     if (proxyConfig.shutdown().closePortsFirst() && purpose instanceof DrainPurpose.Shutdown) {

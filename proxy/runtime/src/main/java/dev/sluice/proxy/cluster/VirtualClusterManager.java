@@ -63,6 +63,7 @@ public final class VirtualClusterManager {
   /** Copy-on-write. */
   private volatile SequencedMap<String, VirtualCluster> clusters = new LinkedHashMap<>();
 
+  /** Whether startup has ended. Until then, the {@link StartupBarrier} may hold back clients. */
   private boolean barrierOpened;
 
   /**
@@ -110,19 +111,17 @@ public final class VirtualClusterManager {
 
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
-      registries
-          .clusterIds()
-          .findClusterChangeWarning(clusterConfig)
-          .ifPresent(warning -> LOG.atWarn().log("{}", warning));
+      var warning = registries.clusterIds().findClusterChangeWarning(clusterConfig);
+      warning.ifPresent(text -> LOG.atWarn().log("{}", text));
       var name = clusterConfig.name();
-      var cluster =
-          createCluster(
-              clusterConfig,
-              drained.contains(name)
-                  ? VirtualClusterLifecycle.drained(name, proxy.clock().instant())
-                  : newLifecycle(name, Setup.FRESH).snapshot());
-      inherited.ifPresent(
-          routing -> cluster.generations().inherit(new InheritedRouting(clusterConfig, routing)));
+      var lifecycle =
+          drained.contains(name)
+              ? VirtualClusterLifecycle.drained(name, proxy.clock().instant())
+              : newLifecycle(name, Setup.FRESH).snapshot();
+      var cluster = createCluster(clusterConfig, lifecycle);
+      if (inherited.isPresent()) {
+        cluster.generations().inherit(new InheritedRouting(clusterConfig, inherited.get()));
+      }
       initialClusters.put(name, cluster);
     }
     clusters = initialClusters;
@@ -160,19 +159,25 @@ public final class VirtualClusterManager {
     return shutdownStarted.isDone();
   }
 
+  /** Starts all virtual clusters, except those that were drained in the previous process. */
   public void start() {
-    clusters.values().stream()
-        .filter(cluster -> !(cluster.state() instanceof Stopped))
-        .forEach(cluster -> cluster.initialize(false, initialBaseline(cluster.config())));
+    for (var cluster : clusters.values()) {
+      if (!(cluster.state() instanceof Stopped)) {
+        cluster.initialize(/* startedLater= */ false, initialBaseline(cluster.config()));
+      }
+    }
     if (takingOver) {
       maybeCompleteStartupOrShutdown(); // There may be no virtual clusters.
     }
   }
 
   private Baseline initialBaseline(VirtualClusterConfig cluster) {
-    return takingOver
-        ? new Baseline(Optional.empty(), failingClients.getOrDefault(cluster.name(), List.of()))
-        : Baseline.of(cluster);
+    if (takingOver) {
+      // Whatever works in the previous process must be shown to work in this one.
+      return new Baseline(Optional.empty(), failingClients.getOrDefault(cluster.name(), List.of()));
+    }
+    // No setting counts as new, so that one rejected login cannot keep the process from starting.
+    return Baseline.of(cluster);
   }
 
   /**
@@ -189,12 +194,14 @@ public final class VirtualClusterManager {
     clusters.values().forEach(cluster -> cluster.handle(new LifecycleEvent.ConnectionsAllowed()));
   }
 
+  /** Starts a lifecycle. If the name was removed earlier, the lifecycle records how that ended. */
   private VirtualClusterLifecycle.Update newLifecycle(String name, Setup setup) {
     var now = proxy.clock().instant();
     var previous = removedLifecycles.remove(name);
-    return previous == null
-        ? VirtualClusterLifecycle.start(name, setup, currentBarrier(), now)
-        : previous.restart(setup, currentBarrier(), now);
+    if (previous != null) {
+      return previous.restart(setup, currentBarrier(), now);
+    }
+    return VirtualClusterLifecycle.start(name, setup, currentBarrier(), now);
   }
 
   private VirtualCluster createCluster(
@@ -203,6 +210,7 @@ public final class VirtualClusterManager {
         cluster, initial, config, proxy, listenerRegistries, registries, this::onTransition);
   }
 
+  /** Returns whether a virtual cluster that starts now may serve without waiting for the others. */
   private Barrier currentBarrier() {
     if (barrierOpened) {
       return Barrier.OPEN;
@@ -222,7 +230,7 @@ public final class VirtualClusterManager {
   /**
    * Like {@link #start(VirtualClusterConfig, Setup)}, for a virtual cluster that a reload adds.
    *
-   * @param baseline the virtual cluster that it replaces, if any
+   * @param baseline the configuration that its clients have used so far, such as before a rename
    */
   public TransitionResult start(
       VirtualClusterConfig clusterConfig, Setup setup, Baseline baseline) {
@@ -236,7 +244,7 @@ public final class VirtualClusterManager {
     }
     var initial = newLifecycle(name, setup);
     var added = createCluster(clusterConfig, initial.snapshot());
-    added.initialize(true, baseline);
+    added.initialize(/* startedLater= */ true, baseline);
     var updated = new LinkedHashMap<>(clusters);
     updated.put(name, added);
     clusters = updated;
@@ -305,9 +313,11 @@ public final class VirtualClusterManager {
   private void afterTransition(VirtualClusterLifecycle before, VirtualClusterLifecycle after) {
     if (after.state() instanceof Stopped(_, var stopReason, _)
         && stopReason == StopReason.REMOVED) {
-      cluster(after.name())
-          .filter(cluster -> cluster.lifecycle().equals(after))
-          .ifPresent(this::deregister);
+      var cluster = clusters.get(after.name());
+      // A virtual cluster of the same name may have been added since the transition.
+      if (cluster != null && cluster.lifecycle().equals(after)) {
+        deregister(cluster);
+      }
     }
     if (after.state() instanceof Failed failed && !(before.state() instanceof Failed)) {
       onFailed(after, failed);
@@ -334,21 +344,24 @@ public final class VirtualClusterManager {
   }
 
   private void maybeCompleteStartupOrShutdown() {
-    if (barrierOpened && !isShuttingDown()) {
-      return;
-    }
-    var states = clusters.values().stream().map(VirtualCluster::state).toList();
     if (isShuttingDown()) {
-      if (states.stream().allMatch(VirtualClusterState.Stopped.class::isInstance)) {
+      if (states().stream().allMatch(Stopped.class::isInstance)) {
         completeShutdownWhenReleased();
       }
-    } else if (!barrierOpened && StartupBarrier.canOpen(states)) {
-      if (takingOver) {
-        prepared.complete(true);
-      } else {
-        openBarrier();
-      }
+      return;
     }
+    if (barrierOpened || !StartupBarrier.canOpen(states())) {
+      return;
+    }
+    if (takingOver) {
+      prepared.complete(true); // The take-over decides when to open the barrier.
+    } else {
+      openBarrier();
+    }
+  }
+
+  private List<VirtualClusterState> states() {
+    return clusters.values().stream().map(VirtualCluster::state).toList();
   }
 
   /**
@@ -360,7 +373,7 @@ public final class VirtualClusterManager {
     if (first) {
       shutdownResult = result;
     }
-    if (delay.isZero() || !mayHaveClients()) {
+    if (delay.isZero() || states().stream().noneMatch(VirtualClusterManager::mayHaveClients)) {
       shutdown();
     } else if (first) {
       LOG.atInfo()
@@ -373,21 +386,18 @@ public final class VirtualClusterManager {
     }
   }
 
-  private boolean mayHaveClients() {
-    return clusters.values().stream()
-        .anyMatch(
-            cluster ->
-                switch (cluster.state()) {
-                  case Serving _, Draining _ -> true;
-                  case Initializing initializing ->
-                      initializing.setup() instanceof Setup.AfterDrain;
-                  case Failed _, Stopped _ -> false;
-                });
+  private static boolean mayHaveClients(VirtualClusterState state) {
+    return switch (state) {
+      case Serving _, Draining _ -> true;
+      // After the drain of a reload, clients wait on the open ports for the next generation.
+      case Initializing initializing -> initializing.setup() instanceof Setup.AfterDrain;
+      case Failed _, Stopped _ -> false;
+    };
   }
 
   private void shutdown() {
     if (!shutdownStarted.complete(true)) {
-      return;
+      return; // The shutdown has already started.
     }
     prepared.completeExceptionally(new IllegalStateException("This process was asked to stop."));
     listenerRegistries.sockets().closeUnusedInherited();

@@ -28,19 +28,22 @@ final class AccessChanges {
               .formatted(before.name()));
     }
     for (var gateway : after.gateways()) {
-      if (gateway.isBypassed()
-          && before.gateways().stream()
-              .noneMatch(it -> it.name().equals(gateway.name()) && it.isBypassed())) {
-        before
-            .findBypassObstacle(gateway)
-            .ifPresent(
-                loss ->
-                    losses.add(
-                        "With this change, gateway %s sends the clients of virtual cluster %s directly to the brokers, where %s."
-                            .formatted(gateway.name(), before.name(), loss)));
+      if (!gateway.isBypassed() || isBypassed(before, gateway.name())) {
+        continue;
+      }
+      var loss = before.findBypassObstacle(gateway);
+      if (loss.isPresent()) {
+        losses.add(
+            "With this change, gateway %s sends the clients of virtual cluster %s directly to the brokers, where %s."
+                .formatted(gateway.name(), before.name(), loss.get()));
       }
     }
     return losses;
+  }
+
+  private static boolean isBypassed(VirtualClusterConfig config, String gatewayName) {
+    return config.gateways().stream()
+        .anyMatch(gateway -> gateway.name().equals(gatewayName) && gateway.isBypassed());
   }
 
   private static String describePrefix(VirtualClusterConfig config) {

@@ -1,7 +1,10 @@
 package dev.sluice.proxy.reload;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.sluice.lifecycle.TransitionReason.Code;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.VirtualClusterState.Failed;
 import dev.sluice.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.lifecycle.VirtualClusterState.Setup;
@@ -16,6 +19,7 @@ import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.connection.quiesce.ConnectionImpact;
+import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.reload.ClusterChange.Kind;
@@ -25,6 +29,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,17 +37,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * One reload, or its dry run.
  *
  * <p>Each changed virtual cluster is prepared and then committed on its own, through the commands
- * of its lifecycle. The only order is that one which needs another's ports waits until that change
- * has ended.
+ * of its lifecycle. The changes run concurrently, except that a virtual cluster that needs the
+ * ports of another waits until the other's change has ended.
  *
  * <ul>
  *   <li>An unchanged virtual cluster receives no event.
@@ -60,15 +64,21 @@ final class Reload {
 
   private static final String STAYS_DRAINED = " It stays drained until you run 'sluice start'.";
 
+  /** If the start fails, the virtual cluster is removed, and the failure policy does not apply. */
+  private static final Setup REMOVE_ON_FAILURE = new Setup.Tentative(StopReason.REMOVED);
+
   private final VirtualClusterManager clusters;
   private final ProxyContext proxy;
   private final ReloadPlan plan;
-  private final Optional<String> portSwap;
+  private final Optional<String> portSwapError;
   private final List<String> warnings = new ArrayList<>();
   private final Map<String, CompletableFuture<ClusterReport>> results = new TreeMap<>();
 
-  /** Why an added virtual cluster that replaces another could not start, if it could not. */
-  private final Map<String, CompletableFuture<Optional<String>>> startChecks = new HashMap<>();
+  /**
+   * For each added virtual cluster that replaces a removed one, the error that the dry run of its
+   * start has found, if any.
+   */
+  private final Map<String, CompletableFuture<Optional<String>>> startErrors = new HashMap<>();
 
   private final long startNanos = System.nanoTime();
 
@@ -85,35 +95,44 @@ final class Reload {
             .map(cluster -> new ReloadPlan.Existing(cluster.config(), cluster.state()))
             .toList();
     this.plan = new ReloadPlan(existing, configs);
-    this.portSwap = plan.findPortSwap();
+    this.portSwapError = plan.findPortSwapError();
     for (var change : plan.changes()) {
       results.put(change.name(), new CompletableFuture<>());
       plan.renamedTo(change).ifPresent(name -> warnings.add(renameWarning(change.name(), name)));
     }
-    var previousOwners = new HashMap<Integer, VirtualClusterConfig>();
-    scope.forEach(
-        cluster ->
-            cluster.retiredPorts().forEach(port -> previousOwners.put(port, cluster.config())));
+    var retiredPortOwners = new HashMap<Integer, VirtualClusterConfig>();
+    for (var cluster : scope) {
+      cluster.retiredPorts().forEach(port -> retiredPortOwners.put(port, cluster.config()));
+    }
     for (var change : plan.changes()) {
       if (change.kind() != Kind.UNCHANGED && change.kind() != Kind.REMOVED) {
-        clusters
-            .registries()
-            .clusterIds()
-            .findClusterChangeWarning(plan.config(change.name()))
-            .ifPresent(warnings::add);
-        var onPreviousPorts =
-            plan.config(change.name()).gateways().stream()
-                .flatMap(it -> Stream.ofNullable(previousOwners.get(it.bootstrapAddress().port())));
-        Stream.of(
-                plan.predecessorOf(change.name()).stream(),
-                plan.withAddressOf(change.name()).stream(),
-                onPreviousPorts)
-            .flatMap(Function.identity())
-            .distinct()
-            .forEach(
-                before ->
-                    warnings.addAll(AccessChanges.findLosses(before, plan.config(change.name()))));
+        addAccessWarnings(plan.config(change.name()), retiredPortOwners);
       }
+    }
+  }
+
+  /**
+   * Warns if existing clients reach other data or lose their logins with a new configuration. These
+   * are the clients of each virtual cluster whose name or address the configuration takes.
+   *
+   * @param retiredPortOwners the owners of the ports that are open only for clients with stale
+   *     metadata
+   */
+  private void addAccessWarnings(
+      VirtualClusterConfig desired, Map<Integer, VirtualClusterConfig> retiredPortOwners) {
+    clusters.registries().clusterIds().findClusterChangeWarning(desired).ifPresent(warnings::add);
+
+    var previousConfigs = new LinkedHashSet<VirtualClusterConfig>();
+    plan.predecessorOf(desired.name()).ifPresent(previousConfigs::add);
+    previousConfigs.addAll(plan.existingAtAddressOf(desired.name()));
+    for (var gateway : desired.gateways()) {
+      var owner = retiredPortOwners.get(gateway.bootstrapAddress().port());
+      if (owner != null) {
+        previousConfigs.add(owner);
+      }
+    }
+    for (var previous : previousConfigs) {
+      warnings.addAll(AccessChanges.findLosses(previous, desired));
     }
   }
 
@@ -137,50 +156,62 @@ final class Reload {
           .log("Planned the reload: {}", change.message());
       if (change.kind() == Kind.UNCHANGED) {
         resultOf(change.name()).complete(report(change, Outcome.UNCHANGED, change.message()));
-      } else if (portSwap.isPresent()) {
-        complete(report(change, Outcome.FAILED, portSwap.get()));
+      } else if (portSwapError.isPresent()) {
+        complete(report(change, Outcome.FAILED, portSwapError.get()));
       } else {
-        clusters.cluster(change.name()).ifPresent(cluster -> cluster.setReservedForReload(true));
-        UnexpectedErrors.watch(
-            allOf(change.portOwners().stream().map(this::resultOf).toList())
-                .thenCompose(
-                    _ -> clusters.isShuttingDown() ? resultOf(change.name()) : apply(change))
-                .exceptionally(error -> onUnexpectedError(change, error))
-                .thenAccept(this::complete));
+        applyWhenPortsAreFree(change);
       }
     }
     return allOf(results.values())
         .thenCompose(reports -> allOf(reports.stream().map(this::restoreIfNotReplaced).toList()))
-        .thenApply(
-            reports -> {
-              reports.stream()
-                  .filter(report -> report.outcome() == Outcome.FAILED)
-                  .forEach(report -> findIgnoredRemoval(report.change()).ifPresent(warnings::add));
-              return ReloadReport.of(
-                  reports, Stream.concat(warnings.stream(), failingLogins()).toList());
-            });
+        .thenApply(this::summarize);
   }
 
-  /** Describes the clients that a failed change would have locked out. */
-  private Optional<String> findIgnoredRemoval(ClusterChange change) {
-    var running = clusters.cluster(change.name()).map(VirtualCluster::config);
-    var desired = change.kind() == Kind.REMOVED ? plan.successorOf(change) : Optional.of(change);
-    return running.isEmpty() || desired.isEmpty()
-        ? Optional.empty()
-        : AccessChanges.findIgnoredRemoval(running.get(), plan.config(desired.get().name()));
+  private void applyWhenPortsAreFree(ClusterChange change) {
+    clusters.cluster(change.name()).ifPresent(cluster -> cluster.setReservedForReload(true));
+    var portOwnersDone = allOf(change.portOwners().stream().map(this::resultOf).toList());
+    UnexpectedErrors.watch(
+        portOwnersDone
+            .thenCompose(_ -> apply(change))
+            .exceptionally(error -> onUnexpectedError(change, error))
+            .thenAccept(this::complete));
   }
 
-  /** A login that is unchanged is not tried, so success must not suggest that it works. */
-  private Stream<String> failingLogins() {
-    return results.keySet().stream()
-        .flatMap(name -> clusters.cluster(name).stream())
-        .filter(cluster -> !cluster.config().logins().isEmpty())
-        .flatMap(
-            cluster ->
-                cluster.status().loginProblems().stream()
-                    .map(
-                        problem ->
-                            "Virtual cluster %s %s.".formatted(cluster.config().name(), problem)));
+  private ReloadReport summarize(List<ClusterReport> reports) {
+    for (var report : reports) {
+      if (report.outcome() == Outcome.FAILED) {
+        addStillAdmittedWarning(report.change());
+      }
+    }
+    for (var name : results.keySet()) {
+      clusters.cluster(name).ifPresent(this::addFailingLoginWarnings);
+    }
+    return ReloadReport.of(reports, warnings);
+  }
+
+  /** Warns about the clients that keep their access only because a change has failed. */
+  private void addStillAdmittedWarning(ClusterChange failed) {
+    var running = clusters.cluster(failed.name());
+    // In a rename, the desired configuration has the successor's name.
+    var desired = failed.kind() == Kind.REMOVED ? plan.successorOf(failed) : Optional.of(failed);
+    if (running.isEmpty() || desired.isEmpty()) {
+      return;
+    }
+    var next = plan.config(desired.get().name());
+    AccessChanges.findIgnoredRemoval(running.get().config(), next).ifPresent(warnings::add);
+  }
+
+  /**
+   * Warns about the logins that are known to fail. A reload tries only the changed logins, so its
+   * success alone would wrongly suggest that all of them work.
+   */
+  private void addFailingLoginWarnings(VirtualCluster cluster) {
+    if (cluster.config().logins().isEmpty()) {
+      return;
+    }
+    for (var problem : cluster.status().loginProblems()) {
+      warnings.add("Virtual cluster %s %s.".formatted(cluster.config().name(), problem));
+    }
   }
 
   /** Ends the reload at once, because the proxy shuts down. */
@@ -191,6 +222,9 @@ final class Reload {
 
   /** Changes one virtual cluster. Its state may differ from the plan's, if it has had to wait. */
   private CompletionStage<ClusterReport> apply(ClusterChange change) {
+    if (clusters.isShuttingDown()) {
+      return resultOf(change.name()); // The shutdown calls abort(), which completes this result.
+    }
     LOG.atDebug().addKeyValue("virtualCluster", change.name()).log("Applying the reload");
     if (change.kind() == Kind.ADDED) {
       return add(change);
@@ -199,85 +233,88 @@ final class Reload {
     if (change.kind() == Kind.REMOVED) {
       return remove(change, cluster);
     }
-    // A restart or a renewal ends first.
-    return cluster.when(() -> !cluster.state().isReloading(), () -> reconfigure(change, cluster));
+    // Wait for the end of a restart or a renewal of files, if one is in progress.
+    return cluster.runWhen(
+        () -> !cluster.state().isReloading(), () -> reconfigure(change, cluster));
   }
 
   private CompletionStage<ClusterReport> add(ClusterChange change) {
     var name = change.name();
-    var check = startChecks.getOrDefault(name, CompletableFuture.completedFuture(Optional.empty()));
-    if (check.isDone() && check.resultNow().isPresent()) {
-      return CompletableFuture.completedFuture(
-          report(change, Outcome.FAILED, "Not added: " + check.resultNow().get()));
+    // If this is a rename, remove() may already have found that the new name cannot start.
+    var startError = startErrors.get(name);
+    if (startError != null && startError.isDone() && startError.resultNow().isPresent()) {
+      var message = "Not added: " + startError.resultNow().get();
+      return completedFuture(report(change, Outcome.FAILED, message));
     }
-    var added =
-        clusters.start(
-            plan.config(name), new Setup.Tentative(StopReason.REMOVED), baseline(change));
+    var added = clusters.start(plan.config(name), REMOVE_ON_FAILURE, baseline(change));
     return awaitReport(change, clusters.cluster(name).orElseThrow(), added);
   }
 
   /**
-   * A virtual cluster that is renamed has to release its ports first, so its successor is checked
-   * before that.
+   * Drains and removes a virtual cluster. If an added one takes its place, as in a rename, that
+   * successor can start only after the ports are released. A dry run of the successor therefore
+   * comes first, and if it fails, the old virtual cluster keeps serving.
    */
   private CompletionStage<ClusterReport> remove(ClusterChange change, VirtualCluster cluster) {
-    var successor = plan.successorOf(change);
-    if (successor.isEmpty()) {
+    var successor = plan.successorOf(change).orElse(null);
+    if (successor == null) {
       return awaitReport(change, cluster, clusters.remove(cluster));
     }
-    return startChecks
-        .computeIfAbsent(
-            successor.get().name(),
-            _ ->
-                checkStart(successor.get())
-                    .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getMessage))
-                    .toCompletableFuture())
-        .thenCompose(
-            failure ->
-                failure.isPresent()
-                    ? CompletableFuture.completedFuture(notReplaced(change, successor.get()))
-                    : awaitReport(change, cluster, clusters.remove(cluster)));
+    var startError = startErrors.computeIfAbsent(successor.name(), _ -> findStartError(successor));
+    return startError.thenCompose(
+        error -> {
+          if (error.isPresent()) {
+            return completedFuture(notReplaced(change, successor));
+          }
+          return awaitReport(change, cluster, clusters.remove(cluster));
+        });
+  }
+
+  private CompletableFuture<Optional<String>> findStartError(ClusterChange addition) {
+    return dryRunStart(addition)
+        .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getMessage))
+        .toCompletableFuture();
   }
 
   private ClusterReport notReplaced(ClusterChange change, ClusterChange successor) {
-    return report(
-        change,
-        Outcome.FAILED,
-        "Not removed, because %s cannot take its place.".formatted(successor.name()));
+    var message = "Not removed, because %s cannot take its place.".formatted(successor.name());
+    return report(change, Outcome.FAILED, message);
   }
 
   /**
-   * Starts a removed virtual cluster again if its successor has failed in a way that no check
-   * showed.
+   * Starts a removed virtual cluster again if its successor has passed the dry run, but has then
+   * failed to start. Returns any other report unchanged. Call after all changes have ended.
    */
-  private CompletableFuture<ClusterReport> restoreIfNotReplaced(ClusterReport removal) {
-    var change = removal.change();
-    var successor =
-        plan.successorOf(change)
-            .filter(it -> resultOf(it.name()).resultNow().outcome() == Outcome.FAILED);
-    if (removal.outcome() != Outcome.APPLIED || successor.isEmpty() || clusters.isShuttingDown()) {
-      return CompletableFuture.completedFuture(removal);
+  private CompletableFuture<ClusterReport> restoreIfNotReplaced(ClusterReport report) {
+    var successor = plan.successorOf(report.change());
+    if (successor.isEmpty() || report.outcome() != Outcome.APPLIED) {
+      return completedFuture(report);
     }
-    var started =
-        clusters.start(plan.previousConfig(change.name()), new Setup.Tentative(StopReason.REMOVED));
-    return clusters
-        .cluster(change.name())
-        .orElseThrow()
-        .awaitOutcome(started)
-        .thenApply(
-            outcome -> {
-              var lifecycle = outcome.status().lifecycle();
-              var name = successor.get().name();
-              var message =
-                  lifecycle.state() instanceof Stopped
-                      ? "Removed, and cannot start again although %s has failed: %s"
-                          .formatted(name, lifecycle.reason().message())
-                      : "Drained and started again, because %s cannot take its place."
-                          .formatted(name);
-              return new ClusterReport(
-                  change, Outcome.FAILED, message, elapsed(), removal.drain(), Optional.empty());
-            })
-        .toCompletableFuture();
+    var successorName = successor.get().name();
+    boolean successorFailed = resultOf(successorName).resultNow().outcome() == Outcome.FAILED;
+    if (!successorFailed || clusters.isShuttingDown()) {
+      return completedFuture(report);
+    }
+    var name = report.change().name();
+    var started = clusters.start(plan.previousConfig(name), REMOVE_ON_FAILURE);
+    var restored = clusters.cluster(name).orElseThrow().awaitOutcome(started).toCompletableFuture();
+    return restored.thenApply(outcome -> reportRestore(report, successorName, outcome));
+  }
+
+  /** Reports a removal as failed, whether or not the virtual cluster could be started again. */
+  private ClusterReport reportRestore(
+      ClusterReport removal, String successorName, CommandOutcome restore) {
+    var lifecycle = restore.status().lifecycle();
+    String message;
+    if (lifecycle.state() instanceof Stopped) {
+      message =
+          "Removed, and cannot start again although %s has failed: %s"
+              .formatted(successorName, lifecycle.reason().message());
+    } else {
+      message =
+          "Drained and started again, because %s cannot take its place.".formatted(successorName);
+    }
+    return report(removal.change(), Outcome.FAILED, message, removal.drain());
   }
 
   private CompletionStage<ClusterReport> reconfigure(ClusterChange change, VirtualCluster cluster) {
@@ -285,45 +322,55 @@ final class Reload {
     if (change.kind() == Kind.RETRIED) {
       return awaitReport(change, cluster, clusters.start(config, Setup.FRESH));
     }
-    if (!(cluster.state() instanceof Stopped)) {
-      var previous = cluster.config();
-      return cluster
-          .reconfigure(config)
-          .thenCompose(result -> awaitReport(change, cluster, result))
-          .thenApply(
-              report -> {
-                // Otherwise a later start or retry would apply what this reload has reported as
-                // failed.
-                if (report.outcome() == Outcome.FAILED
-                    && (cluster.state() instanceof Failed || cluster.state() instanceof Stopped)
-                    && !previous.hasSameSettings(config)) {
-                  cluster.reconfigureIdle(previous);
-                }
-                return report;
-              });
+    if (cluster.state() instanceof Stopped) {
+      return reconfigureDrained(change, cluster);
     }
-    return checkStart(change)
-        .handle(
-            (check, failure) -> {
-              if (failure != null) {
-                return report(
-                    change,
-                    Outcome.FAILED,
-                    "Kept the previous configuration: " + failure.getMessage());
-              }
-              check.warnings().forEach(this::warn);
-              cluster.reconfigureIdle(config);
-              return report(change, Outcome.APPLIED, change.message() + STAYS_DRAINED);
-            });
+    var previous = cluster.config();
+    return cluster
+        .reconfigure(config)
+        .thenCompose(result -> awaitReport(change, cluster, result))
+        .thenApply(report -> revertIfFailed(report, cluster, previous));
   }
 
-  private CompletionStage<DryRun.StartCheck> checkStart(ClusterChange change) {
-    return DryRun.start(
-        plan.config(change.name()),
-        baseline(change),
-        change.portOwners(),
-        clusters.registries(),
-        proxy);
+  /**
+   * Gives a virtual cluster that is down its previous settings back after a failed change. Its next
+   * start or retry would otherwise apply the settings that this reload has reported as failed.
+   */
+  private ClusterReport revertIfFailed(
+      ClusterReport report, VirtualCluster cluster, VirtualClusterConfig previous) {
+    if (report.outcome() != Outcome.FAILED || !isDown(cluster.state())) {
+      return report;
+    }
+    if (!previous.hasSameSettings(plan.config(previous.name()))) {
+      cluster.reconfigureIdle(previous);
+    }
+    return report;
+  }
+
+  private static boolean isDown(VirtualClusterState state) {
+    return state instanceof Failed || state instanceof Stopped;
+  }
+
+  /** Stores the configuration for a drained virtual cluster's next start, if a dry run passes. */
+  private CompletionStage<ClusterReport> reconfigureDrained(
+      ClusterChange change, VirtualCluster cluster) {
+    var dryRun = dryRunStart(change);
+    return dryRun.handle(
+        (check, failure) -> {
+          if (failure != null) {
+            var message = "Kept the previous configuration: " + failure.getMessage();
+            return report(change, Outcome.FAILED, message);
+          }
+          check.warnings().forEach(this::warn);
+          cluster.reconfigureIdle(plan.config(change.name()));
+          return report(change, Outcome.APPLIED, change.message() + STAYS_DRAINED);
+        });
+  }
+
+  private CompletionStage<DryRun.StartCheck> dryRunStart(ClusterChange change) {
+    var config = plan.config(change.name());
+    var replaced = change.portOwners();
+    return DryRun.start(config, baseline(change), replaced, clusters.registries(), proxy);
   }
 
   private Baseline baseline(ClusterChange change) {
@@ -333,26 +380,23 @@ final class Reload {
   /** Waits until the virtual cluster has settled and has released its previous ports. */
   private CompletionStage<ClusterReport> awaitReport(
       ClusterChange change, VirtualCluster cluster, TransitionResult result) {
-    return cluster
-        .awaitOutcome(result)
-        .thenApply(
-            outcome -> {
-              var failure = findFailure(change, outcome);
-              if (failure.isEmpty()) {
-                cluster.generations().warnings().forEach(this::warn);
-              }
-              // Only a commit knows whether clients must reconnect.
-              boolean committed = change.kind() == Kind.CHANGED && outcome.drain().isPresent();
-              return new ClusterReport(
-                  change,
-                  failure.isPresent() ? Outcome.FAILED : Outcome.APPLIED,
-                  failure.orElse(committed ? result.reason().message() : change.message()),
-                  elapsed(),
-                  outcome.drain(),
-                  Optional.empty());
-            });
+    return cluster.awaitOutcome(result).thenApply(outcome -> onSettled(change, cluster, outcome));
   }
 
+  private ClusterReport onSettled(
+      ClusterChange change, VirtualCluster cluster, CommandOutcome outcome) {
+    var failure = findFailure(change, outcome);
+    if (failure.isPresent()) {
+      return report(change, Outcome.FAILED, failure.get(), outcome.drain());
+    }
+    cluster.generations().warnings().forEach(this::warn);
+    // Unlike the plan's message, the message of a switch also says whether clients must reconnect.
+    boolean switchedGeneration = change.kind() == Kind.CHANGED && outcome.drain().isPresent();
+    var message = switchedGeneration ? outcome.result().reason().message() : change.message();
+    return report(change, Outcome.APPLIED, message, outcome.drain());
+  }
+
+  /** Returns why a change has failed, or empty if it was applied. */
   private static Optional<String> findFailure(ClusterChange change, CommandOutcome outcome) {
     var result = outcome.result();
     if (result instanceof TransitionResult.Rejected
@@ -360,9 +404,7 @@ final class Reload {
       return Optional.of(result.reason().message());
     }
     var lifecycle = outcome.status().lifecycle();
-    boolean running =
-        !(lifecycle.state() instanceof Failed || lifecycle.state() instanceof Stopped);
-    if (running || change.kind() == Kind.REMOVED) {
+    if (change.kind() == Kind.REMOVED || !isDown(lifecycle.state())) {
       return Optional.empty();
     }
     var prefix = change.kind() == Kind.ADDED ? "Not added: " : "Failed to start: ";
@@ -379,13 +421,14 @@ final class Reload {
     return report(change, Outcome.FAILED, "Unexpected error; see the log.");
   }
 
+  /** Ends one virtual cluster's change, which starts the changes that wait for its ports. */
   private void complete(ClusterReport report) {
     var name = report.change().name();
     if (resultOf(name).isDone()) {
       return;
     }
     boolean applied = report.outcome() == Outcome.APPLIED;
-    (applied ? LOG.atInfo() : LOG.atWarn())
+    LOG.atLevel(applied ? Level.INFO : Level.WARN)
         .addKeyValue("virtualCluster", name)
         .addKeyValue("change", report.change().kind().label())
         .addKeyValue("durationMs", report.duration().toMillis())
@@ -400,88 +443,108 @@ final class Reload {
 
   /** Predicts the changes and their impact on clients, without making them. */
   CompletionStage<ReloadReport> dryRun(String configHash) {
-    var predictions =
-        plan.changes().stream()
-            .map(this::predict)
-            .map(CompletionStage::toCompletableFuture)
-            .toList();
-    return allOf(predictions)
-        .thenApply(
-            reports -> {
-              var allWarnings = new ArrayList<>(warnings);
-              for (var report : reports) {
-                if (report.outcome() == Outcome.FAILED) {
-                  allWarnings.add(
-                      "The reload of virtual cluster %s would fail: %s"
-                          .formatted(report.change().name(), report.message()));
-                }
-              }
-              return new ReloadReport(
-                  Outcome.PLANNED, reports, allWarnings, Optional.of(configHash));
-            });
+    var predictions = new ArrayList<CompletableFuture<ClusterReport>>();
+    for (var change : plan.changes()) {
+      predictions.add(predict(change).toCompletableFuture());
+    }
+    return allOf(predictions).thenApply(reports -> summarizeDryRun(reports, configHash));
+  }
+
+  private ReloadReport summarizeDryRun(List<ClusterReport> reports, String configHash) {
+    var allWarnings = new ArrayList<>(warnings);
+    for (var report : reports) {
+      if (report.outcome() == Outcome.FAILED) {
+        allWarnings.add(
+            "The reload of virtual cluster %s would fail: %s"
+                .formatted(report.change().name(), report.message()));
+      }
+    }
+    return new ReloadReport(Outcome.PLANNED, reports, allWarnings, Optional.of(configHash));
   }
 
   private CompletionStage<ClusterReport> predict(ClusterChange change) {
     if (change.kind() == Kind.UNCHANGED) {
-      return CompletableFuture.completedFuture(report(change, Outcome.UNCHANGED, change.message()));
+      return completedFuture(report(change, Outcome.UNCHANGED, change.message()));
     }
-    if (portSwap.isPresent()) {
-      return CompletableFuture.completedFuture(report(change, Outcome.FAILED, portSwap.get()));
+    if (portSwapError.isPresent()) {
+      return completedFuture(report(change, Outcome.FAILED, portSwapError.get()));
     }
     var cluster = clusters.cluster(change.name());
     if (change.kind() == Kind.REMOVED) {
-      var impact =
-          plan.renamedTo(change)
-              .map(name -> ConnectionImpact.reconnect("the virtual cluster is renamed to " + name))
-              .orElse(ConnectionImpact.disconnect("the virtual cluster is removed"));
       return new DryRun(cluster.orElseThrow(), proxy)
-          .stop(impact)
-          .thenApply(result -> planned(change, result));
+          .stop(impactOfRemoval(change))
+          .thenApply(result -> reportPrediction(change, result));
     }
-    var config = plan.config(change.name());
     if (cluster.isPresent() && cluster.get().state() instanceof Serving) {
       return new DryRun(cluster.get(), proxy)
-          .reconfigure(config, change.portOwners())
-          .thenApply(result -> planned(change, result));
+          .reconfigure(plan.config(change.name()), change.portOwners())
+          .thenApply(result -> reportPrediction(change, result));
     }
-    return checkStart(change)
-        .handle(
-            (check, failure) -> {
-              if (failure != null) {
-                return report(change, Outcome.FAILED, String.valueOf(failure.getMessage()));
-              }
-              warnings.addAll(check.warnings());
-              var message = change.message();
-              if (cluster.isPresent() && cluster.get().state() instanceof Stopped) {
-                message += STAYS_DRAINED;
-              }
-              if (!check.confirmed()
-                  && (config.clusterId().isPresent() || !config.filters().isEmpty())) {
-                message +=
-                    " Its clusterId and prefix are unchecked, because no broker has reported its cluster ID.";
-              }
-              return report(change, Outcome.PLANNED, message);
-            });
+    return predictStart(change, cluster);
   }
 
-  private ClusterReport planned(ClusterChange change, DryRunResult result) {
-    var message =
-        switch (result) {
-          case DryRunResult.Rejected(var reason) -> reason;
-          case DryRunResult.Planned(var decision, _, _) ->
-              decision.map(SwitchDecision::message).orElse(change.message());
-        };
-    if (result instanceof DryRunResult.Planned planned) {
-      warnings.addAll(planned.warnings());
+  private ConnectionImpact impactOfRemoval(ClusterChange removal) {
+    var newName = plan.renamedTo(removal);
+    if (newName.isPresent()) {
+      return ConnectionImpact.reconnect("the virtual cluster is renamed to " + newName.get());
     }
-    var outcome = result instanceof DryRunResult.Rejected ? Outcome.FAILED : Outcome.PLANNED;
+    return ConnectionImpact.disconnect("the virtual cluster is removed");
+  }
+
+  /** Predicts the change of a virtual cluster that is new or not serving. */
+  private CompletionStage<ClusterReport> predictStart(
+      ClusterChange change, Optional<VirtualCluster> existing) {
+    var dryRun = dryRunStart(change);
+    return dryRun.handle(
+        (check, failure) -> {
+          if (failure != null) {
+            return report(change, Outcome.FAILED, String.valueOf(failure.getMessage()));
+          }
+          warnings.addAll(check.warnings());
+          return report(change, Outcome.PLANNED, describeStart(change, existing, check));
+        });
+  }
+
+  private String describeStart(
+      ClusterChange change, Optional<VirtualCluster> existing, DryRun.StartCheck check) {
+    var message = change.message();
+    if (existing.isPresent() && existing.get().state() instanceof Stopped) {
+      message += STAYS_DRAINED;
+    }
+    var config = plan.config(change.name());
+    boolean checksNeedClusterId = config.clusterId().isPresent() || !config.filters().isEmpty();
+    if (checksNeedClusterId && !check.confirmed()) {
+      message +=
+          " Its clusterId and prefix are unchecked, because no broker has reported its cluster ID.";
+    }
+    return message;
+  }
+
+  private ClusterReport reportPrediction(ClusterChange change, DryRunResult result) {
+    Outcome outcome;
+    String message;
+    switch (result) {
+      case DryRunResult.Rejected rejected -> {
+        outcome = Outcome.FAILED;
+        message = rejected.message();
+      }
+      case DryRunResult.Planned planned -> {
+        outcome = Outcome.PLANNED;
+        message = planned.decision().map(SwitchDecision::message).orElse(change.message());
+        warnings.addAll(planned.warnings());
+      }
+    }
     return new ClusterReport(
         change, outcome, message, elapsed(), Optional.empty(), Optional.of(result));
   }
 
   private ClusterReport report(ClusterChange change, Outcome outcome, String message) {
-    return new ClusterReport(
-        change, outcome, message, elapsed(), Optional.empty(), Optional.empty());
+    return report(change, outcome, message, Optional.empty());
+  }
+
+  private ClusterReport report(
+      ClusterChange change, Outcome outcome, String message, Optional<DrainReport> drain) {
+    return new ClusterReport(change, outcome, message, elapsed(), drain, Optional.empty());
   }
 
   private Duration elapsed() {

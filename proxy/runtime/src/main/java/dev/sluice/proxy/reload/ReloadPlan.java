@@ -35,6 +35,10 @@ final class ReloadPlan {
     boolean hasClients() {
       return state instanceof Serving || state instanceof Draining;
     }
+
+    boolean mayHoldPorts() {
+      return !(state instanceof Failed || state instanceof Stopped);
+    }
   }
 
   private final SortedMap<String, Existing> existing = new TreeMap<>();
@@ -47,17 +51,16 @@ final class ReloadPlan {
   ReloadPlan(Collection<Existing> clusters, List<VirtualClusterConfig> configs) {
     configs.forEach(config -> desired.put(config.name(), config));
     clusters.forEach(cluster -> existing.put(cluster.config().name(), cluster));
-    existing.forEach(
-        (name, cluster) -> {
-          var next = desired.get(name);
-          if (next == null) {
-            changes.put(name, new ClusterChange(name, Kind.REMOVED, Set.of(), Set.of()));
-            released.put(name, bindAddresses(cluster.config()));
-          } else if (!next.equals(cluster.config())
-              && !(cluster.state() instanceof Failed || cluster.state() instanceof Stopped)) {
-            released.put(name, addressesOnlyIn(cluster.config(), next));
-          }
-        });
+    for (var cluster : existing.values()) {
+      var name = cluster.config().name();
+      var next = desired.get(name);
+      if (next == null) {
+        changes.put(name, new ClusterChange(name, Kind.REMOVED, Set.of(), Set.of()));
+        released.put(name, bindAddresses(cluster.config()));
+      } else if (!next.equals(cluster.config()) && cluster.mayHoldPorts()) {
+        released.put(name, addressesOnlyIn(cluster.config(), next));
+      }
+    }
     desired.forEach((name, config) -> changes.put(name, classify(name, config)));
   }
 
@@ -70,21 +73,24 @@ final class ReloadPlan {
     if (sections.isEmpty() && !(current.state() instanceof Failed)) {
       return new ClusterChange(name, Kind.UNCHANGED, Set.of(), Set.of());
     }
-    // One that is initializing may not have bound its current addresses, so it needs all of them.
+    // Only a virtual cluster that serves or drains is sure to hold its current addresses already.
     var needed =
         current.hasClients() ? addressesOnlyIn(config, current.config()) : bindAddresses(config);
     var kind = sections.isEmpty() ? Kind.RETRIED : Kind.CHANGED;
     return new ClusterChange(name, kind, sections, portOwners(name, needed));
   }
 
+  /** Returns the other virtual clusters that must first release one of the needed addresses. */
   private Set<String> portOwners(String name, Set<BindAddress> needed) {
     var owners = new TreeSet<String>();
-    released.forEach(
-        (other, addresses) -> {
-          if (addresses.stream().anyMatch(held -> needed.stream().anyMatch(held::conflictsWith))) {
-            owners.add(other);
-          }
-        });
+    for (var owner : released.entrySet()) {
+      for (var address : owner.getValue()) {
+        if (needed.stream().anyMatch(address::conflictsWith)) {
+          owners.add(owner.getKey());
+          break;
+        }
+      }
+    }
     owners.remove(name);
     return owners;
   }
@@ -99,6 +105,7 @@ final class ReloadPlan {
   private static Set<BindAddress> bindAddresses(VirtualClusterConfig config) {
     var addresses = new HashSet<BindAddress>();
     for (var gateway : config.gateways()) {
+      // Gateways that route by SNI host name can listen on the same port without a conflict.
       boolean shared = gateway.nodeRouting() instanceof NodeRouting.BySniHost;
       for (int port : new NodeAddressMapping(gateway).ports().keySet()) {
         gateway.bindAddresses(port).forEach(it -> addresses.add(shared ? it.asShared() : it));
@@ -123,35 +130,40 @@ final class ReloadPlan {
   }
 
   /**
-   * Returns the addition that takes over the ports or an address of a removed, serving virtual
-   * cluster.
+   * If the change removes a serving virtual cluster, returns the added one that takes over its
+   * ports or one of its bootstrap addresses, if any.
    */
   Optional<ClusterChange> successorOf(ClusterChange change) {
     var removed = existing.get(change.name());
     if (change.kind() != Kind.REMOVED || removed == null || !(removed.state() instanceof Serving)) {
       return Optional.empty();
     }
-    return changes.values().stream()
-        .filter(other -> other.kind() == Kind.ADDED)
-        .filter(
-            added ->
-                added.portOwners().contains(change.name())
-                    || shareAddress(config(added.name()), removed.config()))
-        .findFirst();
+    for (var other : changes.values()) {
+      if (other.kind() != Kind.ADDED) {
+        continue;
+      }
+      boolean takesItsPorts = other.portOwners().contains(change.name());
+      if (takesItsPorts || shareAddress(config(other.name()), removed.config())) {
+        return Optional.of(other);
+      }
+    }
+    return Optional.empty();
   }
 
   /**
-   * Returns what the clients of a desired virtual cluster have used so far: the existing one of the
-   * same name, or else the one with the same address.
+   * Returns the configuration that the clients of a desired virtual cluster have used so far. It
+   * belongs to the existing virtual cluster with the same name, or else with the same address.
    */
   Optional<VirtualClusterConfig> predecessorOf(String name) {
-    return Optional.ofNullable(existing.get(name))
-        .map(Existing::config)
-        .or(() -> withAddressOf(name).stream().findFirst());
+    var sameName = existing.get(name);
+    if (sameName != null) {
+      return Optional.of(sameName.config());
+    }
+    return existingAtAddressOf(name).stream().findFirst();
   }
 
-  /** Returns the existing virtual clusters whose clients will reach a desired one. */
-  List<VirtualClusterConfig> withAddressOf(String name) {
+  /** Returns the existing virtual clusters that share a bootstrap address with a desired one. */
+  List<VirtualClusterConfig> existingAtAddressOf(String name) {
     return existing.values().stream()
         .map(Existing::config)
         .filter(it -> shareAddress(it, config(name)))
@@ -172,34 +184,55 @@ final class ReloadPlan {
     if (change.kind() != Kind.REMOVED) {
       return Optional.empty();
     }
-    var removed = Objects.requireNonNull(existing.get(change.name())).config();
-    var endpoints = Set.of(ConfigSection.GATEWAYS, ConfigSection.UPSTREAM_ADDRESSES);
-    return desired.values().stream()
-        .filter(added -> !existing.containsKey(added.name()))
-        .filter(added -> Collections.disjoint(ConfigSection.differences(removed, added), endpoints))
-        .map(VirtualClusterConfig::name)
-        .findFirst();
+    var removed = previousConfig(change.name());
+    for (var candidate : desired.values()) {
+      if (existing.containsKey(candidate.name())) {
+        continue;
+      }
+      var differences = ConfigSection.differences(removed, candidate);
+      if (!differences.contains(ConfigSection.GATEWAYS)
+          && !differences.contains(ConfigSection.UPSTREAM_ADDRESSES)) {
+        return Optional.of(candidate.name());
+      }
+    }
+    return Optional.empty();
   }
 
   /**
    * Returns why nothing can be applied, if virtual clusters wait for each other's ports. Ports
    * cannot be swapped in one reload, because clients of both would connect to the same port.
    */
-  Optional<String> findPortSwap() {
-    var waiting = new TreeMap<String, Set<String>>();
-    changes.forEach((name, change) -> waiting.put(name, new TreeSet<>(change.portOwners())));
-    while (waiting.values().removeIf(Set::isEmpty)) {
-      waiting.values().forEach(owners -> owners.retainAll(waiting.keySet()));
+  Optional<String> findPortSwapError() {
+    var deadlocked = findWaitCycles();
+    if (deadlocked.isEmpty()) {
+      return Optional.empty();
     }
-    while (waiting
-        .keySet()
-        .removeIf(name -> waiting.values().stream().noneMatch(owners -> owners.contains(name)))) {
-      // Prunes the virtual clusters that wait for the cycle but are not part of it.
+    return Optional.of(
+        "Virtual clusters %s cannot swap ports in one reload. Move one of them to unused ports first."
+            .formatted(String.join(", ", deadlocked)));
+  }
+
+  /**
+   * Returns the virtual clusters that wait for each other's ports. A member of such a cycle both
+   * waits for a member and is awaited by one, so all others are dropped until nothing changes.
+   */
+  private Set<String> findWaitCycles() {
+    var candidates = new TreeMap<>(changes);
+    boolean dropped = true;
+    while (dropped) {
+      var waiting = new HashSet<String>();
+      var awaited = new HashSet<String>();
+      for (var change : candidates.values()) {
+        for (var owner : change.portOwners()) {
+          if (candidates.containsKey(owner)) {
+            waiting.add(change.name());
+            awaited.add(owner);
+          }
+        }
+      }
+      dropped =
+          candidates.keySet().removeIf(name -> !waiting.contains(name) || !awaited.contains(name));
     }
-    return waiting.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "Virtual clusters %s cannot swap ports in one reload. Move one of them to unused ports first."
-                .formatted(String.join(", ", waiting.keySet())));
+    return candidates.keySet();
   }
 }

@@ -1,5 +1,7 @@
 package dev.sluice.proxy.reload;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.cluster.VirtualCluster;
 import dev.sluice.proxy.cluster.VirtualClusterManager;
@@ -37,9 +39,10 @@ public final class ReloadQueue {
   private @Nullable Reload running;
   private @Nullable Request waiting;
 
-  /** Incomplete while reloads are suspended. */
-  private CompletableFuture<Boolean> resumed = CompletableFuture.completedFuture(true);
+  /** Completes when reloads may run again. It is incomplete while a take-over suspends them. */
+  private CompletableFuture<Boolean> resumed = completedFuture(true);
 
+  /** Whether another process has taken over, after which this one must not change any more. */
   private boolean portsHandedOver;
 
   /**
@@ -48,9 +51,13 @@ public final class ReloadQueue {
    */
   private Map<Path, String> currentDigests = Map.of();
 
-  /** The request of the last dry run and its name. A real hash would expose secrets to guessing. */
+  /** The configurations of the last dry run. */
   private List<VirtualClusterConfig> plannedConfigs = List.of();
 
+  /**
+   * Identifies {@link #plannedConfigs}. It is random, because a real hash would let a reader test
+   * guesses of the secrets in them.
+   */
   private String plannedHash = UUID.randomUUID().toString();
 
   public ReloadQueue(VirtualClusterManager clusters, ProxyContext proxy) {
@@ -85,22 +92,19 @@ public final class ReloadQueue {
       return;
     }
     running = new Reload(clusters, clusters.clusters().values(), request.configs(), proxy);
-    UnexpectedErrors.watch(
-        running
-            .run()
-            .thenAccept(
-                report -> {
-                  clusters.reorder(
-                      request.configs().stream().map(VirtualClusterConfig::name).toList());
-                  running = null;
-                  request.result().complete(report);
-                  startNext();
-                }));
+    UnexpectedErrors.watch(running.run().thenAccept(report -> onReloadEnded(request, report)));
+  }
+
+  private void onReloadEnded(Request request, ReloadReport report) {
+    clusters.reorder(request.configs().stream().map(VirtualClusterConfig::name).toList());
+    running = null;
+    request.result().complete(report);
+    startNext();
   }
 
   /**
-   * Loads the changed files of each running virtual cluster, with the settings that it has. Each
-   * part gets a generation of its own, so an unusable file holds up no other part.
+   * Loads the changed keys, certificates and credentials of each running virtual cluster, without
+   * changing its settings.
    *
    * <p>This bypasses the queue, because a reload of other virtual clusters can last as long as
    * their drains.
@@ -108,56 +112,66 @@ public final class ReloadQueue {
   public CompletionStage<ReloadReport> renew(Map<Path, String> digests) {
     currentDigests = digests;
     var reports = new ArrayList<ReloadReport>();
-    var renewals =
-        clusters.clusters().values().stream()
-            .map(cluster -> renew(cluster, reports::add))
-            .toArray(CompletableFuture<?>[]::new);
-    return CompletableFuture.allOf(renewals)
-        .thenApply(
-            _ ->
-                reports.stream().anyMatch(report -> report.outcome() == Outcome.ABORTED)
-                    ? ReloadReport.notRun(Outcome.ABORTED)
-                    : ReloadReport.of(
-                        reports.stream()
-                            .flatMap(report -> report.clusters().stream())
-                            .sorted(Comparator.comparing(cluster -> cluster.change().name()))
-                            .toList(),
-                        List.of()));
+    var renewals = new ArrayList<CompletableFuture<?>>();
+    for (var cluster : clusters.clusters().values()) {
+      renewals.add(renewEachPart(cluster, reports::add));
+    }
+    var allRenewed = CompletableFuture.allOf(renewals.toArray(CompletableFuture<?>[]::new));
+    return allRenewed.thenApply(_ -> merge(reports));
   }
 
-  private CompletableFuture<?> renew(VirtualCluster cluster, Consumer<ReloadReport> onReport) {
-    CompletableFuture<?> done = CompletableFuture.completedFuture(true);
+  private static ReloadReport merge(List<ReloadReport> reports) {
+    var clusterReports = new ArrayList<ReloadReport.ClusterReport>();
+    for (var report : reports) {
+      if (report.outcome() == Outcome.ABORTED) {
+        return ReloadReport.notRun(Outcome.ABORTED);
+      }
+      clusterReports.addAll(report.clusters());
+    }
+    clusterReports.sort(Comparator.comparing(cluster -> cluster.change().name()));
+    return ReloadReport.of(clusterReports, List.of());
+  }
+
+  /**
+   * Renews one part after another. A part is a set of files that belong together, such as one
+   * gateway's TLS files. Each part gets its own reload, so an unusable file fails only its part.
+   */
+  private CompletableFuture<?> renewEachPart(
+      VirtualCluster cluster, Consumer<ReloadReport> onReport) {
+    CompletableFuture<?> done = completedFuture(true);
     for (var part : cluster.config().renewableParts()) {
       done = done.thenCompose(_ -> renewWhenFree(cluster, part).thenAccept(onReport));
     }
     return done;
   }
 
+  /** Renews one part. After any wait it starts over, because the configuration may have changed. */
   private CompletionStage<ReloadReport> renewWhenFree(VirtualCluster cluster, String part) {
     var config = cluster.config();
-    var renewed =
-        config.withFiles(
-            part,
-            file ->
-                new FileReference(
-                    file.path(), currentDigests.getOrDefault(file.path(), file.digest())));
-    var state = cluster.state();
-    // A virtual cluster that is stopping reads its files when it starts again.
-    if (renewed.equals(config)
-        || state instanceof VirtualClusterState.Stopped
-        || (state instanceof VirtualClusterState.Draining && !state.isReloading())) {
-      return CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.UNCHANGED));
+    var renewed = config.withFiles(part, this::withCurrentDigest);
+    // A virtual cluster that stops reads its files when it starts again.
+    if (renewed.equals(config) || isStoppedOrStopping(cluster.state())) {
+      return completedFuture(ReloadReport.notRun(Outcome.UNCHANGED));
     }
     if (portsHandedOver || clusters.isShuttingDown()) {
-      return CompletableFuture.completedFuture(ReloadReport.notRun(Outcome.ABORTED));
+      return completedFuture(ReloadReport.notRun(Outcome.ABORTED));
     }
     if (!resumed.isDone()) {
       return resumed.thenCompose(_ -> renewWhenFree(cluster, part));
     }
     if (!isFree(cluster)) {
-      return cluster.when(() -> isFree(cluster), () -> renewWhenFree(cluster, part));
+      return cluster.runWhen(() -> isFree(cluster), () -> renewWhenFree(cluster, part));
     }
     return new Reload(clusters, List.of(cluster), List.of(renewed), proxy).run();
+  }
+
+  private FileReference withCurrentDigest(FileReference file) {
+    return new FileReference(file.path(), currentDigests.getOrDefault(file.path(), file.digest()));
+  }
+
+  private static boolean isStoppedOrStopping(VirtualClusterState state) {
+    boolean stopping = state instanceof VirtualClusterState.Draining && !state.isReloading();
+    return stopping || state instanceof VirtualClusterState.Stopped;
   }
 
   private static boolean isFree(VirtualCluster cluster) {
@@ -204,7 +218,7 @@ public final class ReloadQueue {
   }
 
   private void onShutdown() {
-    resume();
+    resume(); // Whatever was suspended now sees the shutdown, and reports that it was aborted.
     if (running != null) {
       running.abort();
     }

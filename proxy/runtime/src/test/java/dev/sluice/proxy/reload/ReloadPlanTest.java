@@ -94,7 +94,7 @@ class ReloadPlanTest {
         plan(existing, cluster("a", 300), ConfigOverrides.withClusterId(cluster("b", 100), "id"));
 
     assertThat(plan.changes().getLast().portOwners().contains("a")).isEqualTo(waits);
-    assertThat(plan.findPortSwap()).isEmpty();
+    assertThat(plan.findPortSwapError()).isEmpty();
   }
 
   @ParameterizedTest
@@ -120,7 +120,8 @@ class ReloadPlanTest {
 
     var plan = plan(existing, cluster("a", 200), cluster("b", 300), cluster("c", 200));
 
-    assertThat(plan.findPortSwap().orElseThrow()).startsWith("Virtual clusters b, c cannot swap");
+    assertThat(plan.findPortSwapError().orElseThrow())
+        .startsWith("Virtual clusters b, c cannot swap");
   }
 
   private static ReloadPlan plan(List<Existing> existing, VirtualClusterConfig... desired) {
