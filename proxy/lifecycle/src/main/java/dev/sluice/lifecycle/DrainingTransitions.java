@@ -49,18 +49,13 @@ final class DrainingTransitions {
       case Quiesced(int generation) when generation == state.generation() ->
           completeDrain(state, reason(Code.DRAINED, "Drain completed."), List.of());
       case DeadlinePassed(Instant deadline) when !deadline.isBefore(state.deadline()) ->
-          completeDrain(
-              state,
-              reason(
-                  Code.DEADLINE_PASSED, "Drain timed out; the remaining connections were closed."),
-              List.of(new LifecycleAction.ForceCloseConnections(state.generation())));
+          onDeadlinePassed(state);
       case DrainRequested(Instant deadline) -> onDrainRequested(state, deadline);
       case RemovalRequested(Instant deadline) ->
           tightenDrain(state, new Removal(), deadline, REMOVED);
       case ShutdownRequested(Instant deadline) ->
           tightenDrain(state, new Shutdown(), deadline, SHUTDOWN);
       case ConfigurationAccepted _ -> cannot("reload", state);
-
       case StartRequested _ -> cannot("start", state);
       case ConnectionsAllowed _ -> alreadyAllowed();
       case SwitchRequested _,
@@ -73,6 +68,13 @@ final class DrainingTransitions {
     };
   }
 
+  private static TransitionResult onDeadlinePassed(Draining state) {
+    var message = "Drain timed out; the remaining connections were closed.";
+    var forceClose = new LifecycleAction.ForceCloseConnections(state.generation());
+    return completeDrain(state, reason(Code.DEADLINE_PASSED, message), List.of(forceClose));
+  }
+
+  /** Ends the drain. A reload continues with its next generation, and any other drain stops. */
   private static TransitionResult completeDrain(
       Draining state, TransitionReason reason, List<LifecycleAction> initialActions) {
     var actions = new ArrayList<>(initialActions);
@@ -100,9 +102,10 @@ final class DrainingTransitions {
   }
 
   private static TransitionResult onDrainRequested(Draining state, Instant deadline) {
-    return state.isReloading()
-        ? reloadInProgress()
-        : tightenDrain(state, new Manual(), deadline, DRAIN_REQUESTED);
+    if (state.isReloading()) {
+      return reloadInProgress();
+    }
+    return tightenDrain(state, new Manual(), deadline, DRAIN_REQUESTED);
   }
 
   /** Merges a request into the current drain: the higher priority and the earlier deadline win. */
@@ -110,9 +113,12 @@ final class DrainingTransitions {
       Draining state, DrainPurpose purpose, Instant deadline, TransitionReason reason) {
     boolean higherPriority = purpose.priority() > state.purpose().priority();
     boolean earlierDeadline = deadline.isBefore(state.deadline());
-    var effectivePurpose = higherPriority ? purpose : state.purpose();
+    if (!higherPriority && !earlierDeadline) {
+      return ignored(Code.NO_CHANGE, "Already draining with the same or an earlier deadline.");
+    }
     var actions = new ArrayList<LifecycleAction>();
     if (higherPriority && state.purpose() instanceof Reload(int next)) {
+      // The virtual cluster now stops, so the generation that the reload prepared will not serve.
       actions.add(new LifecycleAction.AbortSetup(next));
     }
     if (higherPriority) {
@@ -121,15 +127,13 @@ final class DrainingTransitions {
     if (earlierDeadline) {
       actions.add(new LifecycleAction.TightenDeadline(deadline));
     }
-    var next =
-        new Draining(
-            state.generation(), effectivePurpose, earlierDeadline ? deadline : state.deadline());
+    var mergedPurpose = higherPriority ? purpose : state.purpose();
+    var mergedDeadline = earlierDeadline ? deadline : state.deadline();
+    var next = new Draining(state.generation(), mergedPurpose, mergedDeadline);
     if (higherPriority) {
       return new TransitionResult.Transitioned(next, actions, reason);
     }
-    return earlierDeadline
-        ? new TransitionResult.Updated(
-            next, actions, reason(Code.DEADLINE_TIGHTENED, "The drain timeout was shortened."))
-        : ignored(Code.NO_CHANGE, "Already draining with the same or an earlier deadline.");
+    return new TransitionResult.Updated(
+        next, actions, reason(Code.DEADLINE_TIGHTENED, "The drain timeout was shortened."));
   }
 }

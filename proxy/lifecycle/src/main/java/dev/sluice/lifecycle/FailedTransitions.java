@@ -42,11 +42,7 @@ final class FailedTransitions {
   static TransitionResult handle(Failed state, LifecycleEvent event) {
     return switch (event) {
       case ConfigurationAccepted(int generation) -> onConfigurationAccepted(state, generation);
-      case StartRequested _ ->
-          initialize(
-              state,
-              new Initializing(state.generation(), 1, Setup.FRESH, state.barrier()),
-              reason(Code.RETRY_REQUESTED, "Retry requested."));
+      case StartRequested _ -> onStartRequested(state);
       case RetryDue(Instant scheduledFor) -> onRetryDue(state, scheduledFor);
       case RemovalRequested _ -> stop(state, StopReason.REMOVED, REMOVED);
       case ShutdownRequested _ -> stop(state, StopReason.SHUT_DOWN, SHUTDOWN);
@@ -55,6 +51,11 @@ final class FailedTransitions {
       case SwitchRequested _, Prepared _, PrepareFailed _, Quiesced _, DeadlinePassed _ ->
           staleEvent();
     };
+  }
+
+  private static TransitionResult onStartRequested(Failed state) {
+    var firstAttempt = new Initializing(state.generation(), 1, Setup.FRESH, state.barrier());
+    return initialize(state, firstAttempt, reason(Code.RETRY_REQUESTED, "Retry requested."));
   }
 
   private static TransitionResult onConfigurationAccepted(Failed state, int generation) {
@@ -95,12 +96,12 @@ final class FailedTransitions {
   }
 
   private static TransitionResult onConnectionsAllowed(Failed state) {
-    return state.barrier() == Barrier.OPEN
-        ? alreadyAllowed()
-        : updated(
-            new Failed(state.failure(), state.retryDecision(), Barrier.OPEN),
-            reason(
-                Code.CONNECTIONS_ALLOWED, "Will accept connections as soon as a retry succeeds."));
+    if (state.barrier() == Barrier.OPEN) {
+      return alreadyAllowed();
+    }
+    return updated(
+        new Failed(state.failure(), state.retryDecision(), Barrier.OPEN),
+        reason(Code.CONNECTIONS_ALLOWED, "Will accept connections as soon as a retry succeeds."));
   }
 
   private static List<LifecycleAction> cancelRetryActions(Failed state) {

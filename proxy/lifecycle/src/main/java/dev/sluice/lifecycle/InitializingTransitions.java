@@ -62,6 +62,7 @@ final class InitializingTransitions {
     if (generation <= state.generation()) {
       return staleGeneration(generation, state);
     }
+    // The new generation is not prepared yet, so it has not reached the startup barrier.
     var barrier = state.barrier() == Barrier.REACHED ? Barrier.CLOSED : state.barrier();
     return transitioned(
         new Initializing(generation, 1, state.setup(), barrier),
@@ -86,9 +87,10 @@ final class InitializingTransitions {
     var serving = new Serving(state.generation(), GenerationChange.NONE);
     var reason = reason(Code.PREPARED, "Initialization completed.");
     var admit = new LifecycleAction.AdmitClients(state.generation());
-    return state.setup() instanceof AfterDrain(int drained)
-        ? transitioned(serving, reason, admit, new LifecycleAction.ReleaseGeneration(drained))
-        : transitioned(serving, reason, admit);
+    if (state.setup() instanceof AfterDrain(int drained)) {
+      return transitioned(serving, reason, admit, new LifecycleAction.ReleaseGeneration(drained));
+    }
+    return transitioned(serving, reason, admit);
   }
 
   private static TransitionResult onPrepareFailed(Initializing state, PrepareFailed event) {
@@ -100,6 +102,7 @@ final class InitializingTransitions {
     return switch (state.setup()) {
       case Fresh _ -> fail(state, event, reason);
       case Setup.Tentative(var stopReason) -> stop(state, stopReason, reason);
+      // This generation was already prepared before the drain, so it cannot fail now.
       case AfterDrain _ -> staleEvent();
     };
   }
@@ -107,18 +110,15 @@ final class InitializingTransitions {
   private static TransitionResult fail(
       Initializing state, PrepareFailed event, TransitionReason reason) {
     var failed = new Failed(event.failure(), event.retryDecision(), state.barrier());
+    var release = new LifecycleAction.ReleaseAll();
     return switch (event.retryDecision()) {
-      case RetryDecision.Exhausted _ ->
-          transitioned(failed, reason, new LifecycleAction.ReleaseAll());
+      case RetryDecision.Exhausted _ -> transitioned(failed, reason, release);
       case RetryDecision.RetryAt(var at) ->
-          transitioned(
-              failed,
-              reason,
-              new LifecycleAction.ReleaseAll(),
-              new LifecycleAction.ScheduleRetry(at));
+          transitioned(failed, reason, release, new LifecycleAction.ScheduleRetry(at));
     };
   }
 
+  /** Opens the startup barrier. A generation that has already reached it starts to serve. */
   private static TransitionResult onConnectionsAllowed(Initializing state) {
     return switch (state.barrier()) {
       case OPEN -> alreadyAllowed();
@@ -145,8 +145,7 @@ final class InitializingTransitions {
   }
 
   private static boolean isCurrentAttempt(Initializing state, int generation, int attempt) {
-    return state.barrier() != Barrier.REACHED
-        && state.generation() == generation
-        && state.attempt() == attempt;
+    boolean stillPreparing = state.barrier() != Barrier.REACHED;
+    return stillPreparing && state.generation() == generation && state.attempt() == attempt;
   }
 }

@@ -37,7 +37,13 @@ import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Instant;
 import java.util.List;
 
-/** Transitions from the serving state. */
+/**
+ * Transitions from the serving state.
+ *
+ * <p>A reload or restart stays in this state. Its {@link GenerationChange} goes from {@link
+ * Preparing} to {@link Ready}, then to {@link Retiring} while the previous generation still has
+ * connections, and back to {@link None}. Only a change that needs a drain leaves the state.
+ */
 final class ServingTransitions {
 
   private ServingTransitions() {}
@@ -48,7 +54,6 @@ final class ServingTransitions {
       case Prepared(int generation, int attempt) -> onPrepared(state, generation, attempt);
       case PrepareFailed(InitializationFailure failure, _) -> onPrepareFailed(state, failure);
       case SwitchRequested request -> onSwitchRequested(state, request);
-
       case Quiesced(int generation) -> onQuiesced(state, generation);
       case DeadlinePassed(Instant deadline) -> onDeadlinePassed(state, deadline);
       case DrainRequested(Instant deadline) -> onDrainRequested(state, deadline);
@@ -77,8 +82,13 @@ final class ServingTransitions {
         new LifecycleAction.PrepareGeneration(generation, 1));
   }
 
+  /** Returns whether a result belongs to the preparation in progress, which is never a retry. */
+  private static boolean isCurrentAttempt(Serving state, int generation, int attempt) {
+    return state.change().equals(new Preparing(generation)) && attempt == 1;
+  }
+
   private static TransitionResult onPrepared(Serving state, int generation, int attempt) {
-    if (!state.change().equals(new Preparing(generation)) || attempt != 1) {
+    if (!isCurrentAttempt(state, generation, attempt)) {
       return staleEvent();
     }
     return updated(
@@ -89,7 +99,7 @@ final class ServingTransitions {
   }
 
   private static TransitionResult onPrepareFailed(Serving state, InitializationFailure failure) {
-    if (!state.change().equals(new Preparing(failure.generation())) || failure.attempt() != 1) {
+    if (!isCurrentAttempt(state, failure.generation(), failure.attempt())) {
       return staleEvent();
     }
     return updated(
@@ -120,6 +130,7 @@ final class ServingTransitions {
         new LifecycleAction.SwitchGeneration(current, next, request.mode(), deadline));
   }
 
+  /** Ends a reload, because it no longer waits for any connection of the previous generation. */
   private static TransitionResult onQuiesced(Serving state, int generation) {
     if (!(state.change() instanceof Retiring(int previous, _, _)) || previous != generation) {
       return staleEvent();
@@ -137,13 +148,11 @@ final class ServingTransitions {
         || expiredDeadline.isBefore(deadline)) {
       return staleEvent();
     }
+    var message =
+        "Drain of generation " + previous + " timed out; its remaining connections were closed.";
     return updated(
         new Serving(state.generation(), GenerationChange.NONE),
-        reason(
-            Code.OLD_CONNECTIONS_FORCE_CLOSED,
-            "Drain of generation "
-                + previous
-                + " timed out; its remaining connections were closed."),
+        reason(Code.OLD_CONNECTIONS_FORCE_CLOSED, message),
         new LifecycleAction.ForceCloseConnections(previous),
         new LifecycleAction.ReleaseGeneration(previous));
   }

@@ -26,12 +26,7 @@ final class StoppedTransitions {
 
   static TransitionResult handle(Stopped state, LifecycleEvent event) {
     return switch (event) {
-      case ConfigurationAccepted _, StartRequested _ ->
-          rejected(
-              Code.STOPPED_IS_FINAL,
-              "The virtual cluster is stopped ("
-                  + state.stopReason().label().replace('_', ' ')
-                  + "). Start it first.");
+      case ConfigurationAccepted _, StartRequested _ -> rejectAsStopped(state);
       case DrainRequested _, RemovalRequested _, ShutdownRequested _ ->
           ignored(Code.NO_CHANGE, "Already stopped.");
       case ConnectionsAllowed _,
@@ -43,5 +38,16 @@ final class StoppedTransitions {
           DeadlinePassed _ ->
           staleEvent();
     };
+  }
+
+  private static TransitionResult rejectAsStopped(Stopped state) {
+    var why =
+        switch (state.stopReason()) {
+          case REMOVED -> "removed";
+          case DRAINED -> "drained";
+          case SHUT_DOWN -> "shut down";
+        };
+    return rejected(
+        Code.STOPPED_IS_FINAL, "The virtual cluster is stopped (" + why + "). Start it first.");
   }
 }

@@ -32,11 +32,14 @@ public record VirtualClusterFailurePolicy(Serve serve, Optional<Retry> retry) {
    *     together
    */
   public RetryDecision decideRetry(int attempt, Instant failedAt, double jitter) {
-    return retry
-        .filter(config -> config.maxRetries() == Retry.UNLIMITED || attempt <= config.maxRetries())
-        .<RetryDecision>map(
-            config -> new RetryDecision.RetryAt(failedAt.plus(config.delayAfter(attempt, jitter))))
-        .orElseGet(RetryDecision.Exhausted::new);
+    if (retry.isEmpty()) {
+      return new RetryDecision.Exhausted();
+    }
+    int maxRetries = retry.get().maxRetries();
+    if (maxRetries != Retry.UNLIMITED && attempt > maxRetries) {
+      return new RetryDecision.Exhausted();
+    }
+    return new RetryDecision.RetryAt(failedAt.plus(retry.get().delayAfter(attempt, jitter)));
   }
 
   /** Returns whether a cluster in this state makes the proxy shut down with exit status 1. */

@@ -73,12 +73,8 @@ public record VirtualClusterLifecycle(
       throw new IllegalStateException(
           "Cannot start virtual cluster " + name + " because it " + state.kind().verbPhrase());
     }
-    return start(
-        name,
-        setup,
-        barrier,
-        at,
-        Optional.of(new PreviousRun(since, stopped.stopReason(), reason)));
+    var previousRun = new PreviousRun(since, stopped.stopReason(), reason);
+    return start(name, setup, barrier, at, Optional.of(previousRun));
   }
 
   private static Update start(
@@ -136,17 +132,17 @@ public record VirtualClusterLifecycle(
       TransitionHistory nextHistory,
       LifecycleEvent event,
       Instant at) {
+    var enteredAt = next.kind() == state.kind() ? since : at;
+    boolean served = hasServed || next instanceof Serving;
+    int latest = latestGeneration;
+    if (event instanceof ConfigurationAccepted accepted) {
+      latest = accepted.generation();
+    }
+    var failure = lastFailure;
+    if (event instanceof PrepareFailed failed) {
+      failure = Optional.of(failed.failure());
+    }
     return new VirtualClusterLifecycle(
-        name,
-        next,
-        next.kind() == state.kind() ? since : at,
-        nextReason,
-        nextHistory,
-        event instanceof ConfigurationAccepted(int accepted) ? accepted : latestGeneration,
-        hasServed || next instanceof Serving,
-        event instanceof PrepareFailed(InitializationFailure failure, _)
-            ? Optional.of(failure)
-            : lastFailure,
-        previous);
+        name, next, enteredAt, nextReason, nextHistory, latest, served, failure, previous);
   }
 }

@@ -25,17 +25,15 @@ final class ListenerLingerPolicy {
   private final Map<Integer, List<BindAddress>> byPort = new HashMap<>();
 
   ListenerLingerPolicy(SortedMap<ListenerKey, String> activeGateways) {
-    activeGateways.forEach(
-        (key, gateway) -> {
-          var bindAddress = key.bindAddress();
-          addressesByGateway
-              .computeIfAbsent(gateway, _ -> new HashSet<>())
-              .add(bindAddress.address());
-          byPort.computeIfAbsent(bindAddress.port(), _ -> new ArrayList<>()).add(bindAddress);
-          if (bindAddress.isWildcard()) {
-            wildcardGateways.add(gateway);
-          }
-        });
+    activeGateways.forEach((key, gateway) -> addActiveListener(gateway, key.bindAddress()));
+  }
+
+  private void addActiveListener(String gateway, BindAddress bindAddress) {
+    addressesByGateway.computeIfAbsent(gateway, _ -> new HashSet<>()).add(bindAddress.address());
+    byPort.computeIfAbsent(bindAddress.port(), _ -> new ArrayList<>()).add(bindAddress);
+    if (bindAddress.isWildcard()) {
+      wildcardGateways.add(gateway);
+    }
   }
 
   /** Returns when an unreferenced listener expires, or empty if it must not linger. */
@@ -43,16 +41,18 @@ final class ListenerLingerPolicy {
     if (addressesByGateway.isEmpty()) {
       return state.expiry();
     }
-    return state
-        .gateway()
-        .filter(gateway -> canLinger(gateway, key.bindAddress()))
-        .map(_ -> state.expiry().orElseGet(() -> now.plus(ListenerSet.LINGER_TIMEOUT)));
+    var gateway = state.gateway();
+    if (gateway.isEmpty() || !canLinger(gateway.get(), key.bindAddress())) {
+      return Optional.empty();
+    }
+    return Optional.of(state.expiry().orElseGet(() -> now.plus(ListenerSet.LINGER_TIMEOUT)));
   }
 
   private boolean canLinger(String gateway, BindAddress released) {
     var gatewayAddresses = addressesByGateway.getOrDefault(gateway, Collections.emptySet());
-    return (wildcardGateways.contains(gateway) || gatewayAddresses.contains(released.address()))
-        && byPort.getOrDefault(released.port(), Collections.emptyList()).stream()
-            .noneMatch(released::conflictsWith);
+    boolean stillBindsAddress =
+        wildcardGateways.contains(gateway) || gatewayAddresses.contains(released.address());
+    var activeOnPort = byPort.getOrDefault(released.port(), Collections.emptyList());
+    return stillBindsAddress && activeOnPort.stream().noneMatch(released::conflictsWith);
   }
 }

@@ -1,8 +1,11 @@
 package dev.sluice.lifecycle.quiesce;
 
 /**
- * Answers the questions about time of one decision, and remembers the earliest time that had not
- * come yet. Without traffic, the decision cannot change before then.
+ * Works out when a state machine must run again. Each call of {@link #isPast} that returns false
+ * records its time, and the earliest such time becomes {@link Step#wakeAt}. Without traffic, the
+ * decision cannot change before then.
+ *
+ * <p>Times are values of {@link System#nanoTime}, so they are compared by subtraction.
  */
 final class Alarm {
   private final long now;
@@ -21,6 +24,7 @@ final class Alarm {
     return first - second < 0 ? second : first;
   }
 
+  /** Returns whether the time has come. If it has not, requests a wake-up for then. */
   boolean isPast(long time) {
     if (now - time >= 0) {
       return true;

@@ -48,7 +48,10 @@ public final class CloseStateMachine {
     }
     if (client.nextCommitAt().isPresent()) {
       long commitAt = client.nextCommitAt().getAsLong();
-      if (commitAt - now <= client.idleNanos() + QuiesceLimits.COMMIT_RECONNECT_MARGIN.toNanos()) {
+      long closeAndReconnectNanos =
+          client.idleNanos() + QuiesceLimits.COMMIT_RECONNECT_MARGIN.toNanos();
+      if (commitAt - now <= closeAndReconnectNanos) {
+        // The consumer's next offset commit would fail, so close right after that commit.
         return new AwaitingCommit(commitAt + QuiesceLimits.COMMIT_WAIT.toNanos());
       }
     }
@@ -58,11 +61,14 @@ public final class CloseStateMachine {
   /** Returns whether a request that has just been read is forwarded. Otherwise it is discarded. */
   public static boolean forwards(
       CloseState state, ConnectionSnapshot connection, RequestKind kind) {
-    boolean brokerBlocked =
-        connection.brokerBusyUntil()
-                - Alarm.latest(connection.now(), connection.deadline().fetchEnd())
-            > 0;
-    return kind == RequestKind.ACKS_ZERO || (servesRequests(state) && !brokerBlocked);
+    if (kind == RequestKind.ACKS_ZERO) {
+      return true;
+    }
+    // The broker may still hold a Fetch that the proxy has answered. A request would wait behind
+    // that Fetch, so it is forwarded only if the broker will be free in time.
+    long neededBy = Alarm.latest(connection.now(), connection.deadline().fetchEnd());
+    boolean brokerFreeInTime = connection.brokerBusyUntil() - neededBy <= 0;
+    return servesRequests(state) && brokerFreeInTime;
   }
 
   private static boolean servesRequests(CloseState state) {
@@ -78,7 +84,7 @@ public final class CloseStateMachine {
       return state;
     }
     if (kind == RequestKind.ACKS_ZERO) {
-      return state instanceof AwaitingHandshake ? start(connection, true) : state;
+      return state instanceof AwaitingHandshake ? start(connection, /* served= */ true) : state;
     }
     // A throttle does not stop the requests that the client has already sent to a slow broker.
     boolean backlogged =
@@ -88,23 +94,29 @@ public final class CloseStateMachine {
         || ignoresThrottle(state, connection, kind)) {
       return new ReadsStopped(connection.now());
     }
-    return state instanceof AwaitingCommit && kind == RequestKind.OFFSET_COMMIT
-        ? new AwaitingThrottle(connection.now())
-        : state;
+    if (state instanceof AwaitingCommit && kind == RequestKind.OFFSET_COMMIT) {
+      return new AwaitingThrottle(connection.now());
+    }
+    return state;
   }
 
   /** Returns whether the client sent this request after it had seen the throttle. */
   private static boolean ignoresThrottle(
       CloseState state, ConnectionSnapshot connection, RequestKind kind) {
-    var client = connection.client();
-    if (!(state instanceof Throttled(long since, boolean inFetch))
-        || connection.now() - since >= client.throttleNanos()) {
+    if (!(state instanceof Throttled throttled)) {
       return false;
     }
-    // A client has one Fetch in flight, so it has read the previous response however near it is.
-    return (inFetch && kind == RequestKind.FETCH)
-        || (client.throttleBehavior() == ThrottleBehavior.UNKNOWN
-            && connection.now() - since >= client.inTransitNanos());
+    var client = connection.client();
+    long elapsedNanos = connection.now() - throttled.since();
+    if (elapsedNanos >= client.throttleNanos()) {
+      return false; // The pause is over.
+    }
+    if (throttled.inFetch() && kind == RequestKind.FETCH) {
+      // A client sends a Fetch only after it has read the previous response, with the throttle.
+      return true;
+    }
+    boolean mayHaveBeenInTransit = elapsedNanos < client.inTransitNanos();
+    return client.throttleBehavior() == ThrottleBehavior.UNKNOWN && !mayHaveBeenInTransit;
   }
 
   /**
@@ -120,24 +132,27 @@ public final class CloseStateMachine {
       RequestKind kind,
       boolean canThrottle) {
     if (state instanceof AwaitingHandshake && kind != RequestKind.HANDSHAKE) {
-      state = start(connection, true);
+      state = start(connection, /* served= */ true);
     }
-    boolean needsThrottle =
-        state instanceof AwaitingThrottle
-            || (state instanceof Throttled(long since, _)
-                && connection.now() - since > connection.client().throttleNanos() / 2);
-    return canThrottle && needsThrottle
-        ? new ThrottleQueued(position, kind == RequestKind.FETCH)
-        : state;
+    // In the second half of a pause there may be too little time to close, so the pause is renewed.
+    boolean pauseHalfOver =
+        state instanceof Throttled(long since, _)
+            && connection.now() - since > connection.client().throttleNanos() / 2;
+    boolean needsThrottle = state instanceof AwaitingThrottle || pauseHalfOver;
+    if (canThrottle && needsThrottle) {
+      return new ThrottleQueued(position, kind == RequestKind.FETCH);
+    }
+    return state;
   }
 
   /** Returns the next step. Call after any traffic, and at {@link Step#wakeAt}. */
   public static Step<CloseState> advance(CloseState state, ConnectionSnapshot connection) {
     var alarm = new Alarm(connection);
-    if (!(state instanceof Closed)
-        && (alarm.isPast(connection.deadline().end()) || connection.isLoginOverdue(alarm))) {
-      boolean forced = connection.loginDeadline().isEmpty() && isInterrupted(state, connection);
-      return alarm.step(new Closed(forced), false);
+    if (!(state instanceof Closed) && isOutOfTime(connection, alarm)) {
+      // A client that has not logged in loses nothing, so its close does not count as forced.
+      boolean loggingIn = connection.loginDeadline().isPresent();
+      boolean forced = !loggingIn && isInterrupted(state, connection);
+      return alarm.step(new Closed(forced), /* respondEarly= */ false);
     }
     var next = next(state, connection, alarm);
     if (!next.equals(state)) {
@@ -152,36 +167,43 @@ public final class CloseStateMachine {
     return alarm.step(state, canRespond && connection.needsEarlyResponse(alarm, fetchEnd));
   }
 
+  private static boolean isOutOfTime(ConnectionSnapshot connection, Alarm alarm) {
+    return alarm.isPast(connection.deadline().end()) || connection.isLoginOverdue(alarm);
+  }
+
+  /** Makes at most one transition. Returns the same state if the connection must keep waiting. */
   private static CloseState next(CloseState state, ConnectionSnapshot connection, Alarm alarm) {
     long now = connection.now();
     var deadline = connection.deadline();
-    // A throttle period that has begun may still end the connection without canceling a request.
-    if (servesRequests(state)
-        && !(state instanceof Throttled)
-        && alarm.isPast(deadline.graceEnd())) {
+    // After the grace period, no further request is read. A client that is already pausing is
+    // exempt, because its connection may still close without failing a request.
+    boolean mustStopAfterGrace = servesRequests(state) && !(state instanceof Throttled);
+    if (mustStopAfterGrace && alarm.isPast(deadline.graceEnd())) {
       return new ReadsStopped(now);
     }
     return switch (state) {
-      case AwaitingHandshake _ ->
-          connection.isIdle()
-                  && alarm.isPast(
-                      connection.lastActivityAt() + QuiesceLimits.HANDSHAKE_IDLE_TIMEOUT.toNanos())
-              ? new HalfClosed(now)
-              : state;
-      case AwaitingCommit(long until) ->
-          alarm.isPast(Alarm.earliest(until, deadline.lastStart()))
-              ? new AwaitingThrottle(now)
-              : state;
+      case AwaitingHandshake _ -> isHandshakeIdle(connection, alarm) ? new HalfClosed(now) : state;
+      case AwaitingCommit(long until) -> {
+        long giveUpAt = Alarm.earliest(until, deadline.lastStart());
+        yield alarm.isPast(giveUpAt) ? new AwaitingThrottle(now) : state;
+      }
       case AwaitingThrottle(long since) ->
           mayCloseUnthrottled(since, connection, alarm) ? new HalfClosed(now) : state;
-      case ThrottleQueued(long position, boolean inFetch) ->
-          position < connection.writtenResponses() ? new Throttled(now, inFetch) : state;
+      case ThrottleQueued(long position, boolean inFetch) -> {
+        boolean written = position < connection.writtenResponses();
+        yield written ? new Throttled(now, inFetch) : state;
+      }
       case Throttled throttled -> whileThrottled(throttled, connection, alarm);
       case ReadsStopped _ -> connection.hasNothingInFlight() ? new HalfClosed(now) : state;
       case HalfClosed(long since) ->
-          hasFallenSilent(since, connection, alarm) ? new Closed(false) : state;
+          hasFallenSilent(since, connection, alarm) ? new Closed(/* forced= */ false) : state;
       case Closed _ -> state;
     };
+  }
+
+  private static boolean isHandshakeIdle(ConnectionSnapshot connection, Alarm alarm) {
+    long idleAt = connection.lastActivityAt() + QuiesceLimits.HANDSHAKE_IDLE_TIMEOUT.toNanos();
+    return connection.isIdle() && alarm.isPast(idleAt);
   }
 
   /** Returns whether to give up on pausing a client that gets no response with a throttle time. */
@@ -192,42 +214,48 @@ public final class CloseStateMachine {
     if (connection.requestsInFlight() > 0) {
       return false;
     }
-    // The Java client cancels an acks=0 request that it queues just as the EOF arrives. That is
-    // least likely right after it has sent one.
-    boolean afterAcksZeroRequest =
-        client.acksZeroProducer()
-            && connection.lastActivityAt() - (giveUpAt - client.throttleNanos()) >= 0;
-    if (connection.atFrameBoundary()) {
-      long idleAt =
-          connection.lastActivityAt()
-              + client.idleNanos()
-              + QuiesceLimits.IDLE_TIMEOUT_OFFSET.toNanos();
-      return afterAcksZeroRequest
-          || alarm.isPast(giveUpAt)
-          || (connection.isIdle() && alarm.isPast(idleAt));
+    if (!connection.atFrameBoundary()) {
+      // A stream of acks=0 requests may never stop at a frame boundary, and is forwarded anyway.
+      return connection.unwrittenAcksZero() > 0 && alarm.isPast(giveUpAt);
     }
-    // A stream of acks=0 requests may never stop at a frame boundary, and is forwarded anyway.
-    return connection.unwrittenAcksZero() > 0 && alarm.isPast(giveUpAt);
+    // The Java client cancels an acks=0 request that it queues just as the EOF arrives. That is
+    // least likely right after it has sent one, so near the end of the wait, close at that moment.
+    long nearEndAt = giveUpAt - client.throttleNanos();
+    if (client.acksZeroProducer() && connection.lastActivityAt() - nearEndAt >= 0) {
+      return true;
+    }
+    if (alarm.isPast(giveUpAt)) {
+      return true;
+    }
+    long idleTimeoutNanos = client.idleNanos() + QuiesceLimits.IDLE_TIMEOUT_OFFSET.toNanos();
+    return connection.isIdle() && alarm.isPast(connection.lastActivityAt() + idleTimeoutNanos);
   }
 
   /**
-   * The client must notice the throttle before the EOF, and the EOF before its pause ends. Closing
-   * halfway through the pause leaves a slow client equal time for both.
+   * Decides when to send EOF to a pausing client. The client must notice the throttle before the
+   * EOF, and the EOF before its pause ends. Closing halfway through the pause leaves a slow client
+   * equal time for both.
    */
   private static CloseState whileThrottled(
       Throttled state, ConnectionSnapshot connection, Alarm alarm) {
     var client = connection.client();
-    long until = state.since() + client.throttleNanos();
-    if (alarm.isPast(until)) {
-      return new AwaitingThrottle(connection.now());
+    long pauseEnd = state.since() + client.throttleNanos();
+    if (alarm.isPast(pauseEnd)) {
+      return new AwaitingThrottle(connection.now()); // This pause was missed, so start another.
     }
-    long lastCloseAt = until - QuiesceLimits.CLOSE_MARGIN.toNanos();
-    long arrivedBy = state.since() + Math.max(client.inTransitNanos(), client.throttleNanos() / 2);
+    if (!connection.isIdle()) {
+      return state;
+    }
+    // Wait for half of the pause, or longer if earlier requests may still be on their way.
+    long waitNanos = Math.max(client.inTransitNanos(), client.throttleNanos() / 2);
+    long lastChanceAt = pauseEnd - QuiesceLimits.CLOSE_MARGIN.toNanos();
+    long preferredAt = Alarm.earliest(state.since() + waitNanos, lastChanceAt - LEEWAY_NANOS);
     long quietAt = connection.lastActivityAt() + QuiesceLimits.QUIET_PERIOD.toNanos();
-    long closeAt = Alarm.latest(Alarm.earliest(arrivedBy, lastCloseAt - LEEWAY_NANOS), quietAt);
-    return connection.isIdle() && alarm.isPast(closeAt) && lastCloseAt - connection.now() >= 0
-        ? new HalfClosed(connection.now())
-        : state;
+    if (!alarm.isPast(Alarm.latest(preferredAt, quietAt))) {
+      return state;
+    }
+    boolean tooLate = lastChanceAt - connection.now() < 0;
+    return tooLate ? state : new HalfClosed(connection.now());
   }
 
   /**
@@ -239,19 +267,21 @@ public final class CloseStateMachine {
     if (!alarm.isPast(silentSince + connection.client().halfCloseNanos())) {
       return false;
     }
-    // No event reports the acknowledgement.
+    // No event reports that the client's host has acknowledged our output, so poll for it.
     alarm.wakeAt(connection.now() + QuiesceLimits.HALF_CLOSE_TIMEOUT.toNanos());
     return connection.outputAcknowledged()
         && connection.atFrameBoundary()
         && connection.unwrittenAcksZero() == 0;
   }
 
+  /** Returns whether closing now counts as a force-close, because the client has not finished. */
   private static boolean isInterrupted(CloseState state, ConnectionSnapshot connection) {
+    if (!(state instanceof HalfClosed(long since))) {
+      return !connection.isIdle();
+    }
+    boolean losesRequest = connection.unwrittenAcksZero() > 0 || !connection.atFrameBoundary();
     // A client that was half-closed only just before the deadline has not held up the drain.
-    return state instanceof HalfClosed(long since)
-        ? connection.unwrittenAcksZero() > 0
-            || !connection.atFrameBoundary()
-            || connection.now() - since >= connection.client().halfCloseNanos()
-        : !connection.isIdle();
+    boolean hadTimeToClose = connection.now() - since >= connection.client().halfCloseNanos();
+    return losesRequest || hadTimeToClose;
   }
 }

@@ -56,7 +56,10 @@ public final class DrainOrder<C> {
     return now + index * Math.min(SPREAD_PER_CLIENT_NANOS, maxSpread / clients);
   }
 
-  /** Adds a connection. If all others have started, the client first gets time to reconnect. */
+  /**
+   * Adds a connection. If all earlier connections have already started to close, this one waits
+   * until the client has had time to reconnect.
+   */
   public void add(C connection, int nodeId, long now) {
     if (started && waitingByNode.isEmpty()) {
       closing.clear();
@@ -68,12 +71,21 @@ public final class DrainOrder<C> {
 
   /** Records that a connection has closed, or that the proxy has sent EOF on it. Idempotent. */
   public void onClosed(C connection, long now) {
-    waitingByNode.values().removeIf(waiting -> waiting.remove(connection) && waiting.isEmpty());
-    if (closing.remove(connection) && closing.isEmpty()) {
-      long waitNanos =
-          reconnected ? QuiesceLimits.RECONNECT_SETTLE_TIME.toNanos() : reconnectWaitNanos;
-      nextStartAt = Alarm.earliest(nextStartAt, currentNode == BOOTSTRAP ? now : now + waitNanos);
+    // The connection may have closed before its turn. A node without connections needs no turn.
+    waitingByNode.values().forEach(waiting -> waiting.remove(connection));
+    waitingByNode.values().removeIf(Set::isEmpty);
+
+    boolean lastOfCurrentNode = closing.remove(connection) && closing.isEmpty();
+    if (lastOfCurrentNode) {
+      nextStartAt = Alarm.earliest(nextStartAt, now + waitBeforeNextNodeNanos());
     }
+  }
+
+  private long waitBeforeNextNodeNanos() {
+    if (currentNode == BOOTSTRAP) {
+      return 0;
+    }
+    return reconnected ? QuiesceLimits.RECONNECT_SETTLE_TIME.toNanos() : reconnectWaitNanos;
   }
 
   /** Records that a new connection of the client has received a response from a node. */
@@ -88,25 +100,32 @@ public final class DrainOrder<C> {
 
   /** Returns when {@link #takeDue} has a result, or empty if no connection is waiting. */
   public OptionalLong nextStartAt(DrainDeadline deadline) {
-    return waitingByNode.isEmpty()
-        ? OptionalLong.empty()
-        : OptionalLong.of(Alarm.earliest(nextStartAt, deadline.lastStart()));
+    if (waitingByNode.isEmpty()) {
+      return OptionalLong.empty();
+    }
+    return OptionalLong.of(Alarm.earliest(nextStartAt, deadline.lastStart()));
   }
 
   /** Returns the connections that must start to close now. Each is returned once. */
   public List<C> takeDue(long now, DrainDeadline deadline) {
     long remainingNanos = deadline.lastStart() - now;
+    boolean outOfTime = remainingNanos <= 0;
+    boolean nextNodeDue = outOfTime || now - nextStartAt >= 0;
+    if (waitingByNode.isEmpty() || !nextNodeDue) {
+      return List.of();
+    }
+    int dueNodes = outOfTime ? waitingByNode.size() : 1;
     var due = new ArrayList<C>();
-    while (!waitingByNode.isEmpty()
-        && (remainingNanos <= 0 || (due.isEmpty() && now - nextStartAt >= 0))) {
+    for (int i = 0; i < dueNodes; i++) {
+      // The following node starts at the latest when this node's share of the time is used up.
       nextStartAt = now + remainingNanos / waitingByNode.size();
       currentNode = waitingByNode.firstKey();
       due.addAll(waitingByNode.pollFirstEntry().getValue());
-      started = true;
-      reconnected = false;
-      closing.clear();
-      closing.addAll(due);
     }
+    started = true;
+    reconnected = false;
+    closing.clear();
+    closing.addAll(due);
     return due;
   }
 }

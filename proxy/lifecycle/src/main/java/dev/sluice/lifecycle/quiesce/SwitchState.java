@@ -17,7 +17,10 @@ public sealed interface SwitchState {
    */
   record Connecting(long until) implements SwitchState {}
 
-  /** No further request starts, so waiting for the switch gains a client nothing. */
+  /**
+   * Waits for the requests in flight. New requests are held back, so a client cannot keep using the
+   * old generation by delaying the switch.
+   */
   record AwaitingResponses(long since) implements SwitchState {}
 
   /** Nothing is in flight, and the switch must happen now. */
@@ -36,22 +39,38 @@ public sealed interface SwitchState {
   default Step<SwitchState> advance(ConnectionSnapshot connection, boolean connecting) {
     var alarm = new Alarm(connection);
     return switch (this) {
-      case Connecting(long until) when !connecting || alarm.isPast(until) ->
-          new AwaitingResponses(connection.now()).advance(connection, connecting);
-      case AwaitingResponses _ when !connecting && connection.hasNothingInFlight() ->
-          alarm.step(new Ready(), false);
-      case Connecting _, AwaitingResponses _ when alarm.isPast(connection.deadline().end()) ->
-          alarm.step(new TimedOut(), false);
-      // A login that is slow only because of the broker keeps its connection.
-      case AwaitingResponses _
-          when connection.waiting().isEmpty() && connection.isLoginOverdue(alarm) ->
-          alarm.step(new TimedOut(), false);
-      case AwaitingResponses(long since) ->
-          alarm.step(
-              this,
-              connection.needsEarlyResponse(
-                  alarm, since + QuiesceLimits.SUSPENDED_FETCH_TIMEOUT.toNanos()));
-      case Connecting _, Ready _, TimedOut _ -> alarm.step(this, false);
+      case Connecting state -> whileConnecting(state, connection, connecting, alarm);
+      case AwaitingResponses state -> whileAwaitingResponses(state, connection, connecting, alarm);
+      case Ready _, TimedOut _ -> alarm.step(this, /* respondEarly= */ false);
     };
+  }
+
+  private static Step<SwitchState> whileConnecting(
+      Connecting state, ConnectionSnapshot connection, boolean connecting, Alarm alarm) {
+    if (!connecting || alarm.isPast(state.until())) {
+      return new AwaitingResponses(connection.now()).advance(connection, connecting);
+    }
+    if (alarm.isPast(connection.deadline().end())) {
+      return alarm.step(new TimedOut(), /* respondEarly= */ false);
+    }
+    return alarm.step(state, /* respondEarly= */ false);
+  }
+
+  private static Step<SwitchState> whileAwaitingResponses(
+      AwaitingResponses state, ConnectionSnapshot connection, boolean connecting, Alarm alarm) {
+    if (!connecting && connection.hasNothingInFlight()) {
+      return alarm.step(new Ready(), /* respondEarly= */ false);
+    }
+    if (alarm.isPast(connection.deadline().end())) {
+      return alarm.step(new TimedOut(), /* respondEarly= */ false);
+    }
+    // A login that is slow only because of the broker keeps its connection.
+    boolean waitingForBroker = connection.waiting().isPresent();
+    if (!waitingForBroker && connection.isLoginOverdue(alarm)) {
+      return alarm.step(new TimedOut(), /* respondEarly= */ false);
+    }
+    // The client's other requests are held back, so a long-polling Fetch gets little time.
+    long fetchEnd = state.since() + QuiesceLimits.SUSPENDED_FETCH_TIMEOUT.toNanos();
+    return alarm.step(state, connection.needsEarlyResponse(alarm, fetchEnd));
   }
 }
