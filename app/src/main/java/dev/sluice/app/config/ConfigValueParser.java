@@ -72,7 +72,8 @@ public final class ConfigValueParser {
 
   /** Returns whether a host is the address of all interfaces, such as {@code 0.0.0.0}. */
   public static boolean isWildcard(String host) {
-    return parseIpAddress(host).filter(InetAddress::isAnyLocalAddress).isPresent();
+    var address = parseIpAddress(host);
+    return address.isPresent() && address.get().isAnyLocalAddress();
   }
 
   private static long groupValue(Matcher matcher, int group) {

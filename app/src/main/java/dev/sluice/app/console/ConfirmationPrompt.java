@@ -1,7 +1,6 @@
 package dev.sluice.app.console;
 
 import java.io.BufferedReader;
-import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -9,7 +8,6 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 
 /** Asks a yes-or-no question on standard input. */
 public final class ConfirmationPrompt {
@@ -23,7 +21,7 @@ public final class ConfirmationPrompt {
       var device = Files.readSymbolicLink(Path.of("/proc/self/fd/0")).toString();
       return device.matches("/dev/(pts/.*|tty.*|console)");
     } catch (IOException _) {
-      return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
+      return Terminal.hasTerminalConsole();
     }
   }
 

@@ -1,9 +1,7 @@
 package dev.sluice.app.console;
 
-import java.io.Console;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.Optional;
 
 /**
  * The output streams of a command.
@@ -16,11 +14,16 @@ public record Terminal(PrintWriter out, PrintWriter err, boolean interactive) {
 
   /** Returns the standard output and standard error of this process. */
   public static Terminal system() {
-    var onTerminal = Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
-    var interactive = onTerminal && System.getenv("NO_COLOR") == null;
+    boolean interactive = hasTerminalConsole() && System.getenv("NO_COLOR") == null;
     return new Terminal(
         new PrintWriter(System.out, true, StandardCharsets.UTF_8),
         new PrintWriter(System.err, true, StandardCharsets.UTF_8),
         interactive);
+  }
+
+  @SuppressWarnings("SystemConsoleNull") // Since JDK 25, it is null again without a terminal.
+  static boolean hasTerminalConsole() {
+    var console = System.console();
+    return console != null && console.isTerminal();
   }
 }

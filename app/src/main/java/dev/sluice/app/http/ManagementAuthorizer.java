@@ -124,7 +124,8 @@ public final class ManagementAuthorizer {
 
   /** Returns whether a token is configured and equals the given one. Blocks on file I/O. */
   public boolean isValidToken(String token) {
-    return readToken().filter(expected -> constantTimeEquals(expected, token)).isPresent();
+    var expected = readToken();
+    return expected.isPresent() && constantTimeEquals(expected.get(), token);
   }
 
   private static boolean constantTimeEquals(String expected, String actual) {
@@ -156,7 +157,8 @@ public final class ManagementAuthorizer {
   }
 
   private static boolean isLoopback(String address) {
-    return parseIpAddress(address).filter(InetAddress::isLoopbackAddress).isPresent();
+    var parsed = parseIpAddress(address);
+    return parsed.isPresent() && parsed.get().isLoopbackAddress();
   }
 
   private static boolean isIpAddress(String name) {

@@ -267,13 +267,10 @@ public final class Proxy {
    *     exist. The stage fails if the proxy has shut down.
    */
   public Optional<CompletionStage<TransitionResult>> start(String name) {
+    var stayDrainedOnFailure = new Setup.Tentative(VirtualClusterState.StopReason.DRAINED);
     return submitCommand(
         name,
-        cluster ->
-            completedFuture(
-                clusterManager.start(
-                    cluster.config(),
-                    new Setup.Tentative(VirtualClusterState.StopReason.DRAINED))));
+        cluster -> completedFuture(clusterManager.start(cluster.config(), stayDrainedOnFailure)));
   }
 
   /**
@@ -344,18 +341,20 @@ public final class Proxy {
       Function<TransitionResult.Rejected, T> onRejected) {
     return clusterManager
         .cluster(name)
-        .map(
-            cluster ->
-                controlExecutor.compose(
-                    () -> {
-                      if (reloads.isSuspended()) {
-                        return completedFuture(
-                            onRejected.apply(CommandRejections.takeOverInProgress()));
-                      }
-                      return cluster.isReservedForReload()
-                          ? completedFuture(onRejected.apply(CommandRejections.reloadInProgress()))
-                          : command.apply(cluster);
-                    }));
+        .map(cluster -> controlExecutor.compose(() -> runOrReject(cluster, command, onRejected)));
+  }
+
+  private <T> CompletionStage<T> runOrReject(
+      VirtualCluster cluster,
+      Function<VirtualCluster, CompletionStage<T>> command,
+      Function<TransitionResult.Rejected, T> onRejected) {
+    if (reloads.isSuspended()) {
+      return completedFuture(onRejected.apply(CommandRejections.takeOverInProgress()));
+    }
+    if (cluster.isReservedForReload()) {
+      return completedFuture(onRejected.apply(CommandRejections.reloadInProgress()));
+    }
+    return command.apply(cluster);
   }
 
   /**
@@ -448,13 +447,13 @@ public final class Proxy {
     terminating = true;
     workerGroup
         .shutdownGracefully(0, EVENT_LOOP_SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-        .addListener(
-            _ ->
-                controlExecutor
-                    .shutdownGracefully(
-                        0, EVENT_LOOP_SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                    .addListener(
-                        _ -> clusterManager.shutdownResult().ifPresent(this::onTerminated)));
+        .addListener(_ -> stopControlThread());
+  }
+
+  private void stopControlThread() {
+    controlExecutor
+        .shutdownGracefully(0, EVENT_LOOP_SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .addListener(_ -> clusterManager.shutdownResult().ifPresent(this::onTerminated));
   }
 
   private void onTerminated(ShutdownResult result) {

@@ -10,11 +10,12 @@ import dev.sluice.proxy.net.ControlExecutor;
 import dev.sluice.proxy.reload.ReloadQueue;
 import dev.sluice.proxy.tls.AppliedCrls;
 import io.netty.channel.unix.FileDescriptor;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Collectors;
 
 /**
  * The steps of a proxy in a take-over, in which a new process replaces a running one and receives
@@ -66,29 +67,29 @@ public final class TakeOverControl {
    * @return empty, without any effect, while a virtual cluster is starting, reloading or draining
    */
   public CompletionStage<Optional<State>> suspend() {
-    return executor.supply(
-        () -> {
-          var all = clusters.clusters().values();
-          if (all.stream().anyMatch(cluster -> isChanging(cluster.state()))
-              || !reloads.trySuspend()) {
-            return Optional.empty();
-          }
-          return Optional.of(
-              new State(
-                  sockets.descriptors(),
-                  currentRouting(),
-                  clusters.registries().clusterIds().snapshot(),
-                  clusters.registries().crls().snapshot(),
-                  all.stream()
-                      .filter(cluster -> cluster.state() instanceof VirtualClusterState.Stopped)
-                      .map(cluster -> cluster.config().name())
-                      .toList(),
-                  all.stream()
-                      .collect(
-                          Collectors.toMap(
-                              cluster -> cluster.config().name(),
-                              TakeOverControl::failingClients))));
-        });
+    return executor.supply(this::trySuspend);
+  }
+
+  private Optional<State> trySuspend() {
+    var all = clusters.clusters().values();
+    boolean anyChanging = all.stream().anyMatch(cluster -> isChanging(cluster.state()));
+    if (anyChanging || !reloads.trySuspend()) {
+      return Optional.empty();
+    }
+    var drained = new ArrayList<String>();
+    var failing = new HashMap<String, List<String>>();
+    for (var cluster : all) {
+      var name = cluster.config().name();
+      if (cluster.state() instanceof VirtualClusterState.Stopped) {
+        drained.add(name);
+      }
+      failing.put(name, failingClients(cluster));
+    }
+    var routing = currentRouting();
+    var clusterIds = clusters.registries().clusterIds().snapshot();
+    var crls = clusters.registries().crls().snapshot();
+    return Optional.of(
+        new State(sockets.descriptors(), routing, clusterIds, crls, drained, failing));
   }
 
   /** Returns the routing of each virtual cluster that is prepared or serving. */

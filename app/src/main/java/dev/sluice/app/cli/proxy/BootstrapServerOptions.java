@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.protocol.Endpoint;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -82,9 +81,7 @@ final class BootstrapServerOptions {
   String toYaml(CommandLine command, Optional<String> clusterId) {
     var servers = String.join(",", bootstrapServers);
     var address = parseListenAddress(command);
-    if (ConfigValueParser.parseIpAddress(address.host())
-        .filter(InetAddress::isAnyLocalAddress)
-        .isPresent()) {
+    if (ConfigValueParser.isWildcard(address.host())) {
       throw new ParameterException(
           command,
           "--listen needs a host that clients can connect to, not a wildcard address. To listen on all interfaces, give --listen this host's name, add --print-config, remove bindAddress from the output and use it with --config.");

@@ -236,26 +236,21 @@ public final class UsersCommand implements Runnable {
 
     private Map<String, List<ScramVerifier>> importable(ScramHistory history, UsersFile current) {
       var users = new TreeMap<String, List<ScramVerifier>>();
-      history
-          .users()
-          .forEach(
-              (name, verifiers) -> {
-                if (current.wasRemoved(name, verifiers)) {
-                  terminal
-                      .err()
-                      .println(
-                          "Skipped user %s, because it or this password was removed from %s. To accept that password again, delete the user's 'removed' lines there and repeat the import."
-                              .formatted(name, file));
-                } else if (!UsersFile.isValidName(name)) {
-                  terminal
-                      .err()
-                      .println(
-                          "Skipped user %s, because the file cannot hold that name. Its clients cannot log in."
-                              .formatted(TableFormatter.untrusted(name)));
-                } else {
-                  users.put(name, verifiers);
-                }
-              });
+      var err = terminal.err();
+      for (var user : history.users().entrySet()) {
+        var name = user.getKey();
+        if (current.wasRemoved(name, user.getValue())) {
+          err.println(
+              "Skipped user %s, because it or this password was removed from %s. To accept that password again, delete the user's 'removed' lines there and repeat the import."
+                  .formatted(name, file));
+        } else if (!UsersFile.isValidName(name)) {
+          err.println(
+              "Skipped user %s, because the file cannot hold that name. Its clients cannot log in."
+                  .formatted(TableFormatter.untrusted(name)));
+        } else {
+          users.put(name, user.getValue());
+        }
+      }
       return users;
     }
 

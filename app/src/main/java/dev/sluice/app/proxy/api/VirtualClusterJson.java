@@ -19,6 +19,7 @@ import dev.sluice.proxy.login.LoginProblem;
 import dev.sluice.proxy.login.LoginStatus;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -171,24 +172,21 @@ public record VirtualClusterJson(
     var state = snapshot.state();
     boolean serving = state instanceof Serving;
     var config = status.config();
-    var gateways =
-        config.gateways().stream()
-            .map(
-                gateway ->
-                    GatewayJson.of(
-                        gateway,
-                        status
-                            .advertisedBrokers()
-                            .getOrDefault(gateway.name(), Collections.emptySortedMap()),
-                        status.gatewayTls().get(gateway.name())))
-            .toList();
+    var gateways = new ArrayList<GatewayJson>();
+    for (var gateway : config.gateways()) {
+      var brokers =
+          status.advertisedBrokers().getOrDefault(gateway.name(), Collections.emptySortedMap());
+      gateways.add(GatewayJson.of(gateway, brokers, status.gatewayTls().get(gateway.name())));
+    }
+    var retiredPorts = new ArrayList<RetiredPort>();
+    status.retiredPorts().forEach((port, until) -> retiredPorts.add(new RetiredPort(port, until)));
+    boolean steady = serving && !state.isReloading();
+    var reason = steady ? Reason.serving(status.discovery()) : Reason.of(snapshot.reason());
     return new VirtualClusterJson(
         snapshot.name(),
         state.kind().label(),
         snapshot.since(),
-        serving && !state.isReloading()
-            ? Reason.serving(status.discovery())
-            : Reason.of(snapshot.reason()),
+        reason,
         snapshot.generation(),
         status.configHash().isPresent() ? status.configHash().getAsLong() : null,
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),
@@ -209,9 +207,7 @@ public record VirtualClusterJson(
         DrainJson.current(status).orElse(null),
         lastDrain.map(DrainJson.Report::of).orElse(null),
         List.copyOf(status.unmappedNodeIds()),
-        status.retiredPorts().entrySet().stream()
-            .map(port -> new RetiredPort(port.getKey(), port.getValue()))
-            .toList(),
+        retiredPorts,
         serving ? null : snapshot.lastFailure().map(Failure::of).orElse(null),
         snapshot.previous().map(Previous::of).orElse(null),
         history == null ? null : snapshot.history().total(),

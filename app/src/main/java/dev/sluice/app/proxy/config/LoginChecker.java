@@ -94,10 +94,9 @@ final class LoginChecker {
   }
 
   private static boolean isOpen(GatewayConfig gateway) {
-    return !gateway.isLoopbackOnly()
-        && gateway
-            .tls()
-            .filter(tls -> tls.clientAuth() == TrustConfig.ClientAuth.REQUIRED)
-            .isEmpty();
+    var tls = gateway.tls();
+    boolean requiresCertificate =
+        tls.isPresent() && tls.get().clientAuth() == TrustConfig.ClientAuth.REQUIRED;
+    return !gateway.isLoopbackOnly() && !requiresCertificate;
   }
 }

@@ -6,7 +6,6 @@ import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
-import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -85,9 +84,10 @@ public record ManagementConfig(
   }
 
   boolean isLoopback() {
-    return bindAddress.equals("localhost")
-        || ConfigValueParser.parseIpAddress(bindAddress)
-            .filter(InetAddress::isLoopbackAddress)
-            .isPresent();
+    if (bindAddress.equals("localhost")) {
+      return true;
+    }
+    var address = ConfigValueParser.parseIpAddress(bindAddress);
+    return address.isPresent() && address.get().isLoopbackAddress();
   }
 }

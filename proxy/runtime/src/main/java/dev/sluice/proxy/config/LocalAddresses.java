@@ -21,8 +21,11 @@ public final class LocalAddresses {
 
   /** Returns whether a host is a loopback name or address. */
   public static boolean isLoopback(String host) {
-    return LOOPBACK_NAME.matcher(host).matches()
-        || parse(host).filter(InetAddress::isLoopbackAddress).isPresent();
+    if (LOOPBACK_NAME.matcher(host).matches()) {
+      return true;
+    }
+    var address = parse(host);
+    return address.isPresent() && address.get().isLoopbackAddress();
   }
 
   /**

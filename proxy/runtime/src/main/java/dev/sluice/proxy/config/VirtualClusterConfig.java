@@ -127,16 +127,17 @@ public record VirtualClusterConfig(
 
   private VirtualClusterConfig withFilesByPart(
       Function<String, UnaryOperator<FileReference>> byPart) {
+    var newGateways = new ArrayList<GatewayConfig>();
+    for (var gateway : gateways) {
+      var part = "gateway " + gateway.name();
+      var newTls = gateway.tls().map(tls -> tls.withFiles(byPart.apply(part)));
+      newGateways.add(gateway.withTls(newTls));
+    }
     return new VirtualClusterConfig(
         name,
         drain,
         bootstrapServers,
-        gateways.stream()
-            .map(
-                it ->
-                    it.withTls(
-                        it.tls().map(tls -> tls.withFiles(byPart.apply("gateway " + it.name())))))
-            .toList(),
+        List.copyOf(newGateways),
         limits,
         filters,
         upstreamTls.map(tls -> tls.withFiles(byPart.apply("tls"))),

@@ -28,13 +28,14 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
   Optional<String> findClientProblem(SocketChannel client, GatewayEndpoint endpoint) {
     var successor = endpoints.successorOf(endpoint);
     if (successor.isPresent()) {
-      return findClientProblem(
-          client, successor.get(), endpoint.gateway().config().tls().isPresent());
+      boolean usesTls = endpoint.gateway().config().tls().isPresent();
+      return findClientProblem(client, successor.get(), usesTls);
     }
     // The clients of a removed gateway are drained, unless no gateway trusts their TLS session.
     var problems =
         endpoints.gateways().stream().map(gateway -> findSessionProblem(client, gateway)).toList();
-    return problems.stream().allMatch(Optional::isPresent) ? problems.getFirst() : Optional.empty();
+    boolean trustedByAny = problems.stream().anyMatch(Optional::isEmpty);
+    return trustedByAny ? Optional.empty() : problems.getFirst();
   }
 
   private Optional<String> findClientProblem(
@@ -42,10 +43,13 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
     if (!tls && gateway.config().tls().isPresent()) {
       return Optional.of(gateway + " requires TLS");
     }
-    return ProxyProtocolHeaderReader.hasHeader(client)
-        ? ProxyProtocolHeaderReader.findSenderProblem(client, gateway.config())
-            .or(() -> findSessionProblem(client, gateway))
-        : findSessionProblem(client, gateway);
+    if (ProxyProtocolHeaderReader.hasHeader(client)) {
+      var problem = ProxyProtocolHeaderReader.findSenderProblem(client, gateway.config());
+      if (problem.isPresent()) {
+        return problem;
+      }
+    }
+    return findSessionProblem(client, gateway);
   }
 
   /**
@@ -63,12 +67,11 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
     if (tls == null) {
       return Optional.empty();
     }
-    return VerifiedSession.of(client)
-        .flatMap(
-            session ->
-                session
-                    .findProtocolProblem(tls.context())
-                    .or(() -> session.findCertificateProblem(tls.context())));
+    return VerifiedSession.of(client).flatMap(session -> findTlsProblem(session, tls.context()));
+  }
+
+  private static Optional<String> findTlsProblem(VerifiedSession session, SslContext tls) {
+    return session.findProtocolProblem(tls).or(() -> session.findCertificateProblem(tls));
   }
 
   /**
@@ -82,24 +85,26 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
     if (session == null || tls == null) {
       return Optional.empty();
     }
-    // After a change of protocols, a switch replaces the broker connection if it can.
-    return current.generation() == context.generation()
-        ? session.findProtocolProblem(tls).or(() -> session.findCertificateProblem(tls))
-        : session.findCertificateProblem(tls);
+    if (current.generation() != context.generation()) {
+      // The connection has yet to switch. If only its TLS protocol is no longer allowed, the switch
+      // can replace the broker connection without closing the client's.
+      return session.findCertificateProblem(tls);
+    }
+    return findTlsProblem(session, tls);
   }
 
   /**
-   * Returns the context that decides whether a generation's brokers are trusted, or null if there
-   * is none. The trust store for other bootstrap servers says nothing about them, and a move to
-   * another cluster must remain a graceful drain.
+   * Returns this generation's TLS context for brokers, if it applies to the brokers of another
+   * generation, or else null. It does not apply after a move to another cluster, whose trust store
+   * would close all old connections at once instead of letting them drain.
    */
   @Nullable SslContext upstreamTlsFor(SharedConnectionContext other) {
-    boolean sameTarget =
-        context.config().bootstrapServers().stream()
-            .anyMatch(
-                server ->
-                    other.config().bootstrapServers().contains(server)
-                        || other.upstream().brokers().addresses().containsValue(server));
-    return sameTarget ? context.tlsContexts().upstreamContext() : null;
+    for (var server : context.config().bootstrapServers()) {
+      if (other.config().bootstrapServers().contains(server)
+          || other.upstream().brokers().addresses().containsValue(server)) {
+        return context.tlsContexts().upstreamContext();
+      }
+    }
+    return null;
   }
 }

@@ -79,11 +79,10 @@ public final class DrainManager {
    * @param onDrained called when no connection remains
    */
   public void start(DrainOperation.Scope scope, Instant deadline, Runnable onDrained) {
-    publishReport(activeDrain);
+    endAndReport(activeDrain);
     LOG.atDebug()
         .addKeyValue("virtualCluster", virtualCluster)
-        .addKeyValue(
-            "connections", scope.registries().stream().mapToInt(ConnectionRegistry::size).sum())
+        .addKeyValue("connections", scope.connectionCount())
         .addKeyValue("deadline", deadline)
         .log("Started to {}", scope.next() == null ? "drain" : "retire the previous configuration");
 
@@ -141,10 +140,11 @@ public final class DrainManager {
   public void complete() {
     var drain = activeDrain;
     activeDrain = null;
-    publishReport(drain);
+    endAndReport(drain);
   }
 
-  private void publishReport(@Nullable DrainOperation drain) {
+  /** Ends a drain now, and publishes its report once its connections have been counted. */
+  private void endAndReport(@Nullable DrainOperation drain) {
     if (drain == null) {
       return;
     }
@@ -152,19 +152,13 @@ public final class DrainManager {
 
     var endedAt = proxy.clock().instant();
     Promise<Void> published = proxy.controlExecutor().newPromise();
+    Runnable publish =
+        () -> {
+          publishReport(drain, drain.report(endedAt));
+          published.setSuccess(null);
+        };
     // Run after the counter updates that are already queued on the control thread.
-    reportFuture.addListener(
-        _ ->
-            proxy
-                .controlExecutor()
-                .execute(
-                    () -> {
-                      var report = drain.report(endedAt);
-                      maybeLogForced(report, drain.progress().deadline());
-                      publishReport(report, drain.scope().next() == null);
-                      drain.publishedReport().complete(report);
-                      published.setSuccess(null);
-                    }));
+    reportFuture.addListener(_ -> proxy.controlExecutor().execute(publish));
     reportFuture = published;
   }
 
@@ -186,9 +180,15 @@ public final class DrainManager {
             forced == 1 ? "connection" : "connections");
   }
 
-  private void publishReport(DrainReport report, boolean stoppedServing) {
+  private void publishReport(DrainOperation drain, DrainReport report) {
+    maybeLogForced(report, drain.progress().deadline());
     lastReport = report;
     metrics.recordDrain(report.duration());
+    logReport(report, /* stoppedServing= */ drain.scope().next() == null);
+    drain.publishedReport().complete(report);
+  }
+
+  private void logReport(DrainReport report, boolean stoppedServing) {
     var counts = report.counts();
     LOG.atInfo()
         .addKeyValue("virtualCluster", virtualCluster)

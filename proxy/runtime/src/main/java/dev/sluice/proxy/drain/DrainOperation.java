@@ -10,6 +10,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +43,10 @@ public final class DrainOperation
       List<ConnectionRegistry> registries, Successor successor, @Nullable ConnectionRegistry next) {
     public Scope {
       registries = List.copyOf(registries);
+    }
+
+    int connectionCount() {
+      return registries.stream().mapToInt(ConnectionRegistry::size).sum();
     }
 
     /**
@@ -95,7 +100,13 @@ public final class DrainOperation
     if (scope.next() != null) {
       scope.next().setReconnectListener(this);
     }
-    scheduler.close(connections().filter(connection -> !trySwitch(connection)).toList());
+    var toClose = new ArrayList<ClientConnection>();
+    for (var connection : connections().toList()) {
+      if (!trySwitch(connection)) {
+        toClose.add(connection);
+      }
+    }
+    scheduler.close(toClose);
     // Deferred so that the caller can finish its transition first.
     controlExecutor.execute(this::maybeNotifyDrained);
   }
@@ -103,15 +114,12 @@ public final class DrainOperation
   /** Starts to switch a connection, and returns false if this drain must close it instead. */
   private boolean trySwitch(ClientConnection connection) {
     if (connection.isClosing()) {
-      return scope.outlivesDeadline(); // Then it may take its time.
+      // The connection is closing anyway. This drain takes over only to enforce its deadline.
+      return scope.outlivesDeadline();
     }
     var impact = connection.decide(scope.successor());
-    connection
-        .withLogKeys(LOG.atDebug())
-        .log(
-            "Will {} the connection: {}",
-            impact.keepsConnection() ? "keep" : "close",
-            impact.reason());
+    var verb = impact.keepsConnection() ? "keep" : "close";
+    connection.withLogKeys(LOG.atDebug()).log("Will {} the connection: {}", verb, impact.reason());
     if (!impact.keepsConnection()) {
       return false;
     }
@@ -177,14 +185,15 @@ public final class DrainOperation
     }
   }
 
-  private void schedule(ClientConnection connection) {
+  /** Closes a connection that has arrived after the drain started, or whose switch has failed. */
+  private void scheduleClose(ClientConnection connection) {
     var late = lateConnections;
     if (late != null && late.mayArrive()) {
-      late.add(connection);
+      late.add(connection); // Closed after the ports, so that its client cannot come back.
     } else if (completed) {
-      // Its switch has outlived the drain, and the deadline of that no longer applies.
-      connection.closeGracefully(
-          DrainDeadline.after(System.nanoTime(), Duration.between(startedAt, endsAt)));
+      // The switch has failed after the end of the drain, so the close gets a new, full timeout.
+      var timeout = Duration.between(startedAt, endsAt);
+      connection.closeGracefully(DrainDeadline.after(System.nanoTime(), timeout));
     } else {
       scheduler.closeSoon(connection);
     }
@@ -213,7 +222,7 @@ public final class DrainOperation
 
   @Override
   public void onSwitchFailed(ClientConnection connection) {
-    controlExecutor.execute(() -> schedule(connection));
+    controlExecutor.execute(() -> scheduleClose(connection));
   }
 
   @Override
@@ -239,7 +248,8 @@ public final class DrainOperation
     controlExecutor.execute(
         () -> {
           // A connection that has only moved to a newer generation may still have to be closed.
-          if (connection.outcome().toCompletableFuture().isDone()) {
+          boolean closed = connection.outcome().toCompletableFuture().isDone();
+          if (closed) {
             onConnectionClosed(connection);
           }
           maybeNotifyDrained();
@@ -254,9 +264,11 @@ public final class DrainOperation
 
   private void maybeNotifyDrained() {
     var late = lateConnections;
-    if (!completed
-        && (late == null || !late.mayArrive())
-        && scope.registries().stream().allMatch(ConnectionRegistry::isEmpty)) {
+    boolean moreMayArrive = late != null && late.mayArrive();
+    if (completed || moreMayArrive) {
+      return;
+    }
+    if (scope.registries().stream().allMatch(ConnectionRegistry::isEmpty)) {
       onDrained.run();
     }
   }
@@ -265,21 +277,18 @@ public final class DrainOperation
     return scope.registries().stream().flatMap(ConnectionRegistry::stream);
   }
 
-  private int remainingConnections() {
-    return scope.registries().stream().mapToInt(ConnectionRegistry::size).sum();
-  }
-
   /** Returns the current progress. Thread-safe. */
   DrainProgress progress() {
     return new DrainProgress(
-        startedAt, endsAt, remainingConnections(), slowDrainMonitor.longestWaiting(), counts);
+        startedAt, endsAt, scope.connectionCount(), slowDrainMonitor.longestWaiting(), counts);
   }
 
   DrainReport report(Instant now) {
-    long waiting =
-        scope.outlivesDeadline()
-            ? connections().filter(connection -> !connection.isClosing()).count()
-            : 0;
+    // Connections that may still switch after the deadline count as kept.
+    long waiting = 0;
+    if (scope.outlivesDeadline()) {
+      waiting = connections().filter(connection -> !connection.isClosing()).count();
+    }
     return new DrainReport(
         startedAt,
         Duration.between(startedAt, now),

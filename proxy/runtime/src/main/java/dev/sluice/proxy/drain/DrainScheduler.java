@@ -105,6 +105,7 @@ final class DrainScheduler {
     orders.values().forEach(this::advance);
   }
 
+  /** Closes the connections of one client that are due, and sets the timer for its next node. */
   private void advance(DrainOrder<ClientConnection> order) {
     long now = System.nanoTime();
     order.takeDue(now, deadline).forEach(connection -> connection.closeGracefully(deadline));
@@ -112,13 +113,11 @@ final class DrainScheduler {
     if (previousTimer != null) {
       previousTimer.cancel(false);
     }
-    order
-        .nextStartAt(deadline)
-        .ifPresent(
-            at ->
-                timers.put(
-                    order,
-                    controlExecutor.schedule(
-                        () -> advance(order), at - now, TimeUnit.NANOSECONDS)));
+    var nextStartAt = order.nextStartAt(deadline);
+    if (nextStartAt.isPresent()) {
+      long delayNanos = nextStartAt.getAsLong() - now;
+      var timer = controlExecutor.schedule(() -> advance(order), delayNanos, TimeUnit.NANOSECONDS);
+      timers.put(order, timer);
+    }
   }
 }

@@ -100,52 +100,52 @@ public final class ListenerManager {
     var addresses =
         endpoints.stream().map(endpoint -> endpoint.listenerKey().bindAddress()).toList();
     apply(listenerSet.yieldToOwnGeneration(addresses, proxy.clock().instant()));
-    var yielding =
-        List.copyOf(registries.managers()).stream()
-            .filter(other -> other.hasRetiredListeners && !other.equals(this))
-            .map(other -> other.closeRetired(addresses))
-            .toList();
-    return then(
-        allDone(yielding, controlExecutor), controlExecutor, _ -> bindWhenClosed(endpoints));
+    var closing = new ArrayList<Future<?>>();
+    for (var other : List.copyOf(registries.managers())) {
+      if (other.hasRetiredListeners && !other.equals(this)) {
+        closing.add(other.closeRetired(addresses));
+      }
+    }
+    return then(allDone(closing, controlExecutor), controlExecutor, _ -> bindWhenClosed(endpoints));
   }
 
-  /** A port stays in use until its close completes. */
+  /** Binds once no listener is closing, because a port stays in use until its close completes. */
   private Future<Set<ListenerKey>> bindWhenClosed(Collection<GatewayEndpoint> endpoints) {
-    return closeFuture.isDone()
-        ? bindAll(endpoints)
-        : then(closeFuture, controlExecutor, _ -> bindWhenClosed(endpoints));
+    if (closeFuture.isDone()) {
+      return bindAll(endpoints);
+    }
+    return then(closeFuture, controlExecutor, _ -> bindWhenClosed(endpoints));
   }
 
   private Future<Set<ListenerKey>> bindAll(Collection<GatewayEndpoint> endpoints) {
     var endpointsByKey = new LinkedHashMap<ListenerKey, GatewayEndpoint>();
     endpoints.forEach(endpoint -> endpointsByKey.put(endpoint.listenerKey(), endpoint));
     var transition = listenerSet.retain(endpointsByKey.keySet());
-    transition
-        .toOpen()
-        .forEach(key -> listeners.put(key, bind(Objects.requireNonNull(endpointsByKey.get(key)))));
+    for (var key : transition.toOpen()) {
+      listeners.put(key, bind(Objects.requireNonNull(endpointsByKey.get(key))));
+    }
     apply(transition);
     var attempted = new LinkedHashMap<ListenerKey, PortListener>();
     endpointsByKey.keySet().forEach(key -> attempted.put(key, listeners.get(key)));
     var binds = attempted.values().stream().map(PortListener::bindFuture).toList();
-    return then(
-        allDone(binds, controlExecutor),
-        controlExecutor,
-        _ -> {
-          var failures = new ArrayList<PortBindException.Failure>();
-          endpointsByKey.forEach(
-              (key, endpoint) -> {
-                var cause = Objects.requireNonNull(attempted.get(key)).bindFuture().cause();
-                if (cause != null) {
-                  failures.add(new PortBindException.Failure(endpoint, cause));
-                }
-              });
-          if (failures.isEmpty()) {
-            return controlExecutor.newSucceededFuture(endpointsByKey.keySet());
-          }
-          var failure = new PortBindException(failures);
-          return then(
-              rollBack(attempted), controlExecutor, _ -> controlExecutor.newFailedFuture(failure));
-        });
+    var bindsEnded = allDone(binds, controlExecutor);
+    return then(bindsEnded, controlExecutor, _ -> keepAllOrRollBack(endpointsByKey, attempted));
+  }
+
+  private Future<Set<ListenerKey>> keepAllOrRollBack(
+      Map<ListenerKey, GatewayEndpoint> endpoints, Map<ListenerKey, PortListener> attempted) {
+    var failures = new ArrayList<PortBindException.Failure>();
+    for (var endpoint : endpoints.entrySet()) {
+      var cause = Objects.requireNonNull(attempted.get(endpoint.getKey())).bindFuture().cause();
+      if (cause != null) {
+        failures.add(new PortBindException.Failure(endpoint.getValue(), cause));
+      }
+    }
+    if (failures.isEmpty()) {
+      return controlExecutor.newSucceededFuture(endpoints.keySet());
+    }
+    var error = new PortBindException(failures);
+    return then(rollBack(attempted), controlExecutor, _ -> controlExecutor.newFailedFuture(error));
   }
 
   /**
@@ -153,15 +153,21 @@ public final class ListenerManager {
    * that the next attempt binds again. Listeners that were replaced meanwhile are left alone.
    */
   private Future<?> rollBack(Map<ListenerKey, PortListener> attempted) {
-    var owned = new LinkedHashMap<>(attempted);
-    owned.entrySet().removeIf(entry -> !entry.getValue().equals(listeners.get(entry.getKey())));
-    apply(
-        listenerSet.onBindFailed(
-            owned.entrySet().stream()
-                .filter(entry -> !entry.getValue().bindFuture().isSuccess())
-                .map(Map.Entry::getKey)
-                .toList()));
-    return release(owned.keySet());
+    var acquired = new ArrayList<ListenerKey>();
+    var failed = new ArrayList<ListenerKey>();
+    for (var entry : attempted.entrySet()) {
+      var listener = entry.getValue();
+      boolean replaced = !listener.equals(listeners.get(entry.getKey()));
+      if (replaced) {
+        continue;
+      }
+      acquired.add(entry.getKey());
+      if (!listener.bindFuture().isSuccess()) {
+        failed.add(entry.getKey());
+      }
+    }
+    apply(listenerSet.onBindFailed(failed));
+    return release(acquired);
   }
 
   /** Remembers SNI host names, so that their clients retry while they have no listener. */
@@ -194,6 +200,7 @@ public final class ListenerManager {
     return closeFuture;
   }
 
+  /** Adopts a new listener set: closes the listeners that it drops, and marks the retired ones. */
   private void apply(ListenerSet.Update transition) {
     var previouslyRetired = listenerSet.lingering().keySet();
     listenerSet = transition.listeners();
@@ -214,25 +221,27 @@ public final class ListenerManager {
     logPorts(
         "Stopped listening on old ports that were kept open for clients with stale metadata",
         transition.toClose().stream().filter(previouslyRetired::contains).toList());
+    scheduleNextExpiry();
+  }
+
+  private void scheduleNextExpiry() {
     var nextExpiry = listenerSet.nextExpiry();
     hasRetiredListeners = nextExpiry.isPresent();
-    nextExpiry.ifPresentOrElse(
-        expiry ->
-            timers.schedule(
-                VirtualClusterTimers.Type.RETIRED_LISTENER,
-                expiry,
-                () -> apply(listenerSet.expire(expiry))),
-        () -> timers.cancel(VirtualClusterTimers.Type.RETIRED_LISTENER));
+    if (nextExpiry.isEmpty()) {
+      timers.cancel(VirtualClusterTimers.Type.RETIRED_LISTENER);
+      return;
+    }
+    var expiry = nextExpiry.get();
+    Runnable closeExpired = () -> apply(listenerSet.expire(expiry));
+    timers.schedule(VirtualClusterTimers.Type.RETIRED_LISTENER, expiry, closeExpired);
   }
 
   private void logPorts(String message, Collection<ListenerKey> keys) {
     if (!keys.isEmpty()) {
+      var ports = keys.stream().map(key -> key.bindAddress().port()).distinct().toList();
       LOG.atInfo()
           .addKeyValue("virtualCluster", virtualCluster)
-          .addKeyValue(
-              "ports",
-              TruncatedListFormat.format(
-                  keys.stream().map(key -> key.bindAddress().port()).distinct().toList()))
+          .addKeyValue("ports", TruncatedListFormat.format(ports))
           .log(message);
     }
   }
@@ -251,29 +260,39 @@ public final class ListenerManager {
     var address = endpoint.localAddress();
     var overlapping =
         listenersOn(address.getPort()).filter(other -> other.overlaps(address)).toList();
+    var sockets = registries.sockets();
     var socket =
-        registries
-            .sockets()
-            .open(
-                proxy,
-                address,
-                overlapping.stream().flatMap(other -> other.socket().stream()).toList(),
-                _ -> listener.onAccepted(),
-                client -> listener.dispatch(AcceptedConnection.of(client)));
+        sockets.open(
+            proxy,
+            address,
+            overlapping.stream().flatMap(other -> other.socket().stream()).toList(),
+            _ -> listener.onAccepted(),
+            client -> listener.dispatch(AcceptedConnection.of(client)));
     listener.bind(socket);
-    socket
-        .bindFuture()
-        .addListener(
-            bind -> {
-              // The callbacks of the listener's own bind have run, and may have released it again.
-              if (bind.isSuccess()
-                  && target != null
-                  && listener.equals(listeners.get(endpoint.listenerKey()))
-                  && overlapping.stream().anyMatch(other -> other.isShadowedBy(address))) {
-                target.startAccepting(listener);
-              }
-            });
+    var bound = socket.bindFuture();
+    bound.addListener(
+        _ -> {
+          if (bound.isSuccess()) {
+            acceptIfShadowing(listener, endpoint, overlapping);
+          }
+        });
     return listener;
+  }
+
+  /**
+   * Starts to accept at once if a new listener takes connections away from a wildcard listener. The
+   * serving generation's clients would otherwise wait in its backlog.
+   */
+  private void acceptIfShadowing(
+      PortListener listener, GatewayEndpoint endpoint, List<PortListener> overlapping) {
+    // An earlier callback of the same bind may already have released the listener.
+    boolean released = !listener.equals(listeners.get(endpoint.listenerKey()));
+    if (released || target == null) {
+      return;
+    }
+    if (overlapping.stream().anyMatch(other -> other.isShadowedBy(endpoint.localAddress()))) {
+      target.startAccepting(listener);
+    }
   }
 
   private Stream<PortListener> listenersOn(int port) {

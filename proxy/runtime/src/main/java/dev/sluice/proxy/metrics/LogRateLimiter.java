@@ -84,21 +84,21 @@ public final class LogRateLimiter<K extends Enum<K>> {
       return;
     }
     mayHaveSuppressed = false;
-    states.forEach(
-        (key, state) -> {
-          long count = 0;
-          synchronized (state) {
-            long nowNanos = nanoClock.getAsLong();
-            if (state.suppressed > 0 && state.isDue(nowNanos, intervalNanos)) {
-              count = state.startInterval(nowNanos);
-            } else if (state.suppressed > 0) {
-              mayHaveSuppressed = true;
-            }
-          }
-          if (count > 0) {
-            reporter.accept(key, count);
-          }
-        });
+    for (var entry : states.entrySet()) {
+      var state = entry.getValue();
+      long count = 0;
+      synchronized (state) {
+        long nowNanos = nanoClock.getAsLong();
+        if (state.suppressed > 0 && state.isDue(nowNanos, intervalNanos)) {
+          count = state.startInterval(nowNanos);
+        } else if (state.suppressed > 0) {
+          mayHaveSuppressed = true;
+        }
+      }
+      if (count > 0) {
+        reporter.accept(entry.getKey(), count);
+      }
+    }
   }
 
   /** Adds the suppressed count to a log event unless it is zero. */

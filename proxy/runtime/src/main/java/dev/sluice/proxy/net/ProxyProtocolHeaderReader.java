@@ -50,7 +50,7 @@ public final class ProxyProtocolHeaderReader extends ByteToMessageDecoder {
    * Appends a reader to the pipeline unless the PROXY protocol is disabled.
    *
    * @param gateways the gateways that the connection may be for. It is rejected if none accepts it,
-   *     so with more than one, the caller must {@link #findSenderProblem} it again after routing.
+   *     so with more than one, the caller must call {@link #findSenderProblem} after routing.
    * @param onClientAddress receives the client's address; not called for the load balancer's own
    *     connections
    * @param onRejected receives the error for a missing, untrusted or malformed header, and must

@@ -36,29 +36,25 @@ public record TlsConfig(
 
   /** Returns a copy in which each referenced file is replaced. */
   public TlsConfig withFiles(UnaryOperator<FileReference> replacement) {
-    UnaryOperator<PasswordSource> password = source -> source.withFiles(replacement);
-    Optional<PrivateKeyConfig> newKey =
-        key.map(
-            config ->
-                switch (config) {
-                  case PrivateKeyConfig.PemFiles(
-                          var certificates,
-                          var privateKey,
-                          var keyPassword) ->
-                      new PrivateKeyConfig.PemFiles(
-                          replacement.apply(certificates),
-                          replacement.apply(privateKey),
-                          keyPassword.map(password));
-                  case PrivateKeyConfig.Store(var store, var keyPassword) ->
-                      new PrivateKeyConfig.Store(
-                          store.withFiles(replacement), keyPassword.map(password));
-                });
-    var newTrust =
-        trust instanceof TrustConfig.Store(var store, var clientAuth, var crlFile)
-            ? new TrustConfig.Store(
-                store.withFiles(replacement), clientAuth, crlFile.map(replacement))
-            : trust;
+    var newKey = key.map(config -> keyWithFiles(config, replacement));
+    var newTrust = trust;
+    if (trust instanceof TrustConfig.Store(var store, var clientAuth, var crlFile)) {
+      newTrust =
+          new TrustConfig.Store(store.withFiles(replacement), clientAuth, crlFile.map(replacement));
+    }
     return new TlsConfig(newKey, newTrust, protocols, cipherSuites);
+  }
+
+  private static PrivateKeyConfig keyWithFiles(
+      PrivateKeyConfig key, UnaryOperator<FileReference> replacement) {
+    UnaryOperator<PasswordSource> password = source -> source.withFiles(replacement);
+    return switch (key) {
+      case PrivateKeyConfig.PemFiles(var chain, var privateKey, var keyPassword) ->
+          new PrivateKeyConfig.PemFiles(
+              replacement.apply(chain), replacement.apply(privateKey), keyPassword.map(password));
+      case PrivateKeyConfig.Store(var store, var keyPassword) ->
+          new PrivateKeyConfig.Store(store.withFiles(replacement), keyPassword.map(password));
+    };
   }
 
   /** Returns the separate file of certificate revocation lists, if any. */

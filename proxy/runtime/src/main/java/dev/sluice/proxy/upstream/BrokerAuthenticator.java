@@ -129,19 +129,21 @@ public final class BrokerAuthenticator {
     }
     conversation
         .respond(last.authBytes())
-        .thenAcceptAsync(
-            token -> {
-              if (token.isEmpty()) {
-                succeed(last.sessionLifetimeMs());
-              } else {
-                send(
-                    new SaslAuthenticateRequestData().setAuthBytes(token.get()),
-                    new SaslAuthenticateResponseData(),
-                    response -> respond(conversation, response));
-              }
-            },
-            channel.eventLoop())
+        .thenAcceptAsync(token -> sendOrFinish(conversation, token, last), channel.eventLoop())
         .whenCompleteAsync((_, failure) -> failIfPresent(failure), channel.eventLoop());
+  }
+
+  /** Sends the next SASL token. If the mechanism has no more to send, the login has succeeded. */
+  private void sendOrFinish(
+      JaasLogin.Conversation conversation,
+      Optional<byte[]> token,
+      SaslAuthenticateResponseData last) {
+    if (token.isEmpty()) {
+      succeed(last.sessionLifetimeMs());
+      return;
+    }
+    var request = new SaslAuthenticateRequestData().setAuthBytes(token.get());
+    send(request, new SaslAuthenticateResponseData(), response -> respond(conversation, response));
   }
 
   /** Calls back at once, so that a rejection is known before the EOF that follows it. */
@@ -154,21 +156,18 @@ public final class BrokerAuthenticator {
     encoded.release();
     sender
         .send(frame)
-        .thenAccept(
-            bytes -> {
-              try {
-                var _ =
-                    MessageCodec.decodeResponse(
-                        bytes,
-                        ApiRegistry.responseHeaderVersion(request.apiKey(), VERSION),
-                        response,
-                        VERSION);
-                callback.accept(response);
-              } catch (MalformedFrameException e) {
-                fail(e);
-              }
-            })
+        .thenAccept(bytes -> onResponse(bytes, response, callback))
         .whenComplete((_, failure) -> failIfPresent(failure));
+  }
+
+  private <T extends ApiMessage> void onResponse(ByteBuf bytes, T response, Consumer<T> callback) {
+    try {
+      short headerVersion = ApiRegistry.responseHeaderVersion(response.apiKey(), VERSION);
+      var _ = MessageCodec.decodeResponse(bytes, headerVersion, response, VERSION);
+      callback.accept(response);
+    } catch (MalformedFrameException e) {
+      fail(e);
+    }
   }
 
   /**

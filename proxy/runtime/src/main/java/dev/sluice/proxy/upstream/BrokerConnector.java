@@ -35,13 +35,16 @@ import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /** Opens broker connections with the TLS settings of one generation. Thread-safe. */
@@ -90,9 +93,10 @@ public final class BrokerConnector {
 
   private Optional<String> findTrustProblem(Channel channel) {
     var context = requiredTrust.get();
-    return context == null
-        ? Optional.empty()
-        : VerifiedSession.of(channel).flatMap(session -> session.findCertificateProblem(context));
+    if (context == null) {
+      return Optional.empty();
+    }
+    return VerifiedSession.of(channel).flatMap(session -> session.findCertificateProblem(context));
   }
 
   /** Returns whether a newer generation's trust settings can make a connection fail. */
@@ -157,19 +161,28 @@ public final class BrokerConnector {
           if (!lookup.isSuccess()) {
             return eventLoop.newFailedFuture(new ConnectException("no such host"));
           }
-          var addresses = lookup.getNow();
-          var attempts =
-              addresses.stream()
-                  .sorted(Comparator.comparing(address -> !address.equals(preferred)))
-                  .map(
-                      address ->
-                          new Attempt<>(
-                              addresses.size() == 1 ? "" : address.getHostAddress(),
-                              () -> action.apply(address)))
-                  .toList();
+          var attempts = createAttempts(lookup.getNow(), preferred, action);
           return StaggeredAttempts.start(attempts, discard, eventLoop);
         });
   }
+
+  private static <T> List<Attempt<T>> createAttempts(
+      List<InetAddress> addresses,
+      @Nullable InetAddress preferred,
+      Function<InetAddress, Future<T>> action) {
+    var preferredFirst = new ArrayList<>(addresses);
+    preferredFirst.sort(Comparator.comparing(address -> !address.equals(preferred)));
+    var attempts = new ArrayList<Attempt<T>>();
+    for (var address : preferredFirst) {
+      var label = addresses.size() == 1 ? "" : address.getHostAddress();
+      attempts.add(new Attempt<>(label, () -> action.apply(address)));
+    }
+    return attempts;
+  }
+
+  /** An attempt to open a connection, including its TLS handshake. */
+  private record PendingConnection(
+      Endpoint endpoint, InetAddress address, boolean jdkEngine, Promise<Channel> result) {}
 
   /** Connects to one address. The error message does not name it. */
   Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
@@ -179,8 +192,15 @@ public final class BrokerConnector {
   private Future<Channel> open(
       Endpoint endpoint, InetAddress address, boolean jdkEngine, EventLoop eventLoop) {
     Promise<Channel> result = eventLoop.newPromise();
+    var pending = new PendingConnection(endpoint, address, jdkEngine, result);
+    var connect = newBootstrap(eventLoop).connect(address, endpoint.port());
+    connect.addListener(_ -> onConnectEnded(connect, pending));
+    return result;
+  }
+
+  private Bootstrap newBootstrap(EventLoop eventLoop) {
     int timeoutMs = Math.clamp(proxy.config().connectTimeout().toMillis(), 1, Integer.MAX_VALUE);
-    new Bootstrap()
+    return new Bootstrap()
         .group(eventLoop)
         .channel(proxy.transport().channelClass())
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMs)
@@ -190,25 +210,22 @@ public final class BrokerConnector {
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.RECVBUF_ALLOCATOR, new LimitedRecvByteBufAllocator())
         .option(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
-        .handler(NO_OP_INITIALIZER)
-        .connect(address, endpoint.port())
-        .addListener(
-            (ChannelFuture connectFuture) -> {
-              if (!connectFuture.isSuccess()) {
-                result.setFailure(onConnectFailed(connectFuture.cause()));
-                return;
-              }
-              try {
-                BrokerRouteVerifier.attach(connectFuture.channel(), endpoint, address);
-                maybeHandshake(
-                    endpoint, address, jdkEngine, (SocketChannel) connectFuture.channel(), result);
-              } catch (RuntimeException | OutOfMemoryError e) {
-                UnexpectedErrors.logStackTrace(e);
-                connectFuture.channel().close();
-                result.tryFailure(e);
-              }
-            });
-    return result;
+        .handler(NO_OP_INITIALIZER);
+  }
+
+  private void onConnectEnded(ChannelFuture connect, PendingConnection pending) {
+    if (!connect.isSuccess()) {
+      pending.result().setFailure(onConnectFailed(connect.cause()));
+      return;
+    }
+    try {
+      BrokerRouteVerifier.attach(connect.channel(), pending.endpoint(), pending.address());
+      maybeHandshake((SocketChannel) connect.channel(), pending);
+    } catch (RuntimeException | OutOfMemoryError e) {
+      UnexpectedErrors.logStackTrace(e);
+      connect.channel().close();
+      pending.result().tryFailure(e);
+    }
   }
 
   private ConnectException onConnectFailed(Throwable cause) {
@@ -223,58 +240,57 @@ public final class BrokerConnector {
         message.contains("Connection refused") ? "connection refused" : message);
   }
 
-  private void maybeHandshake(
-      Endpoint endpoint,
-      InetAddress address,
-      boolean jdkEngine,
-      SocketChannel channel,
-      Promise<Channel> result) {
-    tlsContexts.addSslHandler(channel, endpoint, jdkEngine, proxy);
+  private void maybeHandshake(SocketChannel channel, PendingConnection pending) {
+    tlsContexts.addSslHandler(channel, pending.endpoint(), pending.jdkEngine(), proxy);
     var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler == null) {
-      result.setSuccess(channel);
+      pending.result().setSuccess(channel);
       return;
     }
-    var failureHandler = new HandshakeFailureHandler();
-    channel.pipeline().addLast(failureHandler);
+    channel.pipeline().addLast(new HandshakeFailureHandler());
     channel.config().setAutoRead(true);
-    sslHandler
-        .handshakeFuture()
-        .addListener(
-            handshake -> {
-              var distrust = findTrustProblem(channel);
-              if (distrust.isPresent()) {
-                SocketChannels.forceClose(channel);
-                result.setFailure(failure("the broker is not trusted: " + distrust.get(), true));
-                return;
-              }
-              if (handshake.isSuccess()) {
-                if (jdkEngine
-                    && SslContextLoader.needsJdkEngine(sslHandler.engine().getSession())) {
-                  jdkEngineRequired.set(true);
-                }
-                channel.config().setAutoRead(false);
-                channel.pipeline().remove(failureHandler);
-                result.setSuccess(channel);
-                return;
-              }
-              var cause = handshake.cause();
-              if (cause instanceof SslHandshakeTimeoutException) {
-                onLimitReached.accept(LimitType.TLS_HANDSHAKE_TIMEOUT);
-              }
-              channel.close();
-              // BoringSSL lacks Ed25519, RSASSA-PSS and P-521, and the broker does not say what it
-              // has.
-              if (sslHandler.engine() instanceof ReferenceCountedOpenSslEngine
-                  && SocketChannels.mayLackCommonKeyType(cause)) {
-                PromiseNotifier.cascade(
-                    false, open(endpoint, address, true, channel.eventLoop()), result);
-                return;
-              }
-              result.setFailure(
-                  failure(
-                      SocketChannels.describe(cause), SocketChannels.isNegotiationFailure(cause)));
-            });
+    var handshake = sslHandler.handshakeFuture();
+    handshake.addListener(_ -> onHandshakeEnded(channel, sslHandler.engine(), handshake, pending));
+  }
+
+  private void onHandshakeEnded(
+      SocketChannel channel, SSLEngine engine, Future<?> handshake, PendingConnection pending) {
+    var distrust = findTrustProblem(channel);
+    if (distrust.isPresent()) {
+      SocketChannels.forceClose(channel);
+      var message = "the broker is not trusted: " + distrust.get();
+      pending.result().setFailure(new UpstreamTlsException(message));
+      return;
+    }
+    if (!handshake.isSuccess()) {
+      onHandshakeFailed(channel, engine, handshake.cause(), pending);
+      return;
+    }
+    if (pending.jdkEngine() && SslContextLoader.needsJdkEngine(engine.getSession())) {
+      jdkEngineRequired.set(true);
+    }
+    channel.config().setAutoRead(false);
+    channel.pipeline().remove(HandshakeFailureHandler.class);
+    pending.result().setSuccess(channel);
+  }
+
+  private void onHandshakeFailed(
+      SocketChannel channel, SSLEngine engine, Throwable cause, PendingConnection pending) {
+    if (cause instanceof SslHandshakeTimeoutException) {
+      onLimitReached.accept(LimitType.TLS_HANDSHAKE_TIMEOUT);
+    }
+    channel.close();
+    // BoringSSL lacks Ed25519, RSASSA-PSS and P-521. A broker does not say which type of key it
+    // has, so the only way to find out is to try again with the JDK's engine.
+    boolean usedBoringSsl = engine instanceof ReferenceCountedOpenSslEngine;
+    if (usedBoringSsl && SocketChannels.mayLackCommonKeyType(cause)) {
+      var retry =
+          open(pending.endpoint(), pending.address(), /* jdkEngine= */ true, channel.eventLoop());
+      PromiseNotifier.cascade(false, retry, pending.result());
+      return;
+    }
+    var error = failure(SocketChannels.describe(cause), SocketChannels.isNegotiationFailure(cause));
+    pending.result().setFailure(error);
   }
 
   private static ConnectException failure(String message, boolean tlsNegotiationFailed) {

@@ -366,30 +366,29 @@ final class BrokerDiscovery {
   private Future<List<Response>> record(Run<Discovery> run) {
     lastAttempt = run;
     var attempt = run.value();
-    var eventLoop = attempt.eventLoop();
-    return handle(
-        attempt.connection(),
-        eventLoop,
-        connection -> {
-          tlsFailure =
-              connection.cause() instanceof UpstreamTlsException cause ? cause.getMessage() : null;
-          connected = connection.isSuccess();
-          return handle(
-              attempt.responses(),
-              eventLoop,
-              responses -> {
-                if (responses.isSuccess()) {
-                  onResponses(responses.getNow(), attempt.compares());
-                } else if (attempt.abandoned().getAsBoolean() && !closed) {
-                  return record(startAttempt()); // The failure says nothing about the brokers.
-                } else if (connection.isSuccess()) {
-                  onFailure(responses.cause());
-                } else {
-                  onUnreachable(connection.cause());
-                }
-                return responses;
-              });
-        });
+    return handle(attempt.connection(), attempt.eventLoop(), _ -> recordConnection(attempt));
+  }
+
+  private Future<List<Response>> recordConnection(Discovery attempt) {
+    var connection = attempt.connection();
+    tlsFailure =
+        connection.cause() instanceof UpstreamTlsException cause ? cause.getMessage() : null;
+    connected = connection.isSuccess();
+    return handle(attempt.responses(), attempt.eventLoop(), _ -> recordResponses(attempt));
+  }
+
+  private Future<List<Response>> recordResponses(Discovery attempt) {
+    var responses = attempt.responses();
+    if (responses.isSuccess()) {
+      onResponses(responses.getNow(), attempt.compares());
+    } else if (attempt.abandoned().getAsBoolean() && !closed) {
+      return record(startAttempt()); // The failure says nothing about the brokers.
+    } else if (attempt.connection().isSuccess()) {
+      onFailure(responses.cause());
+    } else {
+      onUnreachable(attempt.connection().cause());
+    }
+    return responses;
   }
 
   private void onUnreachable(Throwable cause) {
@@ -487,10 +486,10 @@ final class BrokerDiscovery {
         lookup,
         channel.eventLoop(),
         metadata -> {
-          var refusal = verifier.verify(metadata);
-          return refusal.isPresent()
-              ? channel.eventLoop().newFailedFuture(new IOException(refusal.get()))
-              : BrokerClient.probe(channel, request, parser);
+          if (verifier.verify(metadata) instanceof Admission.Refused(var reason)) {
+            return channel.eventLoop().newFailedFuture(new IOException(reason));
+          }
+          return BrokerClient.probe(channel, request, parser);
         });
   }
 
@@ -524,21 +523,18 @@ final class BrokerDiscovery {
       compareServers = false;
     }
     var clusterIds = new HashMap<InetSocketAddress, String>();
-    responses.forEach(
-        response ->
-            response
-                .metadata()
-                .clusterId()
-                .ifPresent(id -> clusterIds.put(response.route().address(), id)));
+    for (var response : responses) {
+      var address = response.route().address();
+      response.metadata().clusterId().ifPresent(id -> clusterIds.put(address, id));
+    }
     identity.compare(clusterIds);
     var refusals = new LinkedHashMap<Endpoint, String>();
     var accepted = new ArrayList<ClusterMetadata>();
     for (var response : responses) {
-      identity
-          .verify(response.route(), response.metadata().clusterId())
-          .ifPresentOrElse(
-              reason -> refusals.put(response.route().endpoint(), reason),
-              () -> accepted.add(response.metadata()));
+      switch (identity.verify(response.route(), response.metadata().clusterId())) {
+        case Admission.Granted _ -> accepted.add(response.metadata());
+        case Admission.Refused(var reason) -> refusals.put(response.route().endpoint(), reason);
+      }
     }
     result = new Result(Optional.empty(), !accepted.isEmpty(), refusals);
     if (!accepted.isEmpty()) {

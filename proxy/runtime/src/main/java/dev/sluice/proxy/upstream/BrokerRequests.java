@@ -18,16 +18,12 @@ final class BrokerRequests {
 
   static <T extends ApiMessage> Future<T> send(
       Channel channel, String clientId, ApiMessage request, short version, T response) {
+    short headerVersion = ApiRegistry.responseHeaderVersion(request.apiKey(), version);
     return BrokerClient.exchange(
         channel,
         allocator -> MetadataProbeCodec.encode(request, version, clientId, allocator),
         frame -> {
-          var _ =
-              MessageCodec.decodeResponse(
-                  frame,
-                  ApiRegistry.responseHeaderVersion(request.apiKey(), version),
-                  response,
-                  version);
+          var _ = MessageCodec.decodeResponse(frame, headerVersion, response, version);
           return response;
         },
         BrokerAuthenticator.TIMEOUT);

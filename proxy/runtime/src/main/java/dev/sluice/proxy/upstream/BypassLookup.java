@@ -140,23 +140,23 @@ public final class BypassLookup {
                 BrokerRequests.send(
                         channel, CLIENT_ID, request, (short) 1, new SaslHandshakeResponseData())
                     .addListener(_ -> channel.close()));
-    return NettyFutures.handle(
-        handshake,
-        eventLoop,
-        response -> {
-          if (!response.isSuccess()) {
-            return fail(
-                "%s may be a gateway of Sluice instead of a broker (%s)"
-                    .formatted(address, response.cause().getMessage()));
-          }
-          var offered = response.getNow().mechanisms();
-          if (!offered.containsAll(mechanisms)) {
-            return fail(
-                "%s offers the SASL mechanisms %s, but connected clients use %s"
-                    .formatted(address, offered, mechanisms));
-          }
-          return response;
-        });
+    return NettyFutures.handle(handshake, eventLoop, _ -> verifyMechanisms(address, handshake));
+  }
+
+  private Future<SaslHandshakeResponseData> verifyMechanisms(
+      Endpoint address, Future<SaslHandshakeResponseData> response) {
+    if (!response.isSuccess()) {
+      return fail(
+          "%s may be a gateway of Sluice instead of a broker (%s)"
+              .formatted(address, response.cause().getMessage()));
+    }
+    var offered = response.getNow().mechanisms();
+    if (!offered.containsAll(mechanisms)) {
+      return fail(
+          "%s offers the SASL mechanisms %s, but connected clients use %s"
+              .formatted(address, offered, mechanisms));
+    }
+    return response;
   }
 
   private <T> Future<T> fail(String problem) {

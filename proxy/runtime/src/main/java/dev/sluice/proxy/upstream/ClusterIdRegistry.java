@@ -1,6 +1,8 @@
 package dev.sluice.proxy.upstream;
 
+import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -12,6 +14,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -61,16 +64,14 @@ public final class ClusterIdRegistry {
 
   /** Returns a warning if the configuration gives clients another Kafka cluster. */
   public synchronized Optional<String> findClusterChangeWarning(VirtualClusterConfig config) {
-    return config
-        .clusterId()
-        .flatMap(
-            next ->
-                find(config)
-                    .filter(current -> !current.equals(next))
-                    .map(
-                        current ->
-                            "The new clusterId moves virtual cluster %s from Kafka cluster %s to %s. Once that is applied, restart its clients: their producer IDs and offsets are not valid there, so they can lose or skip records."
-                                .formatted(config.name(), current, next)));
+    var current = find(config);
+    var next = config.clusterId();
+    if (current.isEmpty() || next.isEmpty() || current.equals(next)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "The new clusterId moves virtual cluster %s from Kafka cluster %s to %s. Once that is applied, restart its clients: their producer IDs and offsets are not valid there, so they can lose or skip records."
+            .formatted(config.name(), current.get(), next.get()));
   }
 
   /** Creates the identity of a new generation, which the caller must close. */
@@ -117,14 +118,16 @@ public final class ClusterIdRegistry {
     if (identity.config().filters().isEmpty()) {
       return CompletableFuture.allOf();
     }
-    return CompletableFuture.allOf(
-        open.stream()
-            .takeWhile(other -> !other.equals(identity))
-            .filter(
-                other ->
-                    identity.config().findFilterConflict(other.config(), _ -> true).isPresent())
-            .map(ClusterIdentity::initialized)
-            .toArray(CompletableFuture<?>[]::new));
+    var earlier = new ArrayList<CompletableFuture<?>>();
+    for (var other : open) {
+      if (other.equals(identity)) {
+        break;
+      }
+      if (identity.config().findFilterConflict(other.config(), _ -> true).isPresent()) {
+        earlier.add(other.initialized());
+      }
+    }
+    return CompletableFuture.allOf(earlier.toArray(CompletableFuture<?>[]::new));
   }
 
   /** Describes how a generation's tenant would overlap with another in a Kafka cluster. */
@@ -133,29 +136,39 @@ public final class ClusterIdRegistry {
     if (config.filters().isEmpty()) {
       return Optional.empty();
     }
-    var neighbors =
-        Stream.concat(
-                claims.entrySet().stream()
-                    .filter(claim -> claim.getValue().equals(clusterId))
-                    .map(claim -> claim.getKey().config()),
-                drained.values().stream()
-                    .filter(other -> find(other).equals(Optional.of(clusterId))))
-            .filter(other -> !ignored.contains(other.name()))
-            .toList();
+    var tenants = tenantsOf(clusterId);
+    tenants.removeIf(tenant -> ignored.contains(tenant.name()));
     // A filter that is already in use exposes nothing new, even if a reload renames it.
-    var inUse =
-        neighbors.stream()
-            .filter(other -> other.name().equals(config.name()))
-            .flatMap(other -> other.filters().stream())
-            .toList();
-    return neighbors.stream()
-        .flatMap(
-            other ->
-                config
-                    .findFilterConflict(
-                        other, filter -> inUse.stream().noneMatch(filter::isEquivalent))
-                    .stream())
-        .findFirst();
+    var inUse = new ArrayList<FilterConfig>();
+    for (var tenant : tenants) {
+      if (tenant.name().equals(config.name())) {
+        inUse.addAll(tenant.filters());
+      }
+    }
+    Predicate<FilterConfig> isNew = filter -> inUse.stream().noneMatch(filter::isEquivalent);
+    for (var tenant : tenants) {
+      var conflict = config.findFilterConflict(tenant, isNew);
+      if (conflict.isPresent()) {
+        return conflict;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the running and the drained virtual clusters that belong to a Kafka cluster. */
+  private List<VirtualClusterConfig> tenantsOf(String clusterId) {
+    var tenants = new ArrayList<VirtualClusterConfig>();
+    for (var claim : claims.entrySet()) {
+      if (claim.getValue().equals(clusterId)) {
+        tenants.add(claim.getKey().config());
+      }
+    }
+    for (var config : drained.values()) {
+      if (find(config).equals(Optional.of(clusterId))) {
+        tenants.add(config);
+      }
+    }
+    return tenants;
   }
 
   /** Keeps a virtual cluster's tenant for it while it has no generation. */
@@ -168,15 +181,18 @@ public final class ClusterIdRegistry {
     drained.remove(virtualCluster);
   }
 
-  /** Lets a generation serve its tenant in a Kafka cluster, or returns why it must not. */
-  synchronized Optional<String> claim(ClusterIdentity identity, String clusterId) {
+  /** Lets a generation serve its tenant in a Kafka cluster, unless it overlaps with another. */
+  synchronized Admission claim(ClusterIdentity identity, String clusterId) {
     if (clusterId.equals(claims.get(identity))) {
-      return Optional.empty();
+      return new Admission.Granted();
     }
     var overlap = findOverlap(identity.config(), clusterId, Set.of());
-    if (overlap.isEmpty() && open.contains(identity)) {
+    if (overlap.isPresent()) {
+      return new Admission.Refused(overlap.get());
+    }
+    if (open.contains(identity)) { // Nothing would release the claim of a closed generation.
       claims.put(identity, clusterId);
     }
-    return overlap;
+    return new Admission.Granted();
   }
 }

@@ -2,12 +2,13 @@ package dev.sluice.proxy.upstream;
 
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,10 +41,10 @@ public final class ClusterIdentity {
   private volatile @Nullable String clusterId;
   private volatile boolean reportsNoId;
 
-  /** Why no broker may be used. */
+  /** Set if the bootstrap servers belong to different clusters, so that no broker may be used. */
   private volatile @Nullable String disagreement;
 
-  private volatile @Nullable String overlap;
+  private volatile boolean lastClaimRefused;
   private boolean serving;
 
   ClusterIdentity(VirtualClusterConfig config, ClusterIdRegistry registry) {
@@ -67,7 +68,8 @@ public final class ClusterIdentity {
 
   /** Returns whether the virtual cluster has served before with this ID and these servers. */
   boolean hasServedBefore() {
-    return clusterId().filter(id -> registry.hasServed(config, id)).isPresent();
+    var id = clusterId;
+    return id != null && registry.hasServed(config, id);
   }
 
   /** Returns whether no broker has responded yet, and no ID is known otherwise. */
@@ -85,33 +87,37 @@ public final class ClusterIdentity {
       return expected.equals(route.clusterId());
     }
     if (reportsNoId) {
-      route.onClusterVerified(null); // Also for later generations, which may not have asked yet.
+      // There is no ID to compare. The mark keeps the connection usable in a later generation,
+      // which may not know yet that the brokers report no ID.
+      route.onClusterVerified(null);
     }
     return route.isClusterVerified();
   }
 
   /**
-   * Checks the cluster ID that a broker has reported on a connection.
-   *
-   * @return why the connection must not be used, or empty if it may be
+   * Decides from the cluster ID that a broker has reported whether its connection may be used. If
+   * no ID is expected yet, this sets it.
    */
-  synchronized Optional<String> verify(BrokerRouteVerifier route, Optional<String> reported) {
-    if (clusterId == null && disagreement == null) {
-      registry.find(config).or(() -> reported).ifPresentOrElse(this::learn, this::onNoClusterId);
+  synchronized Admission verify(BrokerRouteVerifier route, Optional<String> reported) {
+    if (clusterId == null) {
+      if (disagreement != null) {
+        return new Admission.Refused(disagreement);
+      }
+      // Another generation may have learned the ID since this one was created.
+      var firstId = registry.find(config).or(() -> reported);
+      firstId.ifPresentOrElse(this::learn, this::onNoClusterId);
     }
     var expected = clusterId;
-    if (expected == null && disagreement != null) {
-      return Optional.of(disagreement);
-    }
     if (expected != null && !reported.equals(Optional.of(expected))) {
-      return Optional.of(onForeignBroker(route, reported, expected));
+      return new Admission.Refused(onForeignBroker(route, reported, expected));
     }
     foreignAddresses.remove(route.address());
-    var refusal = serving ? claim() : Optional.<String>empty();
-    if (refusal.isEmpty()) {
-      route.onClusterVerified(expected);
+    // A generation that began to serve without knowing the ID could not claim its tenant then.
+    if (serving && claim() instanceof Admission.Refused overlap) {
+      return overlap;
     }
-    return refusal;
+    route.onClusterVerified(expected);
+    return new Admission.Granted();
   }
 
   private void learn(String id) {
@@ -131,6 +137,7 @@ public final class ClusterIdentity {
     }
   }
 
+  /** Remembers an address of another cluster, logs it once, and returns why it is refused. */
   private String onForeignBroker(
       BrokerRouteVerifier route, Optional<String> reported, String expected) {
     var reason =
@@ -153,23 +160,21 @@ public final class ClusterIdentity {
 
   /** Records what the bootstrap servers report. While no ID is known, they must all agree. */
   synchronized void compare(Map<InetSocketAddress, String> clusterIds) {
-    if (clusterId != null || disagreement != null || Set.copyOf(clusterIds.values()).size() <= 1) {
+    boolean alreadyDecided = clusterId != null || disagreement != null;
+    if (alreadyDecided || Set.copyOf(clusterIds.values()).size() <= 1) {
       return;
     }
+    var servers = new ArrayList<String>();
+    for (var entry : clusterIds.entrySet()) {
+      var server = entry.getKey();
+      servers.add(server.getHostString() + ":" + server.getPort() + " is in " + entry.getValue());
+    }
+    Collections.sort(servers);
     var reason =
-        clusterIds.entrySet().stream()
-            .map(
-                entry ->
-                    "%s:%d is in %s"
-                        .formatted(
-                            entry.getKey().getHostString(),
-                            entry.getKey().getPort(),
-                            entry.getValue()))
-            .sorted()
-            .collect(
-                Collectors.joining(
-                    ", ", "the bootstrap servers belong to different Kafka clusters (", ")"));
-    disagreement = reason; // Stays when one of them goes down, which says nothing about the other.
+        "the bootstrap servers belong to different Kafka clusters (%s)"
+            .formatted(String.join(", ", servers));
+    // This is never cleared: if one server goes down, the other may still be the wrong one.
+    disagreement = reason;
     LOG.atError()
         .addKeyValue("virtualCluster", config.name())
         .log("Refusing all brokers: {}", reason);
@@ -189,9 +194,12 @@ public final class ClusterIdentity {
     return clusterId().flatMap(id -> registry.findOverlap(config, id, ignored));
   }
 
-  /** Returns why the last {@link #claim} failed, unless the other tenant has left since. */
+  /** Repeats a refused {@link #claim}, and returns how the tenant still overlaps, if it does. */
   public Optional<String> overlap() {
-    return overlap == null ? Optional.empty() : claim();
+    if (lastClaimRefused && claim() instanceof Admission.Refused(var overlap)) {
+      return Optional.of(overlap);
+    }
+    return Optional.empty();
   }
 
   /** Returns whether this identity would make a probe avoid or fail any address. */
@@ -200,12 +208,14 @@ public final class ClusterIdentity {
   }
 
   /**
-   * Claims this generation's tenant if the ID is known, or returns how it overlaps with another.
+   * Claims this generation's tenant (its topic prefix) in the Kafka cluster, unless it overlaps
+   * with another. While the cluster ID is unknown, the claim is left to {@link #verify}.
    */
-  public synchronized Optional<String> claim() {
-    var result = clusterId().flatMap(id -> registry.claim(this, id));
-    overlap = result.orElse(null);
-    return result;
+  public synchronized Admission claim() {
+    var id = clusterId;
+    Admission admission = id == null ? new Admission.Granted() : registry.claim(this, id);
+    lastClaimRefused = admission instanceof Admission.Refused;
+    return admission;
   }
 
   /** Returns why a connection to the address was last refused, unless that has changed since. */
@@ -228,7 +238,7 @@ public final class ClusterIdentity {
     serving = true;
     // The previous generation may have learned an ID while this one was being initialized.
     config.clusterId().or(() -> registry.find(config)).or(this::clusterId).ifPresent(this::learn);
-    var _ = claim();
+    var _ = claim(); // If it is refused, verify() refuses each broker connection.
   }
 
   /** Releases the claim. Idempotent. */

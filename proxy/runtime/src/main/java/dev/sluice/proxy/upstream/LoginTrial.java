@@ -1,6 +1,7 @@
 package dev.sluice.proxy.upstream;
 
 import dev.sluice.protocol.MetadataProbeCodec;
+import dev.sluice.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.login.BrokerLogin;
 import dev.sluice.proxy.net.NettyFutures;
 import io.netty.channel.Channel;
@@ -43,19 +44,20 @@ public final class LoginTrial {
   public static Future<SequencedMap<BrokerLogin, String>> run(
       UpstreamCluster upstream, List<BrokerLogin> logins, EventLoop eventLoop) {
     var trial = new LoginTrial(upstream, logins, eventLoop);
-    return NettyFutures.then(
-        upstream.beforeVerification(),
-        eventLoop,
-        _ -> {
-          var all = eventLoop.newSucceededFuture(trial.errors);
-          for (int i = 0; i < CONCURRENT_LOGINS; i++) {
-            var lane = trial.tryRemaining();
-            all = NettyFutures.then(all, eventLoop, _ -> lane);
-          }
-          return all;
-        });
+    return NettyFutures.then(upstream.beforeVerification(), eventLoop, _ -> trial.tryAllLogins());
   }
 
+  /** Starts several workers that share the logins, and completes when all of them have finished. */
+  private Future<SequencedMap<BrokerLogin, String>> tryAllLogins() {
+    var all = eventLoop.newSucceededFuture(errors);
+    for (int i = 0; i < CONCURRENT_LOGINS; i++) {
+      var worker = tryRemaining();
+      all = NettyFutures.then(all, eventLoop, _ -> worker);
+    }
+    return all;
+  }
+
+  /** Tries one login after another, until none is left. */
   private Future<SequencedMap<BrokerLogin, String>> tryRemaining() {
     if (!remaining.hasNext()) {
       return eventLoop.newSucceededFuture(errors);
@@ -65,60 +67,68 @@ public final class LoginTrial {
         tryAllBrokers(login),
         eventLoop,
         result -> {
-          if (!result.isSuccess()) {
-            var reason = String.valueOf(result.cause().getMessage());
-            errors.put(
-                login,
-                reason.contains(login.file().toString())
-                    ? reason
-                    : "cannot verify the login in %s: %s".formatted(login.file(), reason));
-          }
-          login.setError(Optional.ofNullable(errors.get(login)));
+          recordResult(login, result);
           return tryRemaining();
         });
   }
 
-  private Future<MetadataProbeCodec.ClusterMetadata> tryAllBrokers(BrokerLogin login) {
+  private void recordResult(BrokerLogin login, Future<?> result) {
+    if (!result.isSuccess()) {
+      var reason = String.valueOf(result.cause().getMessage());
+      boolean namesFile = reason.contains(login.file().toString());
+      if (!namesFile) {
+        reason = "cannot verify the login in %s: %s".formatted(login.file(), reason);
+      }
+      errors.put(login, reason);
+    }
+    login.setError(Optional.ofNullable(errors.get(login)));
+  }
+
+  /** Tries a login on a bootstrap server, and then on each broker that the server lists. */
+  private Future<ClusterMetadata> tryAllBrokers(BrokerLogin login) {
     var connector = upstream.connectorFor(Optional.of(login));
     var bootstrap =
         tryBroker(upstream.prober().connectToBootstrapServer(connector, eventLoop), login);
     return NettyFutures.then(
-        bootstrap,
-        eventLoop,
-        metadata -> {
-          var all = bootstrap;
-          for (var broker : Set.copyOf(metadata.brokers().values())) {
-            var attempt = tryBroker(connector.connect(broker, eventLoop), login);
-            all = NettyFutures.then(all, eventLoop, _ -> attempt);
-          }
-          return all;
-        });
+        bootstrap, eventLoop, metadata -> tryListedBrokers(metadata, connector, login));
   }
 
-  private Future<MetadataProbeCodec.ClusterMetadata> tryBroker(
-      Future<Channel> connection, BrokerLogin login) {
-    return NettyFutures.then(
-        upstream.logIn(connection, login, eventLoop),
-        eventLoop,
-        channel ->
-            NettyFutures.handle(
-                BrokerClient.exchange(
-                    channel,
-                    MetadataProbeCodec::metadataRequest,
-                    MetadataProbeCodec::parse,
-                    BrokerAuthenticator.TIMEOUT),
-                eventLoop,
-                lookup -> {
-                  channel.close();
-                  var problem = findProblem(BrokerRouteVerifier.of(channel), lookup);
-                  return problem.isPresent()
-                      ? eventLoop.newFailedFuture(new IOException(problem.get()))
-                      : lookup;
-                }));
+  /** Tries the brokers concurrently, and fails if any of them fails. */
+  private Future<ClusterMetadata> tryListedBrokers(
+      ClusterMetadata metadata, BrokerConnector connector, BrokerLogin login) {
+    var all = eventLoop.newSucceededFuture(metadata);
+    for (var broker : Set.copyOf(metadata.brokers().values())) {
+      var attempt = tryBroker(connector.connect(broker, eventLoop), login);
+      all = NettyFutures.then(all, eventLoop, _ -> attempt);
+    }
+    return all;
   }
 
-  private Optional<String> findProblem(
-      BrokerRouteVerifier route, Future<MetadataProbeCodec.ClusterMetadata> lookup) {
+  private Future<ClusterMetadata> tryBroker(Future<Channel> connection, BrokerLogin login) {
+    var loggedIn = upstream.logIn(connection, login, eventLoop);
+    return NettyFutures.then(loggedIn, eventLoop, this::requestMetadata);
+  }
+
+  private Future<ClusterMetadata> requestMetadata(Channel channel) {
+    Future<ClusterMetadata> lookup =
+        BrokerClient.exchange(
+            channel,
+            MetadataProbeCodec::metadataRequest,
+            MetadataProbeCodec::parse,
+            BrokerAuthenticator.TIMEOUT);
+    return NettyFutures.handle(lookup, eventLoop, _ -> closeAndVerify(channel, lookup));
+  }
+
+  private Future<ClusterMetadata> closeAndVerify(Channel channel, Future<ClusterMetadata> lookup) {
+    channel.close();
+    var problem = findProblem(BrokerRouteVerifier.of(channel), lookup);
+    if (problem.isPresent()) {
+      return eventLoop.newFailedFuture(new IOException(problem.get()));
+    }
+    return lookup;
+  }
+
+  private Optional<String> findProblem(BrokerRouteVerifier route, Future<ClusterMetadata> lookup) {
     if (!lookup.isSuccess()) {
       return Optional.of(
           "%s does not serve it (%s)".formatted(route.endpoint(), lookup.cause().getMessage()));
@@ -126,6 +136,9 @@ public final class LoginTrial {
     if (lookup.getNow().brokers().isEmpty()) {
       return Optional.of(route.endpoint() + " lists no broker");
     }
-    return upstream.verify(route, lookup.getNow());
+    return switch (upstream.verify(route, lookup.getNow())) {
+      case Admission.Granted _ -> Optional.empty();
+      case Admission.Refused(var reason) -> Optional.of(reason);
+    };
   }
 }

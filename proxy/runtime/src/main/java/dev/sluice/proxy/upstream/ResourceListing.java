@@ -66,42 +66,39 @@ public final class ResourceListing {
             new MetadataRequestData().setTopics(null).setAllowAutoTopicCreation(false),
             METADATA_VERSION,
             new MetadataResponseData());
-    return NettyFutures.then(
-        metadata,
-        loop,
-        response -> {
-          response.topics().stream()
-              .filter(topic -> !topic.isInternal())
-              .forEach(topic -> topics.add(topic.name()));
-          var done = loop.newSucceededFuture(true);
-          // A broker lists only the groups that it coordinates.
-          for (var broker : response.brokers()) {
-            done =
-                NettyFutures.then(
-                    done, loop, _ -> listGroups(new Endpoint(broker.host(), broker.port())));
-          }
-          return done;
-        });
+    return NettyFutures.then(metadata, loop, this::addTopicsAndListGroups);
+  }
+
+  private Future<Boolean> addTopicsAndListGroups(MetadataResponseData metadata) {
+    for (var topic : metadata.topics()) {
+      if (!topic.isInternal()) {
+        topics.add(topic.name());
+      }
+    }
+    var done = loop.newSucceededFuture(true);
+    // A broker lists only the groups that it coordinates.
+    for (var broker : metadata.brokers()) {
+      var address = new Endpoint(broker.host(), broker.port());
+      done = NettyFutures.then(done, loop, _ -> listGroups(address));
+    }
+    return done;
   }
 
   private Future<Boolean> listGroups(Endpoint broker) {
-    return NettyFutures.then(
-        ask(
-            upstream.connectorFor(Optional.of(login)).connect(broker, loop),
-            new ListGroupsRequestData(),
-            LIST_GROUPS_VERSION,
-            new ListGroupsResponseData()),
-        loop,
-        response -> {
-          if (response.errorCode() != Errors.NONE.code()) {
-            return loop.newFailedFuture(
-                new IOException(
-                    "%s does not list its groups (%s)"
-                        .formatted(broker, Errors.forCode(response.errorCode()).name())));
-          }
-          response.groups().forEach(group -> groups.add(group.groupId()));
-          return loop.newSucceededFuture(true);
-        });
+    var connection = upstream.connectorFor(Optional.of(login)).connect(broker, loop);
+    var request = new ListGroupsRequestData();
+    var listing = ask(connection, request, LIST_GROUPS_VERSION, new ListGroupsResponseData());
+    return NettyFutures.then(listing, loop, response -> addGroups(broker, response));
+  }
+
+  private Future<Boolean> addGroups(Endpoint broker, ListGroupsResponseData response) {
+    if (response.errorCode() != Errors.NONE.code()) {
+      var error = Errors.forCode(response.errorCode()).name();
+      var message = "%s does not list its groups (%s)".formatted(broker, error);
+      return loop.newFailedFuture(new IOException(message));
+    }
+    response.groups().forEach(group -> groups.add(group.groupId()));
+    return loop.newSucceededFuture(true);
   }
 
   private <T extends ApiMessage> Future<T> ask(

@@ -24,7 +24,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.metrics.Metrics;
@@ -56,9 +56,9 @@ final class SaslBrokerClient implements AutoCloseable {
     }
   }
 
-  /** Returns why a broker with this metadata must not be used, or empty if it may be. */
+  /** Decides whether a broker with this metadata may be used. */
   interface Verifier {
-    Optional<String> verify(ClusterMetadata metadata);
+    Admission verify(ClusterMetadata metadata);
   }
 
   private static final String CONNECTION_ID = "discovery";
@@ -87,7 +87,7 @@ final class SaslBrokerClient implements AutoCloseable {
    *
    * @param request returns a length-prefixed frame
    * @param verifier if not null, receives the cluster's metadata from the same connection first,
-   *     and returns why the request must not be sent
+   *     and decides whether the request is sent
    * @return a future on the channel's event loop; it fails with an exception that contains no
    *     secret
    */
@@ -109,20 +109,20 @@ final class SaslBrokerClient implements AutoCloseable {
             return eventLoop.newFailedFuture(explain(server, ping.cause()));
           }
           long startNanos = System.nanoTime();
-          return runBlocking(
-              "broker-discovery",
-              eventLoop,
-              () -> {
-                try {
-                  return parser.parse(sendBlocking(route, request, verifier, startNanos));
-                } catch (CredentialsRejectedException e) {
-                  throw e;
-                } catch (Throwable t) {
-                  UnexpectedErrors.logStackTrace(t);
-                  throw new IOException(server + ": " + credentials.describe(t));
-                }
-              });
+          Callable<T> task = () -> parser.parse(sendBlocking(route, request, verifier, startNanos));
+          return runBlocking("broker-discovery", eventLoop, () -> callHidingSecrets(task, server));
         });
+  }
+
+  private <T> T callHidingSecrets(Callable<T> task, Endpoint server) throws IOException {
+    try {
+      return task.call();
+    } catch (CredentialsRejectedException e) {
+      throw e;
+    } catch (Throwable t) {
+      UnexpectedErrors.logStackTrace(t);
+      throw new IOException(server + ": " + credentials.describe(t));
+    }
   }
 
   private static Throwable explain(Endpoint server, Throwable cause) {
@@ -157,9 +157,9 @@ final class SaslBrokerClient implements AutoCloseable {
           Selectable.USE_DEFAULT_BUFFER_SIZE);
       if (verifier != null) {
         var metadata = exchange(current, server, MetadataProbeCodec::metadataRequest, startNanos);
-        var refusal = verifier.verify(MetadataProbeCodec.parse(metadata));
-        if (refusal.isPresent()) {
-          throw new IOException(refusal.get());
+        var admission = verifier.verify(MetadataProbeCodec.parse(metadata));
+        if (admission instanceof Admission.Refused(var reason)) {
+          throw new IOException(reason);
         }
       }
       return exchange(current, server, request, startNanos);

@@ -52,7 +52,9 @@ public final class UpstreamCluster {
   /** Amazon MSK accepts 100 new IAM connections per second on a broker. */
   private static final Duration LOGIN_INTERVAL = Duration.ofMillis(20);
 
+  /** How many connections to each node have been given a turn by {@link #nextLoginDelayNanos}. */
   private final Map<OptionalInt, Long> replacedLogins = new ConcurrentHashMap<>();
+
   private final ProxyContext proxy;
   private final List<Endpoint> bootstrapServers;
   private final BrokerAddressCache brokers;
@@ -97,18 +99,18 @@ public final class UpstreamCluster {
     var servers = config.bootstrapServers();
     var unresolved = new ArrayList<Endpoint>();
     for (var server : servers) {
-      HostResolver.resolve(server.host(), proxy.controlExecutor())
-          .addListener(
-              lookup -> {
-                if (lookup.isSuccess()) {
-                  promise.trySuccess(null);
-                  return;
-                }
-                unresolved.add(server);
-                if (unresolved.size() == servers.size()) {
-                  promise.tryFailure(unresolvable(unresolved));
-                }
-              });
+      var lookup = HostResolver.resolve(server.host(), proxy.controlExecutor());
+      lookup.addListener(
+          _ -> {
+            if (lookup.isSuccess()) {
+              promise.trySuccess(null);
+              return;
+            }
+            unresolved.add(server);
+            if (unresolved.size() == servers.size()) {
+              promise.tryFailure(unresolvable(unresolved));
+            }
+          });
     }
     return promise;
   }
@@ -130,8 +132,9 @@ public final class UpstreamCluster {
    * @return a future that succeeds even if discovery fails
    */
   public Future<Void> discover(Duration timeout, Optional<RoutingSnapshot> previous) {
-    if (previous.map(routing -> routing.isTargetChanged(identity.config())).orElse(true)) {
-      discovery.compareServers();
+    boolean newServers = previous.isEmpty() || previous.get().isTargetChanged(identity.config());
+    if (newServers) {
+      discovery.compareServers(); // They must all belong to one Kafka cluster.
     }
     var executor = proxy.controlExecutor();
     Promise<Void> promise = executor.newPromise();
@@ -141,62 +144,81 @@ public final class UpstreamCluster {
       discovery.refreshPeriodically().addListener(_ -> complete.run());
       return promise;
     }
+    // A change that enables TLS towards a plaintext listener must be rejected, but its failed
+    // discovery looks like an outage. So check for such a listener before completing.
     discovery.refreshPeriodically().addListener(_ -> discovery.detectPlaintextListener(complete));
-    // A hung bootstrap server delays the failure of the refresh beyond the timeout.
+    // Check halfway too, because a hung bootstrap server delays the discovery beyond the timeout.
     onTimeout(
         promise, executor, timeout.dividedBy(2), () -> discovery.detectPlaintextListener(() -> {}));
     return promise;
   }
 
   /**
-   * Returns why the last discovery rules out this configuration, if it does. An outage does not,
-   * even if another cluster responds meanwhile. But new bootstrap servers must show that they lead
-   * to the virtual cluster's Kafka cluster: the next process has only the file, and would follow
-   * them to any other.
+   * Returns why the last discovery rules out this configuration, if it does.
+   *
+   * <p>An outage of unchanged bootstrap servers is no error. Changed servers must show that they
+   * lead to the virtual cluster's Kafka cluster. After a restart, the proxy would no longer know
+   * the old cluster ID, and would send clients to whichever cluster the servers belong to.
    *
    * @param previous what the generation or process that serves meanwhile knows, if there is one
-   * @param wasAnonymous whether that one serves clients without SASL
+   * @param wasAnonymous whether the serving generation's brokers accept clients without SASL
    */
   public Optional<InitializationException> findTargetError(
       Optional<RoutingSnapshot> previous, boolean wasAnonymous) {
     var result = discovery.result();
-    var config = identity.config();
-    boolean changed = previous.filter(routing -> routing.isTargetChanged(config)).isPresent();
-    if (identity.disagreement().isPresent()) {
-      return targetError(
-          "wrong_cluster",
-          identity.disagreement().get() + ". Check targetCluster.bootstrapServers");
+    var disagreement = identity.disagreement();
+    if (disagreement.isPresent()) {
+      return wrongCluster(disagreement.get() + ". Check targetCluster.bootstrapServers");
     }
-    boolean allRefused =
-        !result.accepted() && result.refusals().keySet().containsAll(bootstrapServers);
-    if (!result.refusals().isEmpty()
-        && (changed || (allRefused && previous.isEmpty() && !identity.hasServedBefore()))) {
-      return targetError(
-          "wrong_cluster",
-          result.refusals().values().iterator().next()
-              + ". Check targetCluster.bootstrapServers, or set targetCluster.clusterId to move to another cluster");
+
+    boolean targetChanged =
+        previous.isPresent() && previous.get().isTargetChanged(identity.config());
+    var refusals = result.refusals();
+    if (!refusals.isEmpty()) {
+      // Another Kafka cluster has answered. At servers that used to work, that counts as an outage.
+      boolean allRefused = !result.accepted() && refusals.keySet().containsAll(bootstrapServers);
+      boolean firstStart = previous.isEmpty() && !identity.hasServedBefore();
+      if (targetChanged || (firstStart && allRefused)) {
+        return wrongCluster(
+            refusals.values().iterator().next()
+                + ". Check targetCluster.bootstrapServers, or set targetCluster.clusterId to move to another cluster");
+      }
     }
-    if (!changed || result.accepted()) {
+    if (!targetChanged || result.accepted()) {
       return Optional.empty();
     }
     if (result.unreachable().isPresent()) {
       return targetError("bootstrap_unreachable", result.unreachable().get());
     }
-    // Requiring SASL must not wait for a proof. Each client's connection is verified in any case.
-    boolean vouchedFor =
-        config.clusterId().isPresent()
-            || wasAnonymous
-            || bootstrapServers.stream().allMatch(previous.orElseThrow()::isAddressOfTarget);
-    if (vouchedFor) {
-      return Optional.empty();
+    return findUnidentifiedTargetError(previous.orElseThrow(), wasAnonymous);
+  }
+
+  /**
+   * Decides about new bootstrap servers that respond, but report their cluster ID only after a
+   * login. Even if they are accepted here, each client's connection is verified after its login.
+   */
+  private Optional<InitializationException> findUnidentifiedTargetError(
+      RoutingSnapshot previous, boolean wasAnonymous) {
+    if (identity.config().clusterId().isPresent()) {
+      return Optional.empty(); // The configured ID also protects clients after a restart.
     }
-    return clusterId()
-        .flatMap(
-            id ->
-                targetError(
-                    "wrong_cluster",
-                    "the new bootstrap servers do not report their cluster ID without a login. Set targetCluster.clusterId, which is %s for the current cluster, or set discovery credentials"
-                        .formatted(id)));
+    if (wasAnonymous) {
+      return Optional.empty(); // A move to a SASL listener restricts access, and must not wait.
+    }
+    if (bootstrapServers.stream().allMatch(previous::isAddressOfTarget)) {
+      return Optional.empty(); // The servers are known addresses of the current cluster.
+    }
+    var currentId = clusterId();
+    if (currentId.isEmpty()) {
+      return Optional.empty(); // The virtual cluster does not belong to a Kafka cluster yet.
+    }
+    return wrongCluster(
+        "the new bootstrap servers do not report their cluster ID without a login. Set targetCluster.clusterId, which is %s for the current cluster, or set discovery credentials"
+            .formatted(currentId.get()));
+  }
+
+  private static Optional<InitializationException> wrongCluster(String problem) {
+    return targetError("wrong_cluster", problem);
   }
 
   private static Optional<InitializationException> targetError(String code, String problem) {
@@ -213,12 +235,8 @@ public final class UpstreamCluster {
     return discovery.refreshIfUndecided();
   }
 
-  /**
-   * Checks the metadata that a broker has sent on a client's connection. Thread-safe.
-   *
-   * @return why the connection must not be used, or empty if it may be
-   */
-  public Optional<String> verify(BrokerRouteVerifier route, ClusterMetadata metadata) {
+  /** Decides from a broker's metadata whether the connection to it may be used. Thread-safe. */
+  public Admission verify(BrokerRouteVerifier route, ClusterMetadata metadata) {
     return identity.verify(route, metadata.clusterId());
   }
 
@@ -361,9 +379,10 @@ public final class UpstreamCluster {
    */
   public Future<Channel> connect(
       OptionalInt node, Optional<BrokerLogin> login, EventLoop eventLoop) {
-    return node.isEmpty()
-        ? prober.connectToBootstrapServer(connectorFor(login), eventLoop)
-        : connect(node::getAsInt, login, eventLoop);
+    if (node.isEmpty()) {
+      return prober.connectToBootstrapServer(connectorFor(login), eventLoop);
+    }
+    return connect(node::getAsInt, login, eventLoop);
   }
 
   /**
@@ -377,19 +396,19 @@ public final class UpstreamCluster {
     var via = connectorFor(login);
     int nodeId = node.getAsInt();
     if (brokers.addresses().containsKey(nodeId)) {
-      return connectToBroker(via, nodeId, discovery.hasCredentials(), eventLoop);
+      boolean retryIfMoved = discovery.hasCredentials();
+      return connectToBroker(via, nodeId, retryIfMoved, eventLoop);
     }
     return then(
         discovery.refreshOnDemand(),
         eventLoop,
-        _ -> connectToBroker(via, node.getAsInt(), false, eventLoop));
+        _ -> connectToBroker(via, node.getAsInt(), /* retryIfMoved= */ false, eventLoop));
   }
 
+  /** Returns a connector that presents the login's client certificate, if the login has one. */
   BrokerConnector connectorFor(Optional<BrokerLogin> login) {
-    return login
-        .flatMap(BrokerLogin::tls)
-        .map(tls -> new BrokerConnector(connector, tls))
-        .orElse(connector);
+    var loginTls = login.flatMap(BrokerLogin::tls);
+    return loginTls.isPresent() ? new BrokerConnector(connector, loginTls.get()) : connector;
   }
 
   /**
@@ -397,38 +416,37 @@ public final class UpstreamCluster {
    * on failure.
    */
   public Future<Channel> logIn(Future<Channel> connection, BrokerLogin login, EventLoop eventLoop) {
-    return then(
-        connection,
-        eventLoop,
-        channel -> {
-          BrokerAuthenticator.RequestSender sender =
-              request ->
-                  NettyFutures.toStage(
-                      BrokerClient.exchange(
-                          channel,
-                          _ -> request,
-                          response -> Unpooled.wrappedBuffer(ByteBufUtil.getBytes(response)),
-                          BrokerAuthenticator.TIMEOUT));
-          return logIn(channel, login, sender)
-              .addListener(
-                  result -> {
-                    if (!result.isSuccess()) {
-                      SocketChannels.reset((SocketChannel) channel);
-                    }
-                  });
-        });
+    return then(connection, eventLoop, channel -> logInOrClose(channel, login));
   }
 
   /** Logs in on a channel, as described in {@link BrokerAuthenticator}. Call on its event loop. */
   public Future<Channel> logIn(
       Channel channel, BrokerLogin login, BrokerAuthenticator.RequestSender sender) {
-    // Another cluster must not get the password. But without discovery credentials, only a login
-    // can show that the address has returned to this one.
+    // Do not send the password to an address at which another cluster has answered. The exception
+    // is a proxy without discovery credentials: only a login can show it that the address belongs
+    // to the right cluster again.
     var refusal = identity.refusal(BrokerRouteVerifier.of(channel).address());
     if (refusal.isPresent() && discovery.hasCredentials()) {
       return channel.eventLoop().newFailedFuture(new IOException(refusal.get()));
     }
     return new BrokerAuthenticator(channel, login, sender).start();
+  }
+
+  private Future<Channel> logInOrClose(Channel channel, BrokerLogin login) {
+    var attempt = logIn(channel, login, request -> sendLoginRequest(channel, request));
+    return attempt.addListener(
+        _ -> {
+          if (!attempt.isSuccess()) {
+            SocketChannels.reset((SocketChannel) channel);
+          }
+        });
+  }
+
+  private static CompletableFuture<ByteBuf> sendLoginRequest(Channel channel, ByteBuf request) {
+    BrokerClient.Parser<ByteBuf> copyToHeap =
+        response -> Unpooled.wrappedBuffer(ByteBufUtil.getBytes(response));
+    return NettyFutures.toStage(
+        BrokerClient.exchange(channel, _ -> request, copyToHeap, BrokerAuthenticator.TIMEOUT));
   }
 
   /**
@@ -438,8 +456,10 @@ public final class UpstreamCluster {
    * @param maxNanos the longest acceptable wait
    */
   public long nextLoginDelayNanos(OptionalInt node, long maxNanos) {
-    long earlier = replacedLogins.merge(node, 1L, Long::sum) - 1;
-    return earlier * LOGIN_INTERVAL.toNanos() % Math.max(1, maxNanos);
+    long earlierLogins = replacedLogins.merge(node, 1L, Long::sum) - 1;
+    long delayNanos = earlierLogins * LOGIN_INTERVAL.toNanos();
+    // If the logins do not all fit, the delays start again at zero, which keeps them spread evenly.
+    return delayNanos % Math.max(1, maxNanos);
   }
 
   /**
@@ -450,88 +470,102 @@ public final class UpstreamCluster {
    */
   public <T> Future<T> send(
       int nodeId, ByteBuf request, BrokerClient.Parser<T> parser, EventLoop eventLoop) {
-    return then(
-        connect(OptionalInt.of(nodeId), Optional.empty(), eventLoop),
-        eventLoop,
-        channel -> {
-          Future<T> response =
-              BrokerRouteVerifier.of(channel).isVerified()
-                  ? discovery.sendForFilter(channel, request, parser)
-                  : eventLoop.newFailedFuture(new IOException("its address is unknown"));
-          return response.addListener(_ -> channel.close());
-        });
+    var connection = connect(OptionalInt.of(nodeId), Optional.empty(), eventLoop);
+    return then(connection, eventLoop, channel -> sendAndClose(channel, request, parser));
+  }
+
+  private <T> Future<T> sendAndClose(
+      Channel channel, ByteBuf request, BrokerClient.Parser<T> parser) {
+    Future<T> response;
+    if (BrokerRouteVerifier.of(channel).isVerified()) {
+      response = discovery.sendForFilter(channel, request, parser);
+    } else {
+      // The channel leads to a bootstrap server, which may not be the requested broker.
+      response = channel.eventLoop().newFailedFuture(new IOException("its address is unknown"));
+    }
+    return response.addListener(_ -> channel.close());
   }
 
   /** See {@link BrokerDiscovery#readMetadata}. A failure names the address. */
   Future<ClusterMetadata> readMetadata(Endpoint address, EventLoop eventLoop) {
-    return then(
-        connector.connect(address, eventLoop),
-        eventLoop,
-        channel ->
-            recover(
-                discovery.readMetadata(channel).addListener(_ -> channel.close()),
-                eventLoop,
-                cause ->
-                    eventLoop.newFailedFuture(
-                        new IOException(
-                            "%s does not serve metadata with the tls and discovery settings of the target cluster (%s)"
-                                .formatted(address, cause.getMessage()),
-                            cause))));
+    var connection = connector.connect(address, eventLoop);
+    return then(connection, eventLoop, channel -> readMetadataAndClose(channel, address));
   }
 
-  /** Connects to a bootstrap server, and fails if it belongs to another than the known cluster. */
+  private Future<ClusterMetadata> readMetadataAndClose(Channel channel, Endpoint address) {
+    var eventLoop = channel.eventLoop();
+    var metadata = discovery.readMetadata(channel).addListener(_ -> channel.close());
+    return recover(
+        metadata, eventLoop, cause -> eventLoop.newFailedFuture(noMetadata(address, cause)));
+  }
+
+  private static IOException noMetadata(Endpoint address, Throwable cause) {
+    return new IOException(
+        "%s does not serve metadata with the tls and discovery settings of the target cluster (%s)"
+            .formatted(address, cause.getMessage()),
+        cause);
+  }
+
+  /** Connects to a bootstrap server. If the cluster ID is known, the server must report it. */
   public Future<Channel> connectToOwnCluster(EventLoop eventLoop) {
-    return then(
-        prober.connectToBootstrapServer(eventLoop),
-        eventLoop,
-        channel -> {
-          var route = BrokerRouteVerifier.of(channel);
-          if (clusterId().isEmpty() || identity.isVerified(route)) {
-            return eventLoop.newSucceededFuture(channel);
-          }
-          channel.config().setAutoRead(true);
-          var lookup =
-              BrokerClient.probe(
-                  channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
-          return NettyFutures.handle(
-              lookup,
-              eventLoop,
-              _ -> {
-                var refusal =
-                    lookup.isSuccess()
-                        ? verify(route, lookup.getNow())
-                        : Optional.of(
-                            "it does not report its cluster ID; check whether it requires SASL");
-                if (refusal.isPresent()) {
-                  channel.close();
-                }
-                return refusal.isPresent()
-                    ? eventLoop.newFailedFuture(new IOException(refusal.get()))
-                    : eventLoop.newSucceededFuture(channel);
-              });
-        });
+    return then(prober.connectToBootstrapServer(eventLoop), eventLoop, this::verifyClusterId);
   }
 
+  private Future<Channel> verifyClusterId(Channel channel) {
+    if (clusterId().isEmpty() || identity.isVerified(BrokerRouteVerifier.of(channel))) {
+      return channel.eventLoop().newSucceededFuture(channel);
+    }
+    channel.config().setAutoRead(true);
+    var lookup =
+        BrokerClient.probe(channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
+    return NettyFutures.handle(lookup, channel.eventLoop(), _ -> admitOrClose(channel, lookup));
+  }
+
+  private Future<Channel> admitOrClose(Channel channel, Future<ClusterMetadata> lookup) {
+    if (!lookup.isSuccess()) {
+      return refuse(channel, "it does not report its cluster ID; check whether it requires SASL");
+    }
+    return switch (verify(BrokerRouteVerifier.of(channel), lookup.getNow())) {
+      case Admission.Granted _ -> channel.eventLoop().newSucceededFuture(channel);
+      case Admission.Refused(var reason) -> refuse(channel, reason);
+    };
+  }
+
+  private static Future<Channel> refuse(Channel channel, String reason) {
+    channel.close();
+    return channel.eventLoop().newFailedFuture(new IOException(reason));
+  }
+
+  /**
+   * Connects to a broker's last known address, or to a bootstrap server if there is none.
+   *
+   * @param retryIfMoved whether a failure waits for a discovery, to try the broker's new address
+   */
   private Future<Channel> connectToBroker(
       BrokerConnector via, int nodeId, boolean retryIfMoved, EventLoop eventLoop) {
     var address = brokers.addresses().get(nodeId);
     if (address == null) {
       return connectUnverified(via, eventLoop);
     }
-    return recover(
-        via.connect(address, eventLoop),
+    var attempt = via.connect(address, eventLoop);
+    if (retryIfMoved) {
+      return recover(
+          attempt, eventLoop, cause -> rediscoverAndRetry(via, nodeId, address, cause, eventLoop));
+    }
+    return recover(attempt, eventLoop, cause -> onConnectFailed(via, cause, eventLoop));
+  }
+
+  private Future<Channel> rediscoverAndRetry(
+      BrokerConnector via, int nodeId, Endpoint failed, Throwable cause, EventLoop eventLoop) {
+    return then(
+        discovery.refreshOnDemand(),
         eventLoop,
-        cause -> {
-          if (!retryIfMoved) {
-            return onConnectFailed(via, cause, eventLoop);
+        _ -> {
+          boolean moved = !failed.equals(brokers.addresses().get(nodeId));
+          if (moved) {
+            return connectToBroker(via, nodeId, /* retryIfMoved= */ false, eventLoop);
           }
-          return then(
-              discovery.refreshOnDemand(),
-              eventLoop,
-              _ ->
-                  address.equals(brokers.addresses().get(nodeId))
-                      ? onConnectFailed(via, cause, eventLoop)
-                      : connectToBroker(via, nodeId, false, eventLoop));
+          return onConnectFailed(via, cause, eventLoop);
         });
   }
 
@@ -541,11 +575,17 @@ public final class UpstreamCluster {
     brokers.onConnectFailed(nowNanos);
     discovery.refresh(); // The broker may have moved.
     boolean discoveryWorks = discovery.isConfirmed() && !discovery.credentialsRejected();
-    return !discoveryWorks && brokers.mayBeStale(nowNanos)
-        ? connectUnverified(via, eventLoop)
-        : eventLoop.newFailedFuture(cause);
+    if (!discoveryWorks && brokers.mayBeStale(nowNanos)) {
+      // Without discovery, only a client's connection can learn the broker's new address.
+      return connectUnverified(via, eventLoop);
+    }
+    return eventLoop.newFailedFuture(cause);
   }
 
+  /**
+   * Connects to a bootstrap server in place of a broker. The channel is marked, so that its user
+   * first fetches metadata to learn whether it has reached the right broker.
+   */
   private Future<Channel> connectUnverified(BrokerConnector via, EventLoop eventLoop) {
     return map(
         prober.connectToBootstrapServer(via, eventLoop),

@@ -56,22 +56,22 @@ final class UpstreamHealthTracker {
    */
   List<Integer> updateBrokers(Map<Integer, Endpoint> listed, Instant now) {
     var forgotten = new ArrayList<Integer>();
-    brokers.forEach(
-        (nodeId, address) -> {
-          if (listed.containsKey(nodeId)) {
-            missingSince.remove(nodeId);
-          } else if (listed.containsValue(address)) {
-            forgotten.add(nodeId);
-          } else if (!listed.isEmpty() || missingSince.containsKey(nodeId)) {
-            var since =
-                missingSince.compute(
-                    nodeId,
-                    (_, previous) -> previous == null || responds(address) ? now : previous);
-            if (!now.isBefore(since.plus(RETENTION))) {
-              forgotten.add(nodeId);
-            }
-          }
-        });
+    for (var broker : brokers.entrySet()) {
+      int nodeId = broker.getKey();
+      var address = broker.getValue();
+      if (listed.containsKey(nodeId)) {
+        missingSince.remove(nodeId);
+      } else if (listed.containsValue(address)) {
+        forgotten.add(nodeId); // Another broker has taken over the address.
+      } else if (!listed.isEmpty() || missingSince.containsKey(nodeId)) {
+        // An unlisted broker is forgotten once it has also been silent for the retention time.
+        var since = responds(address) ? now : missingSince.getOrDefault(nodeId, now);
+        missingSince.put(nodeId, since);
+        if (!now.isBefore(since.plus(RETENTION))) {
+          forgotten.add(nodeId);
+        }
+      }
+    }
     forgotten.forEach(brokers::remove);
     forgotten.forEach(missingSince::remove);
     listed.forEach(

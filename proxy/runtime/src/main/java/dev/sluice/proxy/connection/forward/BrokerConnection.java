@@ -21,6 +21,7 @@ import dev.sluice.proxy.net.SocketChannels;
 import dev.sluice.proxy.net.UnexpectedErrors;
 import dev.sluice.proxy.upstream.BrokerClient;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.socket.SocketChannel;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -226,21 +228,19 @@ public final class BrokerConnection {
   /** Logs in on the current channel. No request of the client may be forwarded meanwhile. */
   public Future<Channel> logIn(BrokerLogin login) {
     var current = requireNonNull(upstream);
-    return state
-        .context()
-        .upstream()
-        .logIn(
-            current.channel(),
-            login,
-            request -> {
-              if (!current.equals(upstream) || state.isClosing()) {
-                return CompletableFuture.failedFuture(new IOException("the connection is closed"));
-              }
-              // This route skips the response to a Fetch that the proxy has answered early.
-              var response = new CompletableFuture<ByteBuf>();
-              current.filterRequests().send(request, response);
-              return response.thenApply(MessageCodec::stripLength);
-            });
+    var cluster = state.context().upstream();
+    return cluster.logIn(current.channel(), login, request -> sendLoginRequest(current, request));
+  }
+
+  private CompletableFuture<ByteBuf> sendLoginRequest(BrokerChannel target, ByteBuf request) {
+    if (!target.equals(upstream) || state.isClosing()) {
+      return CompletableFuture.failedFuture(new IOException("the connection is closed"));
+    }
+    // Sent like a filter's request, because that skips the broker's late response to a Fetch that
+    // the proxy has already answered.
+    var response = new CompletableFuture<ByteBuf>();
+    target.filterRequests().send(request, response);
+    return response.thenApply(MessageCodec::stripLength);
   }
 
   /**
@@ -252,22 +252,17 @@ public final class BrokerConnection {
     if (software.softwareName().isEmpty()) {
       return attempt;
     }
-    var eventLoop = state.eventLoop();
+    var name = software.softwareName().get();
+    var version = software.softwareVersion().orElse("");
     return NettyFutures.then(
-        attempt,
-        eventLoop,
-        channel -> {
-          var response =
-              BrokerClient.exchange(
-                  channel,
-                  allocator ->
-                      MetadataProbeCodec.introduction(
-                          clientInfo.clientId(),
-                          software.softwareName().orElseThrow(),
-                          software.softwareVersion().orElse(""),
-                          allocator));
-          return NettyFutures.map(response, eventLoop, _ -> channel);
-        });
+        attempt, state.eventLoop(), channel -> sendApiVersions(channel, name, version));
+  }
+
+  private Future<Channel> sendApiVersions(Channel channel, String software, String version) {
+    Function<ByteBufAllocator, ByteBuf> request =
+        alloc -> MetadataProbeCodec.introduction(clientInfo.clientId(), software, version, alloc);
+    var response = BrokerClient.exchange(channel, request);
+    return NettyFutures.map(response, state.eventLoop(), _ -> channel);
   }
 
   private void onConnectComplete(Future<Channel> attempt) {

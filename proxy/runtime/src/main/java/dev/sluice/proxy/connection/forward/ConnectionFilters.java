@@ -19,6 +19,7 @@ import dev.sluice.proxy.memory.DecodePool;
 import dev.sluice.proxy.memory.MemoryReservation;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -34,6 +35,8 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -280,31 +283,34 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
             new RequestHeader(apiKey, version, header.correlationId(), header.clientId()),
             this);
     var allocator = state.clientChannel().alloc();
-    return invocation
-        .filterRequest(request.body())
-        .thenAccept(
-            result -> {
-              if (result.shortCircuit()) {
-                deliver(
-                    () ->
-                        acksZero
-                            ? Unpooled.EMPTY_BUFFER
-                            : DecodedResponse.create(apiKey, header.correlationId(), result.body())
-                                .encode(apiKey, version, allocator),
-                    frame -> {
-                      callback.onShortCircuit(position, frame);
-                      completeRequest();
-                    });
-              } else {
-                deliver(
-                    () -> request.withBody(result.body()).encode(allocator),
-                    frame -> {
-                      callback.onForward(
-                          frame, acksZero ? 0 : keepForResponse(position, invocation, elements));
-                      completeRequest();
-                    });
-              }
-            });
+    Consumer<ByteBuf> respond =
+        frame -> {
+          callback.onShortCircuit(position, frame);
+          completeRequest();
+        };
+    Consumer<ByteBuf> forward =
+        frame -> {
+          callback.onForward(frame, acksZero ? 0 : keepForResponse(position, invocation, elements));
+          completeRequest();
+        };
+    var filtered = invocation.filterRequest(request.body());
+    return filtered.thenAccept(
+        result -> {
+          if (!result.shortCircuit()) {
+            deliver(() -> request.withBody(result.body()).encode(allocator), forward);
+          } else if (acksZero) {
+            deliver(() -> Unpooled.EMPTY_BUFFER, respond); // The client expects no response.
+          } else {
+            deliver(() -> encodeResponse(header, result.body(), allocator), respond);
+          }
+        });
+  }
+
+  private static ByteBuf encodeResponse(
+      RequestHeaderData request, ApiMessage body, ByteBufAllocator allocator)
+      throws MalformedFrameException {
+    var response = DecodedResponse.create(request.requestApiKey(), request.correlationId(), body);
+    return response.encode(request.requestApiKey(), request.requestApiVersion(), allocator);
   }
 
   private void completeRequest() {

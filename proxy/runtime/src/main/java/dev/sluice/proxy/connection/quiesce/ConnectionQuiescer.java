@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a state machine that waits for a connection's requests: shows it the connection after any
- * traffic, and when its timer expires.
+ * Runs the state machine that closes a connection or moves it to another generation. The state
+ * machine gets a snapshot of the connection after any traffic, and when its timer expires.
  *
  * <p>The state machine always advances in a task of its own, so it never sees or interrupts a frame
  * that is half handled.
@@ -105,15 +105,14 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
     }
     try {
       var step = advance(snapshot());
-      if (isActive()) {
-        timer =
-            connection
-                .eventLoop()
-                .schedule(this::run, step.wakeAt() - System.nanoTime(), TimeUnit.NANOSECONDS);
-        if (step.respondEarly()) {
-          path.respondEarly();
-          scheduleAdvance();
-        }
+      if (!isActive()) {
+        return; // That step has ended the close or the switch.
+      }
+      long delayNanos = step.wakeAt() - System.nanoTime();
+      timer = connection.eventLoop().schedule(this::run, delayNanos, TimeUnit.NANOSECONDS);
+      if (step.respondEarly()) {
+        path.respondEarly();
+        scheduleAdvance();
       }
     } catch (RuntimeException | Error e) {
       path.closer().onClientError(e);
@@ -141,65 +140,88 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
   final ConnectionSnapshot snapshot() {
     long now = System.nanoTime();
     var inFlight = path.inFlight();
-    long next = inFlight.respondedPosition();
-    boolean answerable = path.isWaitingForBroker() && canCreateResponse(next);
-    long brokerBusyUntil = now;
-    for (long position = inFlight.brokerPosition(); position < next; position++) {
-      long until = inFlight.receivedNanos(position) + maxWaitNanos(position);
-      brokerBusyUntil += Math.max(0, until - brokerBusyUntil);
-    }
+    boolean behindLoadBalancer = ProxyProtocolHeaderReader.hasHeader(connection.clientChannel());
+    boolean atFrameBoundary = connection.isClosing() || path.isAtFrameBoundary();
+    boolean outputAcknowledged =
+        path.closer().isClientOutputAcknowledged() || !connection.clientChannel().isOpen();
     return new ConnectionSnapshot(
         now,
         deadline,
-        path.clientInfo()
-            .traits(
-                roundTripNanos, ProxyProtocolHeaderReader.hasHeader(connection.clientChannel())),
+        path.clientInfo().traits(roundTripNanos, behindLoadBalancer),
         inFlight.size(),
         path.broker().pendingAcksZero(),
         inFlight.writtenPosition(),
-        answerable
-            ? Optional.of(
-                new WaitingRequest(
-                    kindOf(inFlight.apiKey(next)),
-                    inFlight.receivedNanos(next),
-                    maxWaitNanos(next)))
-            : Optional.empty(),
-        brokerBusyUntil,
-        connection.isClosing() || path.isAtFrameBoundary(),
+        findAnswerableRequest(),
+        brokerBusyUntil(now),
+        atFrameBoundary,
         lastActivityAt,
-        path.closer().isClientOutputAcknowledged() || !connection.clientChannel().isOpen(),
-        isLoggingIn()
-            ? OptionalLong.of(path.timeouts().connectedNanos() + QuiesceLimits.LOGIN_TIME.toNanos())
-            : OptionalLong.empty());
+        outputAcknowledged,
+        loginDeadline());
   }
 
-  /**
-   * A regular request may need no login, so its client is waited for until the broker has decided.
-   */
+  /** Returns the oldest request that waits for the broker, if the proxy could answer it instead. */
+  private Optional<WaitingRequest> findAnswerableRequest() {
+    var inFlight = path.inFlight();
+    long oldest = inFlight.respondedPosition();
+    if (!path.isWaitingForBroker() || !canCreateResponse(oldest)) {
+      return Optional.empty();
+    }
+    var kind = kindOf(inFlight.apiKey(oldest));
+    return Optional.of(
+        new WaitingRequest(kind, inFlight.receivedNanos(oldest), maxWaitNanos(oldest)));
+  }
+
+  /** Returns until when the broker may hold the requests that the proxy has answered for it. */
+  private long brokerBusyUntil(long now) {
+    var inFlight = path.inFlight();
+    long firstUnanswered = inFlight.respondedPosition();
+    long busyUntil = now;
+    for (long position = inFlight.brokerPosition(); position < firstUnanswered; position++) {
+      long heldUntil = inFlight.receivedNanos(position) + maxWaitNanos(position);
+      if (heldUntil - busyUntil > 0) {
+        busyUntil = heldUntil;
+      }
+    }
+    return busyUntil;
+  }
+
+  private OptionalLong loginDeadline() {
+    if (!isLoggingIn()) {
+      return OptionalLong.empty();
+    }
+    return OptionalLong.of(path.timeouts().connectedNanos() + QuiesceLimits.LOGIN_TIME.toNanos());
+  }
+
+  /** Returns whether the client has yet to log in, so that closing its connection loses nothing. */
   private boolean isLoggingIn() {
     if (connection.hasEverAuthenticated()) {
       return false;
     }
-    return connection.isClosing()
-        || SocketChannels.isHandshaking(connection.clientChannel())
-        || (!path.clientInfo().hasSentRegularRequest() && connection.requiresSasl());
+    if (connection.isClosing() || SocketChannels.isHandshaking(connection.clientChannel())) {
+      return true;
+    }
+    // Once a regular request is sent, the broker may serve it without a login, so it is awaited.
+    return !path.clientInfo().hasSentRegularRequest() && connection.requiresSasl();
   }
 
-  /** A Fetch whose fields arrived in pieces has no known session, and is left to the broker. */
+  /** Returns whether the proxy knows enough about a request to answer it in the broker's place. */
   private boolean canCreateResponse(long position) {
     var inFlight = path.inFlight();
     short apiKey = inFlight.apiKey(position);
-    return apiKey == ApiKeys.FETCH.id
-        ? inFlight.maxWaitMs(position) >= 0
-        : ApiRegistry.isDecodable(apiKey, inFlight.version(position));
+    if (apiKey == ApiKeys.FETCH.id) {
+      // A Fetch that arrived in pieces was not parsed, so its wait and its session are unknown.
+      return inFlight.maxWaitMs(position) >= 0;
+    }
+    return ApiRegistry.isDecodable(apiKey, inFlight.version(position));
   }
 
   /** Returns how long the broker may delay a request that it has received. */
   private long maxWaitNanos(long position) {
     var inFlight = path.inFlight();
-    return inFlight.isLocalResponse(position)
-        ? 0
-        : TimeUnit.MILLISECONDS.toNanos(Math.max(0, inFlight.maxWaitMs(position)));
+    if (inFlight.isLocalResponse(position)) {
+      return 0;
+    }
+    return TimeUnit.MILLISECONDS.toNanos(Math.max(0, inFlight.maxWaitMs(position)));
   }
 
   /** Classifies a request that has a response. */

@@ -12,7 +12,6 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +47,10 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   private final Successor.InPlace successor;
   private final Listener listener;
 
-  /** False for a client that logs in during the switch, whose first request replaces the login. */
+  /**
+   * Whether the client's broker login changes. This is false for a client that logs in during the
+   * switch, because its first request afterwards replaces the login.
+   */
   private final boolean replacesLogin;
 
   private SwitchState state;
@@ -78,38 +80,54 @@ public final class GenerationSwitch extends ConnectionQuiescer {
     }
   }
 
+  /**
+   * Opens the new broker connection. If the proxy has to log in for the client, it waits for its
+   * turn first, because brokers may limit the rate of logins.
+   */
   private Future<Channel> connect(long graceEnd) {
     var next = successor.context();
-    if (path.clientInfo().verified().isEmpty()) {
+    boolean proxyLogsIn = path.clientInfo().verified().isPresent();
+    if (!proxyLogsIn) {
       return path.broker().open(next);
     }
     var eventLoop = connection.eventLoop();
-    long delayNanos =
-        next.upstream()
-            .nextLoginDelayNanos(connection.nodeId(), (graceEnd - System.nanoTime()) / 2);
-    return NettyFutures.then(
-        eventLoop.schedule(() -> true, delayNanos, TimeUnit.NANOSECONDS),
-        eventLoop,
-        _ ->
-            newBroker == null
-                ? eventLoop.newFailedFuture(new IOException("the switch was abandoned"))
-                : path.broker().open(next));
+    long maxDelayNanos = (graceEnd - System.nanoTime()) / 2;
+    long delayNanos = next.upstream().nextLoginDelayNanos(connection.nodeId(), maxDelayNanos);
+    var turn = eventLoop.schedule(() -> true, delayNanos, TimeUnit.NANOSECONDS);
+    return NettyFutures.then(turn, eventLoop, _ -> openUnlessAbandoned());
   }
 
+  private Future<Channel> openUnlessAbandoned() {
+    if (newBroker == null) { // Cleared by stop().
+      return connection.eventLoop().newFailedFuture(new IOException("the switch was abandoned"));
+    }
+    return path.broker().open(successor.context());
+  }
+
+  /** Returns whether the switch fails without a new broker connection. */
   private boolean needsNewBroker() {
     return replacesLogin || successor.needsNewBroker(path);
   }
 
+  /** Returns whether to try to open a new broker connection, even if the old one would do. */
   private boolean wantsNewBroker() {
+    // The client's own SASL or share session cannot move to another broker connection.
+    if (!path.broker().isConnected() || path.clientInfo().hasBrokerSession()) {
+      return false;
+    }
+    return needsNewBroker() || successor.renewsBrokerConnections() || hasLongFetch();
+  }
+
+  private boolean hasLongFetch() {
     var inFlight = path.inFlight();
-    boolean hasLongFetch =
-        LongStream.range(
-                Math.min(inFlight.writtenPosition(), inFlight.brokerPosition()),
-                inFlight.nextPosition())
-            .anyMatch(position -> inFlight.maxWaitMs(position) > MAX_BLOCKING_FETCH_WAIT_MS);
-    return path.broker().isConnected()
-        && !path.clientInfo().hasBrokerSession()
-        && (needsNewBroker() || successor.renewsBrokerConnections() || hasLongFetch);
+    // The broker may still hold a Fetch to which the proxy has already written a response.
+    long oldest = Math.min(inFlight.writtenPosition(), inFlight.brokerPosition());
+    for (long position = oldest; position < inFlight.nextPosition(); position++) {
+      if (inFlight.maxWaitMs(position) > MAX_BLOCKING_FETCH_WAIT_MS) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void onConnectComplete(Future<?> attempt) {
@@ -135,8 +153,9 @@ public final class GenerationSwitch extends ConnectionQuiescer {
     state = step.state();
     var channel = usableNewBroker();
     // Decided again each time, because the client may have logged in since the switch began.
-    if (!successor.decide(path).keepsConnection()
-        || (!connecting && channel == null && needsNewBroker())) {
+    boolean mayKeepClient = successor.decide(path).keepsConnection();
+    boolean lacksRequiredBroker = !connecting && channel == null && needsNewBroker();
+    if (!mayKeepClient || lacksRequiredBroker) {
       stop();
       listener.onSwitchFailed(deadline());
       return step;
@@ -146,7 +165,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
       case SwitchState.AwaitingResponses _ -> path.reads().stopAtFrameBoundary();
       case SwitchState.Ready _ -> {
         if (channel != null) {
-          newBroker = null;
+          newBroker = null; // Otherwise stop() would close the channel.
         }
         stop();
         path.switchContext(successor.context(), channel);
@@ -157,14 +176,16 @@ public final class GenerationSwitch extends ConnectionQuiescer {
     return step;
   }
 
+  /** Returns the new broker connection if it is open and can replace the old one, or else null. */
   private @Nullable SocketChannel usableNewBroker() {
-    return newBroker != null
-            && !path.clientInfo().hasBrokerSession()
-            && newBroker.getNow() instanceof SocketChannel channel
-            && channel.isActive()
-            && !channel.isInputShutdown()
-        ? channel
-        : null;
+    if (newBroker == null || path.clientInfo().hasBrokerSession()) {
+      return null;
+    }
+    if (!(newBroker.getNow() instanceof SocketChannel channel)) {
+      return null; // The attempt is in progress or has failed.
+    }
+    boolean open = channel.isActive() && !channel.isInputShutdown();
+    return open ? channel : null;
   }
 
   /** Abandons the switch if it has not happened, and lets requests start again. */

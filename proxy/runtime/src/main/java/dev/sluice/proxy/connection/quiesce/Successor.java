@@ -35,16 +35,17 @@ public sealed interface Successor {
     /** Returns whether the proxy has logged in for the client with credentials that change. */
     boolean changesLogin(ForwardingPath path) {
       var client = path.clientInfo().verified();
-      return client.isPresent()
-          && context
-              .logins()
-              .changesLogin(client.get().principal(), path.state().context().logins());
+      if (client.isEmpty()) {
+        return false;
+      }
+      var currentLogins = path.state().context().logins();
+      return context.logins().changesLogin(client.get().principal(), currentLogins);
     }
   }
 
   /**
-   * Decides what happens to a connection. It is kept only if it gets nothing by that which a new
-   * connection could not get. Thread-safe.
+   * Decides whether a connection is kept or closed. A kept connection must never have more access
+   * than a new connection would get. Thread-safe.
    */
   default ConnectionImpact decide(ForwardingPath path) {
     if (!(this instanceof InPlace next)) {

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.IdentitySource;
 import dev.sluice.proxy.connection.forward.ForwardingPath;
 import dev.sluice.proxy.connection.state.ConnectionState;
@@ -14,6 +15,8 @@ import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.net.ProxyProtocolHeaderReader;
 import dev.sluice.proxy.net.SocketChannels;
 import io.netty.buffer.ByteBuf;
+import io.netty.util.concurrent.Future;
+import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,20 +78,8 @@ public final class ConnectionSetup implements SetupStages {
       ProxyProtocolHeaderReader.maybeInstall(
           channel,
           List.of(gateway),
-          address -> {
-            checkTrust.run(); // A reload may have removed the sender since it connected.
-            if (!state.isClosing()) {
-              state.setRemoteAddress(address);
-              permit.onAddressKnown();
-            }
-          },
-          reason -> {
-            boolean untrusted =
-                ProxyProtocolHeaderReader.hasHeader(channel)
-                    && ProxyProtocolHeaderReader.findSenderProblem(channel, gateway).isPresent();
-            state.close(
-                untrusted ? DisconnectCause.UNTRUSTED : DisconnectCause.BAD_REQUEST, reason);
-          });
+          address -> onProxyHeader(address, checkTrust),
+          reason -> onProxyHeaderRejected(gateway, reason));
     }
     context.tlsContexts().addSslHandler(channel, endpoint.gateway(), context.proxy());
     state.setSetup(this);
@@ -96,16 +87,31 @@ public final class ConnectionSetup implements SetupStages {
     var sslHandler = SocketChannels.sslHandler(channel);
     if (sslHandler != null) {
       path.timeouts().onTlsHandshakeStarted(context.proxy().config().tlsHandshakeTimeout());
-      sslHandler
-          .handshakeFuture()
-          .addListener(
-              handshake -> {
-                if (handshake.isSuccess()) {
-                  path.timeouts().onTlsHandshakeCompleted();
-                  state.withLogKeys(LOG.atDebug()).log("Completed the TLS handshake");
-                  checkTrust.run();
-                }
-              });
+      sslHandler.handshakeFuture().addListener(result -> onTlsHandshakeEnded(result, checkTrust));
+    }
+  }
+
+  private void onProxyHeader(InetSocketAddress clientAddress, Runnable checkTrust) {
+    checkTrust.run(); // A reload may have removed the sender since it connected.
+    if (!state.isClosing()) {
+      state.setRemoteAddress(clientAddress);
+      permit.onAddressKnown();
+    }
+  }
+
+  private void onProxyHeaderRejected(GatewayConfig gateway, String reason) {
+    var channel = state.clientChannel();
+    boolean untrusted =
+        ProxyProtocolHeaderReader.hasHeader(channel)
+            && ProxyProtocolHeaderReader.findSenderProblem(channel, gateway).isPresent();
+    state.close(untrusted ? DisconnectCause.UNTRUSTED : DisconnectCause.BAD_REQUEST, reason);
+  }
+
+  private void onTlsHandshakeEnded(Future<?> handshake, Runnable checkTrust) {
+    if (handshake.isSuccess()) {
+      path.timeouts().onTlsHandshakeCompleted();
+      state.withLogKeys(LOG.atDebug()).log("Completed the TLS handshake");
+      checkTrust.run();
     }
   }
 

@@ -12,6 +12,7 @@ import dev.sluice.proxy.connection.state.ClientInfo;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.InFlightRequests;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.upstream.Admission;
 import dev.sluice.proxy.upstream.BrokerClient;
 import dev.sluice.proxy.upstream.BrokerRouteVerifier;
 import io.netty.buffer.ByteBuf;
@@ -150,25 +151,38 @@ final class RouteVerification {
   private void sendMetadata(
       SocketChannel channel, Consumer<Future<ClusterMetadata>> callback, Promise<Void> done) {
     reads.forceBrokerReads();
-    Future<ClusterMetadata> lookup =
-        inFlight.awaitsBrokerResponse()
-            ? state
-                .eventLoop()
-                .newFailedFuture(
-                    new IOException("the connection is waiting for an earlier response"))
-            : BrokerClient.probe(
-                channel,
-                MetadataProbeCodec::metadataRequest,
-                RouteVerification::parseLookup,
-                LOOKUP_TIMEOUT);
+    var lookup = startLookup(channel);
     lookup.addListener(
         _ -> {
-          if (broker.currentChannel().filter(channel::equals).isPresent()
-              && (!lookup.isSuccess() || verify(lookup.getNow()))) {
-            callback.accept(lookup);
-          }
+          onLookupEnded(channel, lookup, callback);
           done.setSuccess(null);
         });
+  }
+
+  private Future<ClusterMetadata> startLookup(SocketChannel channel) {
+    if (inFlight.awaitsBrokerResponse()) {
+      var busy = new IOException("the connection is waiting for an earlier response");
+      return state.eventLoop().newFailedFuture(busy);
+    }
+    return BrokerClient.probe(
+        channel,
+        MetadataProbeCodec::metadataRequest,
+        RouteVerification::parseLookup,
+        LOOKUP_TIMEOUT);
+  }
+
+  private void onLookupEnded(
+      SocketChannel channel,
+      Future<ClusterMetadata> lookup,
+      Consumer<Future<ClusterMetadata>> callback) {
+    boolean replaced = !channel.equals(broker.currentChannel().orElse(null));
+    if (replaced) {
+      return;
+    }
+    boolean refused = lookup.isSuccess() && !verify(lookup.getNow());
+    if (!refused) {
+      callback.accept(lookup);
+    }
   }
 
   private static ClusterMetadata parseLookup(ByteBuf response) throws MalformedFrameException {
@@ -194,9 +208,8 @@ final class RouteVerification {
   private boolean verify(ClusterMetadata metadata) {
     var cluster = state.context().upstream();
     var route = route();
-    var refusal = cluster.verify(route, metadata);
-    if (refusal.isPresent()) {
-      state.close(DisconnectCause.WRONG_CLUSTER, refusal.get());
+    if (cluster.verify(route, metadata) instanceof Admission.Refused(var reason)) {
+      state.close(DisconnectCause.WRONG_CLUSTER, reason);
       return false;
     }
     if (!route.isVerified()) {

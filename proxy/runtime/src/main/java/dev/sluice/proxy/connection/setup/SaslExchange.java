@@ -107,7 +107,8 @@ final class SaslExchange {
         valueOf("n", Arrays.stream(attributes).skip(2).limit(2))
             .map(escaped -> escaped.replace("=2C", ",").replace("=3D", "="))
             .map(SaslExchange::checkName);
-    if (valueOf("tokenauth", Arrays.stream(attributes)).filter(Boolean::parseBoolean).isPresent()) {
+    var tokenAuth = valueOf("tokenauth", Arrays.stream(attributes)).orElse("false");
+    if (Boolean.parseBoolean(tokenAuth)) {
       delegationTokenId = claimed;
     } else {
       name = claimed;

@@ -91,13 +91,17 @@ public record SharedConnectionContext(
    */
   public boolean mayRestrict(SharedConnectionContext earlier) {
     var keptFilters = earlier.config.filters().stream().filter(config.filters()::contains);
-    return !keptFilters.toList().equals(config.filters())
-        || !hasSameUpstreamSettings(earlier)
-        || limits().maxFrameSize() < earlier.limits().maxFrameSize()
-        || earlier.gateways.stream()
-            .anyMatch(
-                gateway ->
-                    !identifiesClientsBy(earlier.config.identitySource(gateway.config()), gateway));
+    boolean addsOrReordersFilters = !keptFilters.toList().equals(config.filters());
+    boolean lowersFrameSize = limits().maxFrameSize() < earlier.limits().maxFrameSize();
+    if (addsOrReordersFilters || lowersFrameSize || !hasSameUpstreamSettings(earlier)) {
+      return true;
+    }
+    for (var gateway : earlier.gateways) {
+      if (!identifiesClientsBy(earlier.config.identitySource(gateway.config()), gateway)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
