@@ -1,5 +1,7 @@
 package dev.sluice.app.config;
 
+import java.util.OptionalInt;
+
 /**
  * An error or warning in a configuration.
  *
@@ -7,9 +9,15 @@ package dev.sluice.app.config;
  *     document
  * @param line the 1-based line
  * @param column the 1-based column
- * @param message the description, which must not contain secrets
+ * @param problem the description, which must not contain secrets
+ * @param otherLine the line of another value that the description ends by naming, if any
  */
-public record ConfigIssue(Severity severity, String path, int line, int column, String message) {
+public record ConfigIssue(
+    Severity severity, String path, int line, int column, String problem, OptionalInt otherLine) {
+
+  public ConfigIssue(Severity severity, String path, int line, int column, String problem) {
+    this(severity, path, line, column, problem, OptionalInt.empty());
+  }
 
   /** The severity of an issue. A configuration with an error is rejected. */
   public enum Severity {
@@ -17,10 +25,15 @@ public record ConfigIssue(Severity severity, String path, int line, int column, 
     WARNING
   }
 
+  /** Returns the description for a reader who has the file, and can look up a line in it. */
+  public String message() {
+    return otherLine.isPresent() ? problem + " on line " + otherLine.getAsInt() : problem;
+  }
+
   /** Formats the issue as {@code file:line:column: message}, which editors can link to. */
   public String format(String file) {
     var severityPrefix = severity == Severity.WARNING ? "warning: " : "";
     var pathPrefix = path.isEmpty() ? "" : path + ": ";
-    return file + ":" + line + ":" + column + ": " + severityPrefix + pathPrefix + message;
+    return file + ":" + line + ":" + column + ": " + severityPrefix + pathPrefix + message();
   }
 }

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -46,11 +47,16 @@ public final class ConfigIssues {
 
   void error(String path, Position position, String message) {
     errorPaths.add(path);
-    add(Severity.ERROR, path, position, message);
+    add(Severity.ERROR, path, position, message, OptionalInt.empty());
+  }
+
+  void conflict(String path, String message, int otherLine) {
+    errorPaths.add(path);
+    add(Severity.ERROR, path, positionOf(path), message, OptionalInt.of(otherLine));
   }
 
   void warning(String path, String message) {
-    add(Severity.WARNING, path, positionOf(path), message);
+    add(Severity.WARNING, path, positionOf(path), message, OptionalInt.empty());
   }
 
   /**
@@ -87,11 +93,13 @@ public final class ConfigIssues {
     return positions.getOrDefault(path, Position.START);
   }
 
-  private void add(Severity severity, String path, Position position, String message) {
+  private void add(
+      Severity severity, String path, Position position, String message, OptionalInt otherLine) {
     var redacted = message;
     for (var redaction : redactions.entrySet()) {
       redacted = redacted.replace(redaction.getKey(), redaction.getValue());
     }
-    issues.add(new ConfigIssue(severity, path, position.line(), position.column(), redacted));
+    issues.add(
+        new ConfigIssue(severity, path, position.line(), position.column(), redacted, otherLine));
   }
 }

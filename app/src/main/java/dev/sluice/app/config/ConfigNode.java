@@ -89,6 +89,11 @@ public record ConfigNode(
     child(key).error(message);
   }
 
+  /** Reports an error whose message ends by naming another value, and adds that value's line. */
+  public void conflict(String message, ConfigNode other) {
+    document.issues().conflict(path, message, other.line());
+  }
+
   /** Reports that the value is not the expected one, such as {@code at most 24h}. */
   public void reject(String expected) {
     error("must be " + expected + ", but is " + displayValue());

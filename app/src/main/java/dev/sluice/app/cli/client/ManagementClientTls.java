@@ -17,6 +17,7 @@ import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
+import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -52,7 +53,7 @@ public final class ManagementClientTls {
           SslContextLoader.forJdkClient(
               new TlsConfig(keyConfig, trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT)));
     } catch (TlsMaterialException e) {
-      throw new CommandFailedException(replaceKeysWithOptions(e.message()), e);
+      throw new CommandFailedException(e.message(optionNames()), e);
     }
   }
 
@@ -74,11 +75,12 @@ public final class ManagementClientTls {
     return new KeyStoreConfig(FileReference.read(file), KeyStoreConfig.Type.PEM, Optional.empty());
   }
 
-  private static String replaceKeysWithOptions(String message) {
-    return message
-        .replace("tls.trust.storeFile", "--ca")
-        .replace("tls.key.storeFile", "--client-key")
-        .replace("tls.key", "--client-key");
+  private static Map<String, String> optionNames() {
+    return Map.of(
+        "tls.trust.storeFile", "--ca",
+        "tls.key", "--client-key",
+        "tls.key.storeFile", "--client-key",
+        "tls.key.keyPassword", "A password, which --client-key does not support,");
   }
 
   /**

@@ -126,9 +126,7 @@ public final class ProxyCommand implements Callable<Integer> {
       return issue.format(file.toString());
     }
     // A line number would refer to the generated configuration, which the user has not seen.
-    return BootstrapServerOptions.optionFor(issue.path())
-        + ": "
-        + issue.message().replaceFirst(" on line \\d+$", "");
+    return BootstrapServerOptions.optionFor(issue.path()) + ": " + issue.problem();
   }
 
   private CommandLine commandLine() {

@@ -97,8 +97,14 @@ public final class ReloadTable {
           + result.source()
           + ".";
     }
+    var outcome =
+        switch (result.outcome()) {
+          case "partially_applied" -> "partially applied";
+          case "restart_required" -> "restart required";
+          default -> result.outcome();
+        };
     return "Reload "
-        + result.outcome().replace('_', ' ')
+        + outcome
         + ": "
         + affected
         + " of "

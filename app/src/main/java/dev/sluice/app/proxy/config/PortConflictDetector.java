@@ -67,9 +67,8 @@ final class PortConflictDetector {
       var conflict = findConflict(port, claim, other);
       if (conflict.isPresent()) {
         hasConflict = true;
-        claim.node.error(
-            "%s %s and %s on line %d"
-                .formatted(conflict.get(), claim.owner, other.owner, other.node.line()));
+        var message = "%s %s and %s".formatted(conflict.get(), claim.owner, other.owner);
+        claim.node.conflict(message, other.node);
         break;
       }
     }

@@ -88,13 +88,12 @@ public final class LoginRegistry implements AutoCloseable {
     }
     var issuer = authentication.flatMap(AuthenticationConfig::oauth);
     jwksCaFile = authentication.flatMap(AuthenticationConfig::jwksCaFile);
-    var unchanged =
-        serving
-            .filter(it -> it.jwksCaFile.equals(jwksCaFile))
-            .flatMap(it -> it.oauth)
-            .filter(it -> issuer.equals(Optional.of(it.config())));
-    if (unchanged.isPresent() || issuer.isEmpty()) {
-      oauth = unchanged;
+    if (issuer.isEmpty()) {
+      oauth = Optional.empty();
+    } else if (serving.isPresent()
+        && serving.get().hasIssuer(issuer.get())
+        && serving.get().jwksCaFile.equals(jwksCaFile)) {
+      oauth = serving.get().oauth; // Keeps the signing keys that were already fetched.
     } else {
       var keys = new SigningKeys(issuer.get().jwksUrl(), loadJwksTls(jwksCaFile), clock);
       oauth = Optional.of(new OAuthServerExchange(issuer.get(), keys, clock));
@@ -124,18 +123,13 @@ public final class LoginRegistry implements AutoCloseable {
       return Optional.empty();
     }
     var store = new KeyStoreConfig(caFile.get(), KeyStoreConfig.Type.PEM, Optional.empty());
+    var trust = new TrustConfig.Store(store, TrustConfig.ClientAuth.NONE);
+    var tls = new TlsConfig(Optional.empty(), trust, AllowDenyList.DEFAULT, AllowDenyList.DEFAULT);
     try {
-      return Optional.of(
-          SslContextLoader.forJdkClient(
-              new TlsConfig(
-                  Optional.empty(),
-                  new TrustConfig.Store(store, TrustConfig.ClientAuth.NONE),
-                  AllowDenyList.DEFAULT,
-                  AllowDenyList.DEFAULT)));
+      return Optional.of(SslContextLoader.forJdkClient(tls));
     } catch (TlsMaterialException e) {
-      throw new InitializationException(
-          "tls_unusable",
-          e.message().replace("tls.trust.storeFile", "authentication.oauth.jwksCaFile"));
+      var settingNames = Map.of("tls.trust.storeFile", "authentication.oauth.jwksCaFile");
+      throw new InitializationException("tls_unusable", e.message(settingNames));
     }
   }
 
@@ -195,22 +189,21 @@ public final class LoginRegistry implements AutoCloseable {
       var status = login.status();
       status.error().ifPresent(error -> problems.add(new LoginProblem(status.clients(), error)));
     }
-    oauth
-        .flatMap(it -> it.keys().problem())
-        .ifPresent(
-            cause ->
-                problems.add(
-                    new LoginProblem(
-                        clientsOf(ClientPrincipal.Type.TOKEN_SUBJECT).toList(), cause)));
+    var keysProblem = oauth.flatMap(exchange -> exchange.keys().problem());
+    if (keysProblem.isPresent()) {
+      var tokenClients = clientsOf(ClientPrincipal.Type.TOKEN_SUBJECT).toList();
+      problems.add(new LoginProblem(tokenClients, keysProblem.get()));
+    }
     var known = users;
     if (known.isPresent()) {
-      problems.add(
-          new LoginProblem(
-              clientsOf(ClientPrincipal.Type.USER)
-                  .filter(user -> known.get().verifiersOf(user.name()).isEmpty())
-                  .toList(),
-              "%s has no password for that name. Add it with 'sluice users add', or remove the name from logins"
-                  .formatted(usersFile.orElseThrow().path())));
+      var withoutPassword =
+          clientsOf(ClientPrincipal.Type.USER)
+              .filter(user -> known.get().verifiersOf(user.name()).isEmpty())
+              .toList();
+      var cause =
+          "%s has no password for that name. Add it with 'sluice users add', or remove the name from logins"
+              .formatted(usersFile.orElseThrow().path());
+      problems.add(new LoginProblem(withoutPassword, cause));
     }
     problems.removeIf(problem -> problem.clients().isEmpty());
     return problems;
@@ -242,23 +235,35 @@ public final class LoginRegistry implements AutoCloseable {
     return byClient.containsKey(client);
   }
 
-  /** Returns why a client is not accepted, or no longer, if that is so. */
+  /** Returns why this generation refuses a client, who may have logged in to an earlier one. */
   public Optional<String> findRefusal(VerifiedClient client) {
     var principal = client.principal();
     if (!isMapped(principal)) {
       return Optional.of(principal + " is not listed in logins");
     }
-    return switch (client) {
-      case VerifiedClient.ByPassword(_, var verifier) ->
-          users.filter(it -> it.verifiersOf(principal.name()).contains(verifier)).isPresent()
-              ? Optional.empty()
-              : Optional.of(principal + " was removed or has another password");
-      case VerifiedClient.ByToken(_, var issuer, _) ->
-          oauth.filter(it -> it.config().equals(issuer)).isPresent()
-              ? Optional.empty()
-              : Optional.of("authentication.oauth has changed since " + principal + " logged in");
-      case VerifiedClient.ByGateway _ -> Optional.empty();
-    };
+    switch (client) {
+      case VerifiedClient.ByPassword(_, var verifier) -> {
+        if (!hasPassword(principal.name(), verifier)) {
+          return Optional.of(principal + " was removed or has another password");
+        }
+      }
+      case VerifiedClient.ByToken(_, var issuer, _) -> {
+        if (!hasIssuer(issuer)) {
+          return Optional.of("authentication.oauth has changed since " + principal + " logged in");
+        }
+      }
+      case VerifiedClient.ByGateway _ -> {}
+    }
+    return Optional.empty();
+  }
+
+  private boolean hasPassword(String user, ScramVerifier verifier) {
+    var known = users;
+    return known.isPresent() && known.get().verifiersOf(user).contains(verifier);
+  }
+
+  private boolean hasIssuer(AuthenticationConfig.OAuth issuer) {
+    return oauth.isPresent() && oauth.get().config().equals(issuer);
   }
 
   /**

@@ -78,10 +78,8 @@ final class PemKeyReader {
 
   private PrivateKey decrypt(byte[] content) throws TlsMaterialException {
     if (password == null) {
-      throw new TlsMaterialException(
-          "tls.key.keyPassword is required because the private key in "
-              + file.path()
-              + " is encrypted.");
+      throw TlsMaterialException.required(
+          "tls.key.keyPassword", "the private key in " + file.path() + " is encrypted.");
     }
     var keyInfo = parseEncryptedKeyInfo(content);
     var passwordSpec = new PBEKeySpec(password.read("tls.key.keyPassword"));

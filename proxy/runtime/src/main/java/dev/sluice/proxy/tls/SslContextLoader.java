@@ -221,7 +221,7 @@ public final class SslContextLoader {
       context.attributes().attr(PeerVerifier.KEY).set(verifier);
       return maybeUseBoringSsl(builder, context, key, trustManager);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-      throw new TlsMaterialException("tls: Cannot create the TLS context: " + e.getMessage());
+      throw TlsMaterialException.of("tls", "Cannot create the TLS context: " + e.getMessage());
     }
   }
 
