@@ -72,7 +72,8 @@ final class ReloadRoutes {
   private void reload(Context ctx) {
     var submission = submit(ctx);
     var result = await(submission.result());
-    if (result.isEmpty() && submission.number() == 0) {
+    boolean dryRun = submission.number() == 0;
+    if (result.isEmpty() && dryRun) {
       throw new ProblemException(
           504,
           "Gateway Timeout",
@@ -155,26 +156,21 @@ final class ReloadRoutes {
   }
 
   private void getLast(Context ctx) {
-    var last =
-        reloader
-            .lastResult()
-            .orElseThrow(
-                () -> new ProblemException(404, "Not Found", "No reload has completed yet."));
+    var last = reloader.lastResult().orElseThrow(() -> notFound("No reload has completed yet."));
     respond(ctx, ReloadJson.of(last));
   }
 
-  /** The API never shows the digest, from which a password in the file could be guessed offline. */
+  /**
+   * Responds with the reload that read the file with a given digest. The caller must supply the
+   * digest, because publishing it would allow offline guessing of a password in the file.
+   */
   private void getFile(Context ctx) {
-    long number =
-        reloader
-            .findReloadOf(ctx.pathParam("digest"))
-            .orElseThrow(
-                () ->
-                    new ProblemException(
-                        404,
-                        "Not Found",
-                        "This digest does not match the configuration file that the proxy has read last."));
-    respond(ctx, Map.of("reload", number));
+    var number = reloader.findReloadOf(ctx.pathParam("digest"));
+    if (number.isEmpty()) {
+      throw notFound(
+          "This digest does not match the configuration file that the proxy has read last.");
+    }
+    respond(ctx, Map.of("reload", number.getAsLong()));
   }
 
   private void getByNumber(Context ctx) {
@@ -184,16 +180,15 @@ final class ReloadRoutes {
       respond(ctx, new RunningReload(number));
       return;
     }
-    var result =
-        reloader
-            .result(number)
-            .orElseThrow(
-                () ->
-                    new ProblemException(
-                        404,
-                        "Not Found",
-                        "Unknown reload '" + parameter + "'. Only recent reloads are retained."));
-    respond(ctx, ReloadJson.of(result));
+    var result = reloader.result(number);
+    if (result.isEmpty()) {
+      throw notFound("Unknown reload '" + parameter + "'. Only recent reloads are retained.");
+    }
+    respond(ctx, ReloadJson.of(result.get()));
+  }
+
+  private static ProblemException notFound(String detail) {
+    return new ProblemException(404, "Not Found", detail);
   }
 
   /** Returns 0, which matches no reload, for invalid input. */
@@ -205,6 +200,7 @@ final class ReloadRoutes {
     }
   }
 
+  /** Waits for the result, and returns empty if it takes longer than an HTTP response may. */
   private static Optional<ReloadResult> await(CompletionStage<ReloadResult> future) {
     try {
       return Optional.of(

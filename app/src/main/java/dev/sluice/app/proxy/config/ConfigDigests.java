@@ -70,7 +70,14 @@ public record ConfigDigests(
    */
   public ConfigDigests afterReload(ConfigDigests next, Set<String> kept, Set<String> existing) {
     var clusters = new HashMap<>(next.virtualClusters);
-    kept.forEach(name -> clusters.compute(name, (_, _) -> virtualClusters.get(name)));
+    for (var name : kept) {
+      var previous = virtualClusters.get(name);
+      if (previous == null) {
+        clusters.remove(name);
+      } else {
+        clusters.put(name, previous);
+      }
+    }
     clusters.keySet().retainAll(existing);
     if (clusters.equals(next.virtualClusters)) {
       return next;
@@ -78,6 +85,7 @@ public record ConfigDigests(
     if (clusters.equals(virtualClusters) && process.equals(next.process)) {
       return this;
     }
+    // The process runs a mixture of both files, which has no file digest.
     return new ConfigDigests("", false, next.process, next.managementTls, clusters);
   }
 
@@ -112,7 +120,9 @@ public record ConfigDigests(
       List<VirtualClusterConfig> clusters, Map<String, String> running) {
     var own = offer(clusters);
     var names = new TreeSet<>(own.keySet());
-    if (hasChecksum && !file.equals(running.get(FILE))) {
+    boolean intendedChange = hasChecksum && !file.equals(running.get(FILE));
+    if (intendedChange) {
+      // Compare only the login files that both processes use.
       names.retainAll(running.keySet());
       names.removeAll(offer(List.of()).keySet());
     } else {

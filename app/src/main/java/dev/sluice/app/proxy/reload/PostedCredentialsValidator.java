@@ -9,9 +9,9 @@ import dev.sluice.proxy.tls.FileReference;
 import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TrustConfig;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Restricts a posted configuration to the credentials of the proxy's own configuration. A
@@ -25,69 +25,64 @@ final class PostedCredentialsValidator {
 
   /** Returns an error for each virtual cluster that uses credentials as {@code own} does not. */
   static List<ConfigIssue> validate(ProxyServerConfig posted, ProxyServerConfig own) {
-    var errors = new ArrayList<ConfigIssue>();
+    var permitted = new HashSet<Use>();
+    own.proxy().virtualClusters().forEach(cluster -> permitted.addAll(usesOf(cluster)));
+
+    var errors = new LinkedHashSet<ConfigIssue>();
     var clusters = posted.proxy().virtualClusters();
-    var permitted =
-        own.proxy().virtualClusters().stream()
-            .flatMap(PostedCredentialsValidator::usesOf)
-            .collect(Collectors.toSet());
     for (int i = 0; i < clusters.size(); i++) {
-      var path = "virtualClusters[" + i + "]";
-      usesOf(clusters.get(i))
-          .filter(use -> !permitted.contains(use))
-          .map(
-              use ->
-                  "a posted configuration may use %s of the proxy's own configuration; edit that file and run 'sluice reload --dry-run' without -c"
-                      .formatted(use.rule()))
-          .distinct()
-          .forEach(message -> errors.add(new ConfigIssue(Severity.ERROR, path, 1, 1, message)));
+      for (var use : usesOf(clusters.get(i))) {
+        if (!permitted.contains(use)) {
+          var message =
+              "a posted configuration may use %s of the proxy's own configuration; edit that file and run 'sluice reload --dry-run' without -c"
+                  .formatted(use.rule());
+          errors.add(new ConfigIssue(Severity.ERROR, "virtualClusters[" + i + "]", 1, 1, message));
+        }
+      }
     }
-    return errors;
+    return List.copyOf(errors);
   }
 
   /** Something that a dry run reads or contacts, with the settings that must match. */
   private record Use(String rule, Object settings) {}
 
-  private static Stream<Use> usesOf(VirtualClusterConfig cluster) {
-    var usersFile =
-        cluster
-            .authentication()
-            .flatMap(AuthenticationConfig::usersFile)
-            .map(file -> new Use("only an authentication.usersFile", file.path().toAbsolutePath()));
-    var jwksUrl =
-        cluster
-            .authentication()
-            .flatMap(
-                it ->
-                    it.oauth()
-                        .map(
-                            oauth ->
-                                List.of(
-                                    oauth.jwksUrl(),
-                                    it.jwksCaFile().map(file -> file.path().toAbsolutePath()))))
-            .map(
-                settings ->
-                    new Use("only an authentication.oauth.jwksUrl and jwksCaFile", settings));
-    return Stream.concat(
-        Stream.concat(usersFile.stream(), jwksUrl.stream()), usesOfTarget(cluster));
+  private static List<Use> usesOf(VirtualClusterConfig cluster) {
+    var uses = new ArrayList<Use>();
+    if (cluster.authentication().isPresent()) {
+      uses.addAll(usesOfAuthentication(cluster.authentication().get()));
+    }
+    var discoveryFile = cluster.discoveryProperties();
+    if (discoveryFile.isPresent()) {
+      uses.addAll(usesOfFile("discovery.propertiesFile", discoveryFile.get(), cluster));
+    }
+    for (var login : cluster.logins()) {
+      uses.addAll(usesOfFile("logins", login.propertiesFile(), cluster));
+    }
+    return uses;
   }
 
-  private static Stream<Use> usesOfTarget(VirtualClusterConfig target) {
-    return Stream.concat(
-        target.discoveryProperties().stream()
-            .flatMap(file -> usesOfFile("discovery.propertiesFile", file, target)),
-        target.logins().stream()
-            .flatMap(login -> usesOfFile("logins", login.propertiesFile(), target)));
+  private static List<Use> usesOfAuthentication(AuthenticationConfig authentication) {
+    var uses = new ArrayList<Use>();
+    if (authentication.usersFile().isPresent()) {
+      var usersFile = authentication.usersFile().get().path().toAbsolutePath();
+      uses.add(new Use("only an authentication.usersFile", usersFile));
+    }
+    if (authentication.oauth().isPresent()) {
+      var caFile = authentication.jwksCaFile().map(file -> file.path().toAbsolutePath());
+      var settings = List.of(authentication.oauth().get().jwksUrl(), caFile);
+      uses.add(new Use("only an authentication.oauth.jwksUrl and jwksCaFile", settings));
+    }
+    return uses;
   }
 
-  private static Stream<Use> usesOfFile(
-      String key, FileReference file, VirtualClusterConfig target) {
+  /** Returns one use for each server that could receive the password in a properties file. */
+  private static List<Use> usesOfFile(String key, FileReference file, VirtualClusterConfig target) {
     var rule = key + " only with the file, bootstrap servers and tls.trust";
+    var path = file.path().toAbsolutePath();
     var trust = target.upstreamTls().map(PostedCredentialsValidator::trust);
-    var bypassServers =
-        target.gateways().stream().flatMap(gateway -> gateway.bypassServers().stream());
-    return Stream.concat(target.bootstrapServers().stream(), bypassServers)
-        .map(server -> new Use(rule, List.of(file.path().toAbsolutePath(), server, trust)));
+    var servers = new ArrayList<>(target.bootstrapServers());
+    target.gateways().forEach(gateway -> servers.addAll(gateway.bypassServers()));
+    return servers.stream().map(server -> new Use(rule, List.of(path, server, trust))).toList();
   }
 
   /**

@@ -15,14 +15,20 @@ public record WaitingRequest(RequestKind kind, long readAt, long maxWaitNanos) {
    * @param fetchEnd when a Fetch must have its response
    */
   boolean needsEarlyResponse(Alarm alarm, long fetchEnd, long graceEnd) {
-    long longFetchNanos = QuiesceLimits.LONG_FETCH_TIMEOUT.toNanos();
     return switch (kind) {
-      case FETCH ->
-          readAt + maxWaitNanos - fetchEnd > 0
-              || alarm.isPast(fetchEnd)
-              || (maxWaitNanos > longFetchNanos && alarm.isPast(readAt + longFetchNanos));
+      case FETCH -> fetchNeedsEarlyResponse(alarm, fetchEnd);
       case GROUP_WAIT -> alarm.isPast(graceEnd);
       case ORDINARY, ACKS_ZERO, OFFSET_COMMIT, HANDSHAKE -> false;
     };
+  }
+
+  private boolean fetchNeedsEarlyResponse(Alarm alarm, long fetchEnd) {
+    boolean brokerMayAnswerTooLate = readAt + maxWaitNanos - fetchEnd > 0;
+    if (brokerMayAnswerTooLate || alarm.isPast(fetchEnd)) {
+      return true;
+    }
+    // Even if there is enough time, a long poll must not delay the operation for its whole wait.
+    long longFetchNanos = QuiesceLimits.LONG_FETCH_TIMEOUT.toNanos();
+    return maxWaitNanos > longFetchNanos && alarm.isPast(readAt + longFetchNanos);
   }
 }

@@ -5,7 +5,6 @@ import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.tls.AppliedCrls;
 import dev.sluice.proxy.tls.PeerVerifier;
-import dev.sluice.proxy.tls.TlsConfig;
 import dev.sluice.proxy.tls.TlsMaterialException;
 import dev.sluice.proxy.tls.TrustConfig;
 import io.netty.handler.ssl.SslContext;
@@ -106,11 +105,12 @@ public final class CrlRegistry {
   }
 
   private static List<String> fileKeys(GatewayConfig gateway) {
-    return gateway.tls().map(TlsConfig::trust).orElse(null) instanceof TrustConfig.Store trust
-        ? List.of(
-            "file "
-                + trust.crlFile().orElse(trust.store().file()).path().toAbsolutePath().normalize())
-        : List.of();
+    var tls = gateway.tls();
+    if (tls.isEmpty() || !(tls.get().trust() instanceof TrustConfig.Store trust)) {
+      return List.of();
+    }
+    var crlSource = trust.crlFile().orElse(trust.store().file());
+    return List.of("file " + crlSource.path().toAbsolutePath().normalize());
   }
 
   private static String anyGatewayKey(VirtualClusterConfig config) {

@@ -37,8 +37,8 @@ final class FilterChainFactory {
         entries.add(createEntry(config, context, kafkaClient));
       } catch (Exception | Error e) {
         new FilterChain(entries).close();
-        if (!(e
-            instanceof IllegalArgumentException)) { // With this, a factory rejects its settings.
+        boolean settingsRejected = e instanceof IllegalArgumentException;
+        if (!settingsRejected) {
           UnexpectedErrors.logStackTrace(e);
         }
         throw initializationFailure(config, e);

@@ -86,7 +86,10 @@ public record RoutingSnapshot(
         || (virtualCluster.equals(other.virtualCluster) && !otherCluster);
   }
 
-  /** Gateways on different addresses can use the same port number, so a namesake decides alone. */
+  /**
+   * Returns the nodes to which a port leads in the successors. Gateways on different IP addresses
+   * can use the same port number, so if the gateway of the same name has the port, only it counts.
+   */
   private List<Integer> nodeIdsAt(int port, String gateway, List<RoutingSnapshot> successors) {
     var nodeIds = new ArrayList<Integer>();
     for (var successor : successors) {

@@ -171,16 +171,17 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
    */
   public void switchTo(
       ConnectionRegistry next, Successor.InPlace successor, long graceEnd, DrainDeadline deadline) {
-    eventLoop()
-        .execute(
-            () -> {
-              if (!isClosing() && !next.equals(registry)) {
-                cancelSwitch();
+    eventLoop().execute(() -> startSwitch(next, successor, graceEnd, deadline));
+  }
 
-                new GenerationSwitch(path, successor, graceEnd, deadline, new SwitchListener(next))
-                    .start();
-              }
-            });
+  private void startSwitch(
+      ConnectionRegistry next, Successor.InPlace successor, long graceEnd, DrainDeadline deadline) {
+    boolean alreadySwitched = next.equals(registry);
+    if (isClosing() || alreadySwitched) {
+      return;
+    }
+    cancelSwitch();
+    new GenerationSwitch(path, successor, graceEnd, deadline, new SwitchListener(next)).start();
   }
 
   private void cancelSwitch() {
@@ -225,6 +226,7 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   }
 
   private void closeNow() {
+    // A graceful close whose deadline has passed counts the connection for the drain report.
     closeBy(DrainDeadline.after(System.nanoTime(), Duration.ZERO));
     path.closer().forceClose();
   }
@@ -236,11 +238,14 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
 
   /** Returns why a generation does not trust the client or the broker, if it does not. */
   public Optional<String> findDistrust(TrustPolicy policy) {
-    return policy
-        .findClientProblem(state.clientChannel(), endpoint)
-        .or(() -> path.clientInfo().verified().flatMap(policy::findLoginProblem))
-        .map(problem -> "the client is not trusted: " + problem)
-        .or(() -> findBrokerDistrust(policy));
+    var problem = policy.findClientProblem(state.clientChannel(), endpoint);
+    if (problem.isEmpty()) {
+      problem = path.clientInfo().verified().flatMap(policy::findLoginProblem);
+    }
+    if (problem.isPresent()) {
+      return Optional.of("the client is not trusted: " + problem.get());
+    }
+    return findBrokerDistrust(policy);
   }
 
   private Optional<String> findBrokerDistrust(TrustPolicy policy) {
@@ -269,8 +274,11 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   void closeIfUntrusted() {
     var policy = registry.trustPolicy();
     checkedPolicy = policy;
-    var problem = policy == null ? Optional.<String>empty() : findDistrust(policy);
-    if (policy != null && problem.isPresent()) {
+    if (policy == null) {
+      return;
+    }
+    var problem = findDistrust(policy);
+    if (problem.isPresent()) {
       closeUntrusted(problem.get());
       if (findBrokerDistrust(policy).isPresent()) {
         SocketChannels.forceClose(path.broker().channel());

@@ -35,32 +35,29 @@ public final class CloseOperation {
   /** Starts closing the connections. Call on the control thread. */
   public static Started start(
       List<ClientConnection> connections, DrainConfig config, EventExecutor controlExecutor) {
-    var scheduler =
-        new DrainScheduler(
-            DrainDeadline.after(System.nanoTime(), config.timeout()),
-            config.reconnectWait(),
-            controlExecutor);
+    var deadline = DrainDeadline.after(System.nanoTime(), config.timeout());
+    var scheduler = new DrainScheduler(deadline, config.reconnectWait(), controlExecutor);
     scheduler.close(connections);
     var ends = new ArrayList<CompletableFuture<DrainCounts>>();
     for (var connection : connections) {
+      var outcome = connection.outcome().toCompletableFuture();
       ends.add(
-          connection
-              .outcome()
-              .whenComplete(
-                  (counts, _) -> {
-                    maybeLogIncomplete(connection, counts);
-                    controlExecutor.execute(() -> scheduler.onConnectionClosed(connection));
-                  })
-              .toCompletableFuture());
+          outcome.whenComplete(
+              (counts, _) -> {
+                maybeLogIncomplete(connection, counts);
+                controlExecutor.execute(() -> scheduler.onConnectionClosed(connection));
+              }));
     }
-    return new Started(
-        ends.size(),
-        CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new))
-            .thenApply(
-                _ ->
-                    ends.stream()
-                        .map(CompletableFuture::resultNow)
-                        .reduce(DrainCounts.NONE, DrainCounts::plus)));
+    var allEnded = CompletableFuture.allOf(ends.toArray(CompletableFuture<?>[]::new));
+    return new Started(ends.size(), allEnded.thenApply(_ -> sum(ends)));
+  }
+
+  private static DrainCounts sum(List<CompletableFuture<DrainCounts>> ends) {
+    var total = DrainCounts.NONE;
+    for (var end : ends) {
+      total = total.plus(end.resultNow());
+    }
+    return total;
   }
 
   private static void maybeLogIncomplete(ClientConnection connection, DrainCounts counts) {
