@@ -52,30 +52,34 @@ record AdvertisedListener(
       endpoints.putAll(advertised);
     }
     List<AdvertisedListener> listeners = new ArrayList<>();
-    endpoints.forEach(
-        (name, endpoint) -> {
-          boolean inVoterList = !advertised.containsKey(name) && controllerNames.indexOf(name) == 0;
-          MatchResult address = inVoterList ? voter(config, nodeId).orElse(endpoint) : endpoint;
-          SecurityProtocol protocol = protocol(config, name);
-          String mechanismsKey =
-              "listener.name." + name.toLowerCase(Locale.ROOT) + ".sasl.enabled.mechanisms";
-          if (!config.containsKey(mechanismsKey)) {
-            mechanismsKey = "sasl.enabled.mechanisms";
-          }
-          listeners.add(
-              new AdvertisedListener(
-                  name,
-                  WILDCARD_HOSTS.contains(address.group("host"))
-                      ? defaultHost
-                      : address.group("host"),
-                  Integer.parseInt(address.group("port")),
-                  protocol,
-                  protocol.name.startsWith("SASL")
-                      ? split(config, mechanismsKey).stream().findFirst()
-                      : Optional.empty(),
-                  controllerNames.contains(name)));
-        });
+    for (var endpoint : endpoints.entrySet()) {
+      String name = endpoint.getKey();
+      MatchResult address = endpoint.getValue();
+      // The voter list holds the address of the first controller listener only.
+      if (!advertised.containsKey(name) && controllerNames.indexOf(name) == 0) {
+        address = voter(config, nodeId).orElse(address);
+      }
+      String host =
+          WILDCARD_HOSTS.contains(address.group("host")) ? defaultHost : address.group("host");
+      int port = Integer.parseInt(address.group("port"));
+      SecurityProtocol protocol = protocol(config, name);
+      Optional<String> mechanism = firstSaslMechanism(config, name, protocol);
+      boolean controller = controllerNames.contains(name);
+      listeners.add(new AdvertisedListener(name, host, port, protocol, mechanism, controller));
+    }
     return listeners;
+  }
+
+  private static Optional<String> firstSaslMechanism(
+      Map<String, String> config, String listener, SecurityProtocol protocol) {
+    if (!protocol.name.startsWith("SASL")) {
+      return Optional.empty();
+    }
+    String key = "listener.name." + listener.toLowerCase(Locale.ROOT) + ".sasl.enabled.mechanisms";
+    if (!config.containsKey(key)) {
+      key = "sasl.enabled.mechanisms";
+    }
+    return split(config, key).stream().findFirst();
   }
 
   String address() {
@@ -104,16 +108,17 @@ record AdvertisedListener(
   }
 
   /**
-   * Kafka defaults an unmapped controller listener to plaintext, and accepts no other such
-   * listener.
+   * Returns a listener's protocol. Only a controller listener may lack one, and then uses
+   * plaintext.
    */
   private static SecurityProtocol protocol(Map<String, String> config, String listener) {
-    return split(config, "listener.security.protocol.map").stream()
-        .map(entry -> entry.split(":", 2))
-        .filter(entry -> entry.length == 2 && normalize(entry[0]).equals(listener))
-        .map(entry -> SecurityProtocol.forName(normalize(entry[1])))
-        .findFirst()
-        .orElse(SecurityProtocol.PLAINTEXT);
+    for (String mapping : split(config, "listener.security.protocol.map")) {
+      String[] nameAndProtocol = mapping.split(":", 2);
+      if (nameAndProtocol.length == 2 && normalize(nameAndProtocol[0]).equals(listener)) {
+        return SecurityProtocol.forName(normalize(nameAndProtocol[1]));
+      }
+    }
+    return SecurityProtocol.PLAINTEXT;
   }
 
   private static List<String> split(Map<String, String> config, String key) {

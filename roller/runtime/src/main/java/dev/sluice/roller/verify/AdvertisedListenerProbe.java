@@ -40,10 +40,11 @@ import org.apache.kafka.common.requests.SaslHandshakeResponse;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
- * Tests one listener as far as Sluice can, in the order in which a client would use it.
+ * Tests one listener in the order in which a client would use it: the TCP connection, the
+ * certificate, a Kafka request, the SASL mechanisms, and whether the right cluster and node answer.
  *
- * <p>Sluice's credentials go only to a listener that it already uses, or over TLS that its own
- * stores have verified. An instance is used once, on one thread, and blocks.
+ * <p>Sluice sends its credentials only to a listener that it already uses, or to a listener whose
+ * certificate it trusts. An instance is used once, on one thread, and blocks.
  */
 final class AdvertisedListenerProbe {
 
@@ -55,6 +56,7 @@ final class AdvertisedListenerProbe {
   private final int timeoutMs;
   private final CertificateInspector certificate;
   private final List<Check> checks = new ArrayList<>();
+  private final Set<String> offeredMechanisms = new TreeSet<>();
 
   /**
    * The node that must answer.
@@ -65,6 +67,19 @@ final class AdvertisedListenerProbe {
   record Target(String clusterId, RollNode node, Optional<List<ListenerProperty>> expected) {}
 
   record Result(List<Check> checks, Optional<ServedCertificate> certificate) {}
+
+  /** The outcome of one test of the listener. */
+  private record Outcome(Optional<String> failure) {
+    static final Outcome PASSED = new Outcome(Optional.empty());
+
+    static Outcome failed(String reason) {
+      return new Outcome(Optional.of(reason));
+    }
+
+    boolean passed() {
+      return failure.isEmpty();
+    }
+  }
 
   /**
    * Creates a probe.
@@ -85,111 +100,144 @@ final class AdvertisedListenerProbe {
   }
 
   Result run() {
-    add(Kind.PROTOCOL, listener.protocol().name, Optional.empty());
-    if (isWanted(Kind.CONNECTS) && add(Kind.CONNECTS, "", connect())) {
-      checkConnections();
+    recordValue(Kind.PROTOCOL, listener.protocol().name);
+    if (isWanted(Kind.CONNECTS)) {
+      Outcome connects = connect();
+      record(Kind.CONNECTS, connects);
+      if (connects.passed()) {
+        checkKafkaProtocol();
+      }
     }
     return new Result(checks, certificate.served());
   }
 
-  private void checkConnections() {
-    Map<String, Object> anonymous =
-        new HashMap<>(Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, listener.address()));
-    Map<String, Object> withStores = new HashMap<>(sluiceConfig);
-    withStores.put(PROTOCOL, SecurityProtocol.SSL.name);
-    if (listener.usesTls()) {
-      anonymous.put(PROTOCOL, SecurityProtocol.SSL.name);
-      PreloadedSslEngineFactory.install(anonymous, certificate.sslContext());
-    }
-    Set<String> mechanisms = new TreeSet<>();
-    Optional<String> silence =
-        exchange(anonymous, connection -> readMechanisms(connection, mechanisms));
-    boolean trusted = false;
-    if (listener.usesTls()) {
-      add(Kind.CERTIFICATE_DATES, "", certificate.datesFailure());
-      add(Kind.CERTIFICATE_NAME, "", certificate.nameFailure());
-      // The stores also hold the client certificate that a listener may require.
-      trusted =
-          isWanted(Kind.TRUSTED)
-              && add(
-                  Kind.TRUSTED,
-                  "",
-                  exchange(withStores, connection -> readMechanisms(connection, mechanisms)));
-    }
-    if (!add(Kind.ANSWERS, "", trusted ? Optional.empty() : silence)) {
+  private void checkKafkaProtocol() {
+    // With TLS, this first connection also captures the certificate.
+    Map<String, Object> anonymous = anonymousConfig();
+    Outcome anonymousAnswer = exchange(anonymous, this::readMechanisms);
+    boolean trusted = listener.usesTls() && checkCertificate();
+
+    // A listener that requires a client certificate answers only the trusted connection.
+    Outcome answers = trusted ? Outcome.PASSED : anonymousAnswer;
+    record(Kind.ANSWERS, answers);
+    if (!answers.passed()) {
       return;
     }
-    mechanisms.forEach(mechanism -> add(Kind.SASL_MECHANISM, mechanism, Optional.empty()));
+    offeredMechanisms.forEach(mechanism -> recordValue(Kind.SASL_MECHANISM, mechanism));
+
     if (listener.saslMechanism().isEmpty()) {
-      checkIdentity(trusted ? withStores : anonymous);
-    } else if (mayLogIn(mechanisms, trusted)) {
+      checkIdentity(trusted ? tlsOnlyConfig() : anonymous);
+    } else if (mayLogIn(trusted)) {
       checkIdentity(sluiceConfig);
     } else {
-      add(
+      record(
           Kind.CLUSTER,
-          "",
-          Optional.of("Sluice has no credentials for it, so only a canary can test that"));
+          Outcome.failed("Sluice has no credentials for it, so only a canary can test that"));
     }
   }
 
-  private boolean mayLogIn(Set<String> mechanisms, boolean trusted) {
-    boolean inUse =
-        target.expected().isPresent()
-            || (listener.controller()
-                ? !String.valueOf(sluiceConfig.get(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG))
-                    .isEmpty()
-                : target.node().address().equals(Optional.of(listener.address())));
-    return listener
-            .protocol()
-            .name
-            .equalsIgnoreCase(String.valueOf(sluiceConfig.get(PROTOCOL)).strip())
-        && mechanisms.contains(
-            String.valueOf(
-                    sluiceConfig.getOrDefault(
-                        SaslConfigs.SASL_MECHANISM, SaslConfigs.DEFAULT_SASL_MECHANISM))
-                .strip())
-        && (listener.usesTls() ? trusted : inUse);
+  /** Returns client settings that have no credentials and accept any certificate. */
+  private Map<String, Object> anonymousConfig() {
+    Map<String, Object> config = new HashMap<>();
+    config.put(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, listener.address());
+    if (listener.usesTls()) {
+      config.put(PROTOCOL, SecurityProtocol.SSL.name);
+      PreloadedSslEngineFactory.install(config, certificate.sslContext());
+    }
+    return config;
   }
 
+  /** Returns client settings that use Sluice's truststore and keystore, but no SASL login. */
+  private Map<String, Object> tlsOnlyConfig() {
+    Map<String, Object> config = new HashMap<>(sluiceConfig);
+    config.put(PROTOCOL, SecurityProtocol.SSL.name);
+    return config;
+  }
+
+  /** Records the certificate's checks, and returns whether Sluice's truststore has accepted it. */
+  private boolean checkCertificate() {
+    record(Kind.CERTIFICATE_DATES, new Outcome(certificate.datesFailure()));
+    record(Kind.CERTIFICATE_NAME, new Outcome(certificate.nameFailure()));
+    if (!isWanted(Kind.TRUSTED)) {
+      return false;
+    }
+    Outcome trusted = exchange(tlsOnlyConfig(), this::readMechanisms);
+    record(Kind.TRUSTED, trusted);
+    return trusted.passed();
+  }
+
+  /** Returns whether Sluice's SASL credentials fit this listener, and are safe to send to it. */
+  private boolean mayLogIn(boolean certificateTrusted) {
+    String protocol = String.valueOf(sluiceConfig.get(PROTOCOL)).strip();
+    Object mechanism =
+        sluiceConfig.getOrDefault(SaslConfigs.SASL_MECHANISM, SaslConfigs.DEFAULT_SASL_MECHANISM);
+    boolean sameProtocol = listener.protocol().name.equalsIgnoreCase(protocol);
+    boolean mechanismOffered = offeredMechanisms.contains(String.valueOf(mechanism).strip());
+    if (!sameProtocol || !mechanismOffered) {
+      return false;
+    }
+    return listener.usesTls() ? certificateTrusted : isUsedBySluice();
+  }
+
+  private boolean isUsedBySluice() {
+    if (target.expected().isPresent()) {
+      // After a change, checkIdentity logs in only where a login succeeded before the change.
+      return true;
+    }
+    if (listener.controller()) {
+      Object controllers = sluiceConfig.get(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG);
+      return !String.valueOf(controllers).isEmpty();
+    }
+    return target.node().address().equals(Optional.of(listener.address()));
+  }
+
+  /** Checks that the address leads to the right cluster and, if so, to the right node. */
   private void checkIdentity(Map<String, Object> config) {
-    if (isWanted(Kind.CLUSTER)
-        && add(Kind.CLUSTER, "", exchange(config, this::checkCluster))
-        && isWanted(Kind.NODE)) {
-      add(Kind.NODE, "", exchange(config, this::checkNode));
+    if (!isWanted(Kind.CLUSTER)) {
+      return;
+    }
+    Outcome rightCluster = exchange(config, this::checkCluster);
+    record(Kind.CLUSTER, rightCluster);
+    if (rightCluster.passed() && isWanted(Kind.NODE)) {
+      record(Kind.NODE, exchange(config, this::checkNode));
     }
   }
 
-  /** Asks for a mechanism that should exist, which the broker does not count as a failed login. */
-  private Optional<String> readMechanisms(NodeConnection connection, Set<String> mechanisms)
-      throws IOException {
+  /**
+   * Collects the SASL mechanisms that the listener offers. The handshake names a configured
+   * mechanism, because the broker would count any other as a failed login.
+   */
+  private Outcome readMechanisms(NodeConnection connection) throws IOException {
     if (listener.saslMechanism().isPresent()) {
-      var request = new SaslHandshakeRequestData().setMechanism(listener.saslMechanism().get());
-      mechanisms.addAll(
-          connection
-              .send(new SaslHandshakeRequest.Builder(request), SaslHandshakeResponse.class)
-              .enabledMechanisms());
+      var data = new SaslHandshakeRequestData().setMechanism(listener.saslMechanism().get());
+      var response =
+          connection.send(new SaslHandshakeRequest.Builder(data), SaslHandshakeResponse.class);
+      offeredMechanisms.addAll(response.enabledMechanisms());
     }
-    return Optional.empty();
+    return Outcome.PASSED;
   }
 
-  private Optional<String> checkCluster(NodeConnection connection) throws IOException {
+  private Outcome checkCluster(NodeConnection connection) throws IOException {
+    EndpointType type = listener.controller() ? EndpointType.CONTROLLER : EndpointType.BROKER;
     var request =
-        new DescribeClusterRequestData()
-            .setEndpointType(
-                (listener.controller() ? EndpointType.CONTROLLER : EndpointType.BROKER).id());
-    var response =
-        connection
-            .send(new DescribeClusterRequest.Builder(request), DescribeClusterResponse.class)
-            .data();
-    var error = describe(Errors.forCode(response.errorCode()));
-    if (error.isEmpty() && !response.clusterId().equals(target.clusterId())) {
-      return Optional.of("cluster " + response.clusterId() + " answers");
+        new DescribeClusterRequest.Builder(
+            new DescribeClusterRequestData().setEndpointType(type.id()));
+    var response = connection.send(request, DescribeClusterResponse.class).data();
+    Errors error = Errors.forCode(response.errorCode());
+    if (error != Errors.NONE) {
+      return Outcome.failed(error.message());
     }
-    return error;
+    if (!response.clusterId().equals(target.clusterId())) {
+      return Outcome.failed("cluster " + response.clusterId() + " answers");
+    }
+    return Outcome.PASSED;
   }
 
-  /** No response names the node that sends it, but a node refuses to describe another's configs. */
-  private Optional<String> checkNode(NodeConnection connection) throws IOException {
+  /**
+   * Checks which node answers. No Kafka response names its sender, so this asks for the expected
+   * node's config, which every other node refuses to describe.
+   */
+  private Outcome checkNode(NodeConnection connection) throws IOException {
     var resource =
         new DescribeConfigsResource()
             .setResourceType(ConfigResource.Type.BROKER.id())
@@ -198,57 +246,55 @@ final class AdvertisedListenerProbe {
     var request =
         new DescribeConfigsRequest.Builder(
             new DescribeConfigsRequestData().setResources(List.of(resource)));
-    Errors error =
-        Errors.forCode(
-            connection
-                .send(request, DescribeConfigsResponse.class)
-                .data()
-                .results()
-                .getFirst()
-                .errorCode());
-    return error == Errors.INVALID_REQUEST ? Optional.of("another node answers") : describe(error);
+    var response = connection.send(request, DescribeConfigsResponse.class).data();
+    Errors error = Errors.forCode(response.results().getFirst().errorCode());
+    return switch (error) {
+      case NONE -> Outcome.PASSED;
+      case INVALID_REQUEST -> Outcome.failed("another node answers");
+      default -> Outcome.failed(error.message());
+    };
   }
 
-  private static Optional<String> describe(Errors error) {
-    return error == Errors.NONE ? Optional.empty() : Optional.of(error.message());
-  }
-
-  private Optional<String> connect() {
+  private Outcome connect() {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(listener.host(), listener.port()), timeoutMs);
-      return Optional.empty();
+      return Outcome.PASSED;
     } catch (UnknownHostException _) {
-      return Optional.of("the host name does not resolve");
+      return Outcome.failed("the host name does not resolve");
     } catch (IOException | IllegalArgumentException e) {
-      return Optional.of(ParallelProbeRunner.errorMessage(e));
+      return Outcome.failed(ParallelProbeRunner.errorMessage(e));
     }
   }
 
-  /** Returns the failure of the connection or of the exchange. */
-  private Optional<String> exchange(
-      Map<String, Object> config, NodeConnection.Exchange<Optional<String>> exchange) {
+  /** Runs a test on a new connection. The test also fails if the connection does. */
+  private Outcome exchange(Map<String, Object> config, NodeConnection.Exchange<Outcome> test) {
+    var node = new Node(0, listener.host(), listener.port());
     try {
-      return NodeConnection.exchange(
-              new Node(0, listener.host(), listener.port()), config, timeoutMs, exchange)
-          .orElse(Optional.of("no response within " + timeoutMs + "ms"));
+      return NodeConnection.exchange(node, config, timeoutMs, test)
+          .orElse(Outcome.failed("no response within " + timeoutMs + "ms"));
     } catch (IOException _) {
-      return Optional.of("the connection was closed or timed out");
+      return Outcome.failed("the connection was closed or timed out");
     } catch (KafkaException e) {
-      return Optional.of(ParallelProbeRunner.errorMessage(e));
+      return Outcome.failed(ParallelProbeRunner.errorMessage(e));
     }
   }
 
+  /** Before a change, every property is tested. Afterwards, only those that held before are. */
   private boolean isWanted(Kind kind) {
-    return target
-        .expected()
-        .map(expected -> expected.contains(new ListenerProperty(listener.name(), kind, "")))
-        .orElse(true);
+    if (target.expected().isEmpty()) {
+      return true;
+    }
+    return target.expected().get().contains(new ListenerProperty(listener.name(), kind, ""));
   }
 
-  /** Records a check and returns whether it passed. */
-  private boolean add(Kind kind, String value, Optional<String> failure) {
-    checks.add(
-        new Check(new ListenerProperty(listener.name(), kind, value), listener.address(), failure));
-    return failure.isEmpty();
+  private void record(Kind kind, Outcome outcome) {
+    var property = new ListenerProperty(listener.name(), kind, "");
+    checks.add(new Check(property, listener.address(), outcome.failure()));
+  }
+
+  /** Records a protocol or mechanism that the listener has, as a check that passed. */
+  private void recordValue(Kind kind, String value) {
+    var property = new ListenerProperty(listener.name(), kind, value);
+    checks.add(new Check(property, listener.address(), Optional.empty()));
   }
 }

@@ -158,12 +158,10 @@ final class Canary implements AutoCloseable {
     List<TopicPartitionInfo> offsetsPartitions = topic.offsetsPartitions();
     for (CanaryWorker worker : clientWorkers) {
       int brokerId = worker.brokerId();
-      threads.execute(
-          () ->
-              worker.run(
-                  withClientId(config, "node-" + brokerId),
-                  requireNonNull(partitions.get(brokerId)),
-                  topic.group(brokerId, offsetsPartitions)));
+      Map<String, Object> workerConfig = withClientId(config, "node-" + brokerId);
+      TopicPartition partition = requireNonNull(partitions.get(brokerId));
+      String group = topic.group(brokerId, offsetsPartitions);
+      threads.execute(() -> worker.run(workerConfig, partition, group));
     }
   }
 

@@ -11,17 +11,17 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
 import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.TopicConfig;
@@ -55,9 +55,9 @@ final class CanaryTopic {
   }
 
   /**
-   * Returns the partition that prefers each broker, by broker ID. Creates a missing topic, and adds
-   * partitions to Sluice's own. A cordoned broker cannot be given a partition, so if it has none,
-   * it shares one that it never leads.
+   * Returns, by broker ID, a partition whose preferred leader is that broker. Creates the topic if
+   * it is missing, and adds partitions only to the default topic. A cordoned broker cannot get a
+   * new partition, so it is mapped to partition 0 if it has none.
    *
    * @throws IOException if the topic is not usable, or not yet
    */
@@ -65,25 +65,26 @@ final class CanaryTopic {
       throws IOException, ExecutionException, InterruptedException, TimeoutException {
     List<TopicPartitionInfo> existing = describe(name);
     Map<Integer, TopicPartition> partitions = new HashMap<>();
-    existing.forEach(
-        info ->
-            partitions.putIfAbsent(
-                info.replicas().getFirst().id(), new TopicPartition(name, info.partition())));
+    for (TopicPartitionInfo info : existing) {
+      int preferredLeaderId = info.replicas().getFirst().id();
+      partitions.putIfAbsent(preferredLeaderId, new TopicPartition(name, info.partition()));
+    }
     if (brokers.stream().allMatch(broker -> partitions.containsKey(broker.id()))) {
       return partitions;
     }
     if (existing.isEmpty() || name.equals(DEFAULT_NAME)) {
       try {
-        cover(brokers, existing, partitions);
+        addMissingPartitions(brokers, existing, partitions);
         return partitions;
       } catch (ExecutionException e) {
-        // Describing the log directories lists every replica, so it is done only when needed.
+        // Kafka rejects an assignment to a cordoned broker. Finding those brokers is expensive,
+        // so it is done only after this first attempt has failed.
         if (!(e.getCause() instanceof InvalidReplicaAssignmentException)) {
           throw e;
         }
       }
     }
-    cover(uncordonedBrokers(), existing, partitions);
+    addMissingPartitions(uncordonedBrokers(), existing, partitions);
     if (partitions.isEmpty()) {
       throw new IOException("cannot create topic " + name + " because every broker is cordoned");
     }
@@ -93,19 +94,17 @@ final class CanaryTopic {
 
   /** Includes the brokers that do not answer, and leaves it to Kafka to reject them. */
   private List<RollNode> uncordonedBrokers() throws InterruptedException {
-    var descriptions =
-        adminClients
-            .brokers()
-            .describeLogDirs(
-                brokers.stream().map(RollNode::id).toList(),
-                new DescribeLogDirsOptions().timeoutMs((int) timeout.toMillis()))
-            .descriptions();
+    List<Integer> ids = brokers.stream().map(RollNode::id).toList();
+    var options = new DescribeLogDirsOptions().timeoutMs((int) timeout.toMillis());
+    var descriptions = adminClients.brokers().describeLogDirs(ids, options).descriptions();
     List<RollNode> uncordoned = new ArrayList<>(brokers);
     for (var description : descriptions.entrySet()) {
       try {
         Map<String, LogDirDescription> dirs = AdminClients.get(description.getValue(), timeout);
-        if (dirs.values().stream().anyMatch(LogDirDescription::isCordoned)
-            && dirs.values().stream().allMatch(dir -> dir.isCordoned() || dir.error() != null)) {
+        boolean hasCordonedDir = dirs.values().stream().anyMatch(LogDirDescription::isCordoned);
+        boolean hasUsableDir =
+            dirs.values().stream().anyMatch(dir -> !dir.isCordoned() && dir.error() == null);
+        if (hasCordonedDir && !hasUsableDir) {
           uncordoned.removeIf(broker -> broker.id() == description.getKey());
         }
       } catch (ExecutionException | TimeoutException _) {
@@ -116,7 +115,7 @@ final class CanaryTopic {
   }
 
   /** Adds a partition for each of the given brokers that has none, with replicas only on them. */
-  private void cover(
+  private void addMissingPartitions(
       List<RollNode> eligible,
       List<TopicPartitionInfo> existing,
       Map<Integer, TopicPartition> partitions)
@@ -147,17 +146,12 @@ final class CanaryTopic {
       throws IOException, ExecutionException, InterruptedException, TimeoutException {
     Admin admin = adminClients.brokers();
     try {
-      AdminClients.get(
-          existingCount == 0
-              ? admin.createTopics(List.of(newTopic(assignments))).all()
-              : admin
-                  .createPartitions(
-                      Map.of(
-                          name,
-                          NewPartitions.increaseTo(
-                              existingCount + assignments.size(), assignments)))
-                  .all(),
-          timeout);
+      if (existingCount == 0) {
+        AdminClients.get(admin.createTopics(List.of(newTopic(assignments))).all(), timeout);
+      } else {
+        var increase = NewPartitions.increaseTo(existingCount + assignments.size(), assignments);
+        AdminClients.get(admin.createPartitions(Map.of(name, increase)).all(), timeout);
+      }
     } catch (ExecutionException e) {
       if (e.getCause() instanceof AuthorizationException) {
         throw new IOException(
@@ -171,12 +165,12 @@ final class CanaryTopic {
 
   /** Sets nothing that would hide a bad broker default, such as the cleanup policy or min ISR. */
   private NewTopic newTopic(List<List<Integer>> assignments) {
-    return new NewTopic(
-            name,
-            IntStream.range(0, assignments.size())
-                .boxed()
-                .collect(Collectors.toMap(i -> i, assignments::get)))
-        .configs(Map.of(TopicConfig.RETENTION_MS_CONFIG, Long.toString(RETENTION.toMillis())));
+    Map<Integer, List<Integer>> replicasByPartition = new HashMap<>();
+    for (int partition = 0; partition < assignments.size(); partition++) {
+      replicasByPartition.put(partition, assignments.get(partition));
+    }
+    var configs = Map.of(TopicConfig.RETENTION_MS_CONFIG, Long.toString(RETENTION.toMillis()));
+    return new NewTopic(name, replicasByPartition).configs(configs);
   }
 
   /** Spreads the replicas over racks, so that the topic does not split a batch of one rack. */
@@ -200,32 +194,32 @@ final class CanaryTopic {
     return describe(Topic.GROUP_METADATA_TOPIC_NAME);
   }
 
-  /** Returns a group whose coordinator prefers the broker, or any group if there is none. */
+  /**
+   * Returns a group ID that this broker normally coordinates, or an arbitrary ID if there is none.
+   */
   String group(int brokerId, List<TopicPartitionInfo> offsetsPartitions) {
     String prefix = name + "-" + brokerId + "-";
-    return IntStream.range(0, offsetsPartitions.isEmpty() ? 0 : MAX_GROUP_CANDIDATES)
-        .mapToObj(suffix -> prefix + suffix)
-        .filter(
-            group ->
-                offsetsPartitions
-                        .get(Utils.abs(group.hashCode()) % offsetsPartitions.size())
-                        .replicas()
-                        .getFirst()
-                        .id()
-                    == brokerId)
-        .findFirst()
-        .orElse(prefix + 0);
+    if (offsetsPartitions.isEmpty()) {
+      return prefix + 0;
+    }
+    for (int suffix = 0; suffix < MAX_GROUP_CANDIDATES; suffix++) {
+      String group = prefix + suffix;
+      // This is how Kafka maps a group to a partition of __consumer_offsets.
+      int partition = Utils.abs(group.hashCode()) % offsetsPartitions.size();
+      Node preferredLeader = offsetsPartitions.get(partition).replicas().getFirst();
+      if (preferredLeader.id() == brokerId) {
+        return group;
+      }
+    }
+    return prefix + 0;
   }
 
   private List<TopicPartitionInfo> describe(String topic)
       throws ExecutionException, InterruptedException, TimeoutException {
     try {
-      return AdminClients.get(
-              adminClients.brokers().describeTopics(List.of(topic)).allTopicNames(), timeout)
-          .values()
-          .stream()
-          .flatMap(description -> description.partitions().stream())
-          .toList();
+      var response = adminClients.brokers().describeTopics(List.of(topic));
+      var descriptions = AdminClients.get(response.allTopicNames(), timeout);
+      return Objects.requireNonNull(descriptions.get(topic)).partitions();
     } catch (ExecutionException e) {
       if (e.getCause() instanceof UnknownTopicOrPartitionException) {
         return List.of();

@@ -89,15 +89,16 @@ final class CanaryWorker {
     return brokerId;
   }
 
-  /** Counts a round trip that hangs as a failure before its timeout says so. */
+  /**
+   * Returns the latest status. A round trip that has hung for half its timeout counts as failed.
+   */
   synchronized CanaryStatus status() {
-    return waitingSince
-        .filter(
-            since ->
-                status.error().isEmpty()
-                    && since.plus(timeout.dividedBy(2)).isBefore(clock.instant()))
-        .map(since -> failure(since, "it gets no response"))
-        .orElse(status);
+    if (status.error().isPresent() || waitingSince.isEmpty()) {
+      return status;
+    }
+    Instant since = waitingSince.get();
+    boolean hangs = since.plus(timeout.dividedBy(2)).isBefore(clock.instant());
+    return hangs ? failure(since, "it gets no response") : status;
   }
 
   synchronized boolean hasBaseline() {
@@ -118,7 +119,8 @@ final class CanaryWorker {
   }
 
   /**
-   * An open connection outlives a change of a keystore, truststore or password, and would hide it.
+   * Makes the worker reconnect if the generation differs from the current one. An open connection
+   * would keep working after a bad change of a keystore, truststore or password.
    */
   synchronized void requireNewConnections(List<Instant> newGeneration) {
     generation = newGeneration;
@@ -206,11 +208,9 @@ final class CanaryWorker {
         consume(consumer, partition, offset);
         step = "commit";
         consumer.commitSync(Map.of(partition, new OffsetAndMetadata(offset + 1)), timeout);
-        onSuccess(
-            connectedAt,
-            route(leader),
-            countRetriesAndCommits() - requestsBefore > 1,
-            keyedLeader.isPresent());
+        // A round trip without errors adds exactly one commit, and no producer retry.
+        boolean retried = countRetriesAndCommits() - requestsBefore > 1;
+        onSuccess(connectedAt, route(leader), retried, keyedLeader.isPresent());
       } catch (InterruptException e) {
         throw e;
       } catch (KafkaException | ExecutionException e) {
@@ -218,6 +218,9 @@ final class CanaryWorker {
       }
     }
 
+    /**
+     * Returns whether this worker's broker served the round trip that began with the given leader.
+     */
     private CanaryStatus.Route route(Node leader) {
       boolean hasReplica =
           producer.partitionsFor(partition.topic()).stream()
@@ -227,20 +230,23 @@ final class CanaryWorker {
       if (!hasReplica) {
         return CanaryStatus.Route.NO_PARTITION;
       }
-      return leader.id() == brokerId && leaderOf(producer, partition).id() == brokerId
-          ? CanaryStatus.Route.OWN_BROKER
-          : CanaryStatus.Route.OTHER_BROKER;
+      boolean ledThroughout =
+          leader.id() == brokerId && leaderOf(producer, partition).id() == brokerId;
+      return ledThroughout ? CanaryStatus.Route.OWN_BROKER : CanaryStatus.Route.OTHER_BROKER;
     }
 
-    /** Uses a key only where compaction demands it, because many applications send none. */
+    /**
+     * Produces a record and returns its offset. Like the records of many applications, it has no
+     * key, unless this leader has rejected that because it compacts the topic.
+     */
     private long produce(int leaderId) throws ExecutionException, InterruptedException {
-      keyedLeader = keyedLeader.filter(id -> id == leaderId);
+      if (!keyedLeader.equals(Optional.of(leaderId))) {
+        keyedLeader = Optional.empty(); // Another leader may have another default cleanup policy.
+      }
       byte[] key = keyedLeader.isPresent() ? new byte[1] : null;
       try {
-        return producer
-            .send(new ProducerRecord<>(partition.topic(), partition.partition(), key, payload()))
-            .get()
-            .offset();
+        var record = new ProducerRecord<>(partition.topic(), partition.partition(), key, payload());
+        return producer.send(record).get().offset();
       } catch (ExecutionException e) {
         if (key != null || !(e.getCause() instanceof InvalidRecordException)) {
           throw e;
@@ -278,7 +284,10 @@ final class CanaryWorker {
     }
   }
 
-  /** Kafka's clients report a rejected login or a refused connection only as a timeout. */
+  /**
+   * Describes a failure. Kafka's clients report a rejected login or a refused connection only as a
+   * timeout, so after a timeout this connects to the leader to find the cause.
+   */
   private String explain(Exception failure, Node leader, Map<String, Object> config) {
     if (AdminClients.isTimeout(failure) && !leader.isEmpty()) {
       try {
@@ -311,7 +320,9 @@ final class CanaryWorker {
 
   private synchronized Instant onAttempt() {
     Instant now = clock.instant();
-    waitingSince = waitingSince.or(() -> Optional.of(now));
+    if (waitingSince.isEmpty()) {
+      waitingSince = Optional.of(now);
+    }
     return now;
   }
 
@@ -334,11 +345,11 @@ final class CanaryWorker {
   }
 
   private synchronized void count(boolean disturbed, boolean needsKey) {
-    counts =
-        new Counts(
-            counts.clean() + (disturbed ? 0 : 1),
-            counts.disturbed() + (disturbed ? 1 : 0),
-            needsKey);
+    if (disturbed) {
+      counts = new Counts(counts.clean(), counts.disturbed() + 1, needsKey);
+    } else {
+      counts = new Counts(counts.clean() + 1, counts.disturbed(), needsKey);
+    }
   }
 
   /** Kafka's messages end with a period, but the error becomes part of a longer sentence. */
@@ -352,17 +363,14 @@ final class CanaryWorker {
         since);
   }
 
+  /** Adds the counts and the current pause to the statistics, once the clients have warmed up. */
   private void measure(int roundTrips, int errors) {
-    if (successes >= WARM_UP_ROUND_TRIPS) {
-      stats =
-          stats.plus(
-              new CanaryStats(
-                  roundTrips,
-                  errors,
-                  waitingSince
-                      .map(since -> Duration.between(since, clock.instant()))
-                      .orElse(Duration.ZERO)));
+    if (successes < WARM_UP_ROUND_TRIPS) {
+      return;
     }
+    Instant now = clock.instant();
+    Duration pause = Duration.between(waitingSince.orElse(now), now);
+    stats = stats.plus(new CanaryStats(roundTrips, errors, pause));
   }
 
   /** Without idempotence, no error is fatal to the producer, and a duplicate does no harm. */

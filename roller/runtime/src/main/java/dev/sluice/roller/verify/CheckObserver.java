@@ -1,6 +1,7 @@
 package dev.sluice.roller.verify;
 
 import dev.sluice.planner.change.Change;
+import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
@@ -9,7 +10,6 @@ import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed;
-import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ReplicaLag;
@@ -32,12 +32,17 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the {@link NodeChecks} of each node to another source's observations. Use only on the roll
- * thread.
+ * Adds the evidence that verifies a change, the {@link NodeChecks}, to another source's
+ * observations: listeners, storage, shutdown, replica lag, coordinators, canary and verify hook.
+ *
+ * <p>What a node shows just before its change is its <em>baseline</em>. The planner accepts the
+ * node if it is no worse afterwards. Use only on the roll thread.
  */
 public final class CheckObserver implements ClusterStateSource, AutoCloseable {
 
@@ -53,11 +58,15 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   private final Optional<Canary> canary;
   private final Optional<VerifyHookMonitor> hook;
 
-  /** By node ID and process start time, so that one process cannot vouch for the next. */
+  /**
+   * Keyed by node ID and process start time, so that a new process inherits no earlier progress.
+   */
   private final Map<Map.Entry<Integer, Instant>, LagProbe> lagProbes = new HashMap<>();
 
   private Optional<Observation> latest = Optional.empty();
-  private Set<Integer> nextIds = Set.of();
+
+  /** The nodes of the batch that is about to start, whose baselines the next observation reads. */
+  private Set<Integer> nextBatchIds = Set.of();
 
   /**
    * The cluster to observe.
@@ -91,12 +100,13 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     this.clock = clock;
     this.settings = settings;
     this.changesNodes = changesNodes;
-    this.canary =
-        changesNodes && !settings.canaries().isEmpty()
-            ? Optional.of(
-                new Canary(
-                    settings, target.adminClients(), target.nodes(), target.timeout(), clock))
-            : Optional.empty();
+    if (changesNodes && !settings.canaries().isEmpty()) {
+      this.canary =
+          Optional.of(
+              new Canary(settings, target.adminClients(), target.nodes(), target.timeout(), clock));
+    } else {
+      this.canary = Optional.empty();
+    }
     this.listeners =
         new ListenerMonitor(target.adminClients(), target.clusterId(), target.timeout(), clock);
     this.storage =
@@ -109,103 +119,135 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   @Override
   public void prepare(RollDecision.Execute batch, RollHistory history) throws InterruptedException {
     Observation observation = latest.orElseThrow();
-    nextIds = batch.targets().keySet();
+    nextBatchIds = batch.targets().keySet();
     for (RollNode node : observation.nodes()) {
       NodeStatus status = observation.snapshot().node(node.id());
-      if (!nextIds.contains(node.id()) || !status.servesRequests()) {
+      if (!nextBatchIds.contains(node.id()) || !status.servesRequests()) {
         continue;
       }
-      if (hook.isPresent()
-          && history.forNode(node.id()).change().pending().isEmpty()
-          && history.direction().isForward()) {
+      // The hook must pass before a change, but must not hold up a repair or a rollback.
+      boolean isRepair = history.forNode(node.id()).change().pending().isPresent();
+      if (hook.isPresent() && !isRepair && history.direction().isForward()) {
         hook.get().runNow(node);
       }
       if (status.isBroker() && batch.stage() != RollStage.RECONFIGURE) {
-        shutdowns.watch(status, observation.snapshot(), brokers(), nextIds);
+        shutdowns.watch(status, observation.snapshot(), brokers(), nextBatchIds);
       }
     }
   }
 
   @Override
   public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
-    // A broken node would only delay its own rollback.
-    if (latest.isEmpty() && canary.isPresent() && history.direction().isForward()) {
+    // A rollback does not wait for the canary, which may never succeed on the broken node.
+    boolean isFirstObservation = latest.isEmpty();
+    if (isFirstObservation && canary.isPresent() && history.direction().isForward()) {
       canary.get().awaitBaseline();
     }
     Observation observation = source.observe(history, policy);
     latest = Optional.of(observation);
     ClusterSnapshot snapshot = observation.snapshot();
     Brokers brokers = brokers();
-    Map<Integer, PendingProbe<Optional<ReplicaLag>>> lags = new HashMap<>();
-    Map<Integer, PendingProbe<Boolean>> coordinators = new HashMap<>();
-    long deadlineNanos = runner.newDeadlineNanos();
-    lagProbes.keySet().removeIf(key -> history.forNode(key.getKey()).change().pending().isEmpty());
-    for (NodeStatus node : snapshot.nodes().values()) {
-      int id = node.id();
-      Optional<Change> change = history.forNode(id).change().pending();
-      if (change.isPresent()
-          && node.isBroker()
-          && node.servesRequests()
-          && node.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)
-          && !history.forNode(id).isReplacing(Optional.of(process.since()))) {
-        canary.ifPresent(
-            running -> running.requireNewConnections(id, change.get().since(), process.since()));
-        LagProbe lag =
-            lagProbes.computeIfAbsent(Map.entry(id, process.since()), _ -> new LagProbe());
-        PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
-        lags.put(
-            id,
-            runner.submit(
-                "lag of " + id,
-                deadlineNanos,
-                () -> lag.probe(id, table, brokers, clock.instant())));
-        coordinators.put(
-            id,
-            runner.submit(
-                "coordinators of " + id,
-                deadlineNanos,
-                () -> brokers.ask(id, CoordinatorProbe::hasLoaded)));
-      }
-    }
-    storage.refresh(observation, brokers, history, policy, nextIds);
-    nextIds = Set.of();
+
+    // These probes run in the background while the storage and the listeners are probed.
+    Map<Integer, CatchUpProbes> catchUpProbes = probeChangedBrokers(snapshot, brokers, history);
+    storage.refresh(observation, brokers, history, policy, nextBatchIds);
+    nextBatchIds = Set.of();
     listeners.refresh(observation, history, policy);
+
     SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
     for (RollNode node : observation.nodes()) {
       int id = node.id();
-      var checks =
-          new NodeChecks(
-              listeners.report(id),
-              canaries(node),
-              hook.map(
-                  monitor ->
-                      changesNodes
-                          ? monitor.poll(node, history.forNode(id))
-                          : Observed.missing("a plan runs no hook")),
-              storage.report(id, snapshot.quorum()),
-              history
-                  .forNode(id)
-                  .pendingRestart()
-                  .flatMap(restart -> shutdowns.report(node, restart)),
-              lags.containsKey(id)
-                  ? lags.get(id).await().toOptional().flatMap(lag -> lag)
-                  : Optional.empty(),
-              coordinators.containsKey(id)
-                  ? coordinators.get(id).await()
-                  : Observed.known(true, snapshot.now()));
+      NodeChecks checks = collectChecks(node, history.forNode(id), snapshot, catchUpProbes.get(id));
       nodes.put(id, snapshot.node(id).withChecks(checks));
     }
-    // The time that the probes took counts toward the age of the other observations.
-    return new Observation(
+    // The snapshot gets a new time, so that the planner sees how old its other values are by now.
+    var checked =
         new ClusterSnapshot(
             clock.instant(),
             nodes,
             snapshot.quorum(),
             snapshot.partitions(),
             snapshot.reassignments(),
-            snapshot.obstacles()),
-        observation.nodes(),
-        canary.map(Canary::drainStats));
+            snapshot.obstacles());
+    return new Observation(checked, observation.nodes(), canary.map(Canary::drainStats));
+  }
+
+  /** The probes in flight that show how far a changed broker has caught up. */
+  private record CatchUpProbes(
+      PendingProbe<Optional<ReplicaLag>> lag, PendingProbe<Boolean> coordinatorsLoaded) {}
+
+  /**
+   * Starts probing each broker that serves again after its change and awaits verification, and
+   * makes its canary reconnect. Returns the probes by broker ID.
+   */
+  private Map<Integer, CatchUpProbes> probeChangedBrokers(
+      ClusterSnapshot snapshot, Brokers brokers, RollHistory history) {
+    long deadlineNanos = runner.newDeadlineNanos();
+    lagProbes.keySet().removeIf(key -> history.forNode(key.getKey()).change().pending().isEmpty());
+    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    Map<Integer, CatchUpProbes> probes = new HashMap<>();
+    for (NodeStatus node : snapshot.nodes().values()) {
+      int id = node.id();
+      Optional<Change> change = history.forNode(id).change().pending();
+      if (change.isEmpty() || !node.isBroker() || !node.servesRequests()) {
+        continue;
+      }
+      Optional<Instant> startedAt = node.platform().toOptional().map(PlatformStatus::since);
+      if (startedAt.isEmpty() || history.forNode(id).isReplacing(startedAt)) {
+        continue; // This may still be the process from before the restart.
+      }
+      if (canary.isPresent()) {
+        canary.get().requireNewConnections(id, change.get().since(), startedAt.get());
+      }
+      probes.put(id, submitCatchUpProbes(id, startedAt.get(), table, brokers, deadlineNanos));
+    }
+    return probes;
+  }
+
+  private CatchUpProbes submitCatchUpProbes(
+      int id, Instant processStartedAt, PartitionTable table, Brokers brokers, long deadlineNanos) {
+    LagProbe lagProbe =
+        lagProbes.computeIfAbsent(Map.entry(id, processStartedAt), _ -> new LagProbe());
+    Callable<Optional<ReplicaLag>> lag = () -> lagProbe.probe(id, table, brokers, clock.instant());
+    Callable<Boolean> coordinatorsLoaded = () -> brokers.ask(id, CoordinatorProbe::hasLoaded);
+    return new CatchUpProbes(
+        runner.submit("lag of " + id, deadlineNanos, lag),
+        runner.submit("coordinators of " + id, deadlineNanos, coordinatorsLoaded));
+  }
+
+  /**
+   * Gathers the results of all monitors for one node.
+   *
+   * @param catchUp null unless the node is a broker that awaits verification
+   */
+  private NodeChecks collectChecks(
+      RollNode node, NodeHistory history, ClusterSnapshot snapshot, @Nullable CatchUpProbes catchUp)
+      throws InterruptedException {
+    var listenerReport = listeners.report(node.id());
+    var canaries = canaries(node);
+    var hookResult = pollHook(node, history);
+    var storageReport = storage.report(node.id(), snapshot.quorum());
+    var shutdown = history.pendingRestart().flatMap(restart -> shutdowns.report(node, restart));
+
+    Optional<ReplicaLag> lag = Optional.empty();
+    Observed<Boolean> coordinatorsLoaded = Observed.known(true, snapshot.now());
+    if (catchUp != null) {
+      lag = catchUp.lag().await().toOptional().orElse(Optional.empty());
+      coordinatorsLoaded = catchUp.coordinatorsLoaded().await();
+    }
+    return new NodeChecks(
+        listenerReport, canaries, hookResult, storageReport, shutdown, lag, coordinatorsLoaded);
+  }
+
+  /** Returns the latest result of the verify hook, or empty if no hook is configured. */
+  private Optional<Observed<NodeChecks.HookResult>> pollHook(RollNode node, NodeHistory history) {
+    if (hook.isEmpty()) {
+      return Optional.empty();
+    }
+    if (!changesNodes) {
+      return Optional.of(Observed.missing("a plan runs no hook"));
+    }
+    return Optional.of(hook.get().poll(node, history));
   }
 
   private List<CanaryStatus> canaries(RollNode node) {
@@ -215,17 +257,19 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     if (!node.isBroker()) {
       return List.of();
     }
-    return settings.canaries().stream()
-        .map(
-            client ->
-                new CanaryStatus(
-                    client.name(),
-                    Instant.EPOCH,
-                    CanaryStatus.Route.OTHER_BROKER,
-                    CanaryStatus.Counts.ZERO,
-                    Optional.empty(),
-                    Instant.EPOCH))
-        .toList();
+    // A plan runs no canary, but the planner must still know which canaries are configured.
+    return settings.canaries().stream().map(client -> notStarted(client.name())).toList();
+  }
+
+  /** Returns the status of a canary that has had neither a round trip nor an error. */
+  private static CanaryStatus notStarted(String name) {
+    return new CanaryStatus(
+        name,
+        Instant.EPOCH,
+        CanaryStatus.Route.OTHER_BROKER,
+        CanaryStatus.Counts.ZERO,
+        Optional.empty(),
+        Instant.EPOCH);
   }
 
   private Brokers brokers() {

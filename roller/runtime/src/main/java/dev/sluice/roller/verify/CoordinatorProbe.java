@@ -23,9 +23,11 @@ final class CoordinatorProbe {
     var transactions =
         new ListTransactionsRequest.Builder(
             new ListTransactionsRequestData().setProducerIdFilters(List.of(-1L)));
-    return connection.send(groups, ListGroupsResponse.class).data().errorCode()
-            == Errors.NONE.code()
-        && connection.send(transactions, ListTransactionsResponse.class).data().errorCode()
-            == Errors.NONE.code();
+    if (connection.send(groups, ListGroupsResponse.class).data().errorCode()
+        != Errors.NONE.code()) {
+      return false;
+    }
+    var response = connection.send(transactions, ListTransactionsResponse.class);
+    return response.data().errorCode() == Errors.NONE.code();
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.roller.verify;
 
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.config.SecurityConfigs;
+import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.ListenerProperty;
@@ -34,7 +35,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeoutException;
@@ -46,6 +49,7 @@ import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a report on the listeners of each node. A process is probed once, and then again only while
@@ -68,7 +72,7 @@ final class ListenerMonitor implements AutoCloseable {
   /**
    * The listeners of one node.
    *
-   * @param endpoints by listener name, what tells the listener from those of other nodes
+   * @param endpoints the address of each listener by name, to detect two nodes with one address
    */
   private record Result(ListenerReport report, Map<String, String> endpoints) {}
 
@@ -87,35 +91,60 @@ final class ListenerMonitor implements AutoCloseable {
     ClusterSnapshot snapshot = observation.snapshot();
     for (RollNode node : observation.nodes()) {
       NodeStatus status = snapshot.node(node.id());
-      Optional<Change> change = history.forNode(node.id()).change().pending();
-      if (status.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)) {
-        entries.computeIfPresent(
-            node.id(),
-            (_, entry) -> entry.processStartedAt().equals(process.since()) ? entry : null);
-        // A process that the roll is stopping has nothing more to show.
-        if (status.servesRequests()
-            && !history.forNode(node.id()).isReplacing(Optional.of(process.since()))
-            && isDue(node.id(), change, snapshot.now())) {
-          Optional<List<ListenerProperty>> expected =
-              change.map(pending -> pending.baseline().listeners());
-          if (change.isEmpty() && policy.skippedNodes().contains(node.id())) {
-            expected = Optional.of(List.of());
-          }
-          targets.add(new AdvertisedListenerProbe.Target(clusterId, node, expected));
-        }
+      if (!(status.platform() instanceof Known<PlatformStatus>(var process, _))) {
+        continue;
+      }
+      forgetEarlierProcess(node.id(), process.since());
+      NodeHistory nodeHistory = history.forNode(node.id());
+      Optional<Change> change = nodeHistory.change().pending();
+      boolean beingStopped = nodeHistory.isReplacing(Optional.of(process.since()));
+      if (status.servesRequests() && !beingStopped && isDue(node.id(), change, snapshot.now())) {
+        var expected = propertiesToTest(node.id(), change, policy);
+        targets.add(new AdvertisedListenerProbe.Target(clusterId, node, expected));
       }
     }
     probeAll(targets, snapshot, policy);
-    probeAll(targets.stream().filter(this::hasDoubtfulBaseline).toList(), snapshot, policy);
+    probeAll(targets.stream().filter(this::needsSecondAttempt).toList(), snapshot, policy);
   }
 
-  /** What fails before a change is not required after it, so one slow response must not decide. */
-  private boolean hasDoubtfulBaseline(AdvertisedListenerProbe.Target target) {
-    return target.expected().isEmpty()
-        && report(target.node().id()).toOptional().stream()
-            .flatMap(report -> report.checks().stream())
-            .anyMatch(
-                check -> check.failure().isPresent() && check.property().kind() != Kind.CONNECTS);
+  private void forgetEarlierProcess(int nodeId, Instant processStartedAt) {
+    Entry entry = entries.get(nodeId);
+    if (entry != null && !entry.processStartedAt().equals(processStartedAt)) {
+      entries.remove(nodeId);
+    }
+  }
+
+  /**
+   * Returns the properties that the node must have, or empty to test all of them for a baseline.
+   */
+  private static Optional<List<ListenerProperty>> propertiesToTest(
+      int nodeId, Optional<Change> change, RollPolicy policy) {
+    if (change.isPresent()) {
+      return Optional.of(change.get().baseline().listeners());
+    }
+    if (policy.skippedNodes().contains(nodeId)) {
+      // The roll will not change this node, so only its advertised addresses are needed.
+      return Optional.of(List.of());
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns whether a check failed on a reachable listener while its baseline was read. Such a
+   * check is not required after the change, so a single slow response must not switch it off.
+   */
+  private boolean needsSecondAttempt(AdvertisedListenerProbe.Target target) {
+    boolean readsBaseline = target.expected().isEmpty();
+    if (!readsBaseline) {
+      return false;
+    }
+    ListenerReport report = report(target.node().id()).toOptional().orElse(ListenerReport.EMPTY);
+    for (Check check : report.checks()) {
+      if (check.failure().isPresent() && check.property().kind() != Kind.CONNECTS) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void probeAll(
@@ -125,41 +154,41 @@ final class ListenerMonitor implements AutoCloseable {
     Map<Integer, PendingProbe<Result>> probes = new HashMap<>();
     for (AdvertisedListenerProbe.Target target : targets) {
       int nodeId = target.node().id();
-      probes.put(
-          nodeId,
-          runner.submit(
-              "listeners of " + nodeId,
-              deadlineNanos,
-              () -> probe(target, policy.verify().ignoredListeners())));
+      Callable<Result> probe = () -> probeNode(target, policy.verify().ignoredListeners());
+      probes.put(nodeId, runner.submit("listeners of " + nodeId, deadlineNanos, probe));
     }
     for (var probe : probes.entrySet()) {
-      Instant process = snapshot.node(probe.getKey()).platform().toOptional().orElseThrow().since();
-      entries.put(probe.getKey(), new Entry(process, probe.getValue().await()));
+      int nodeId = probe.getKey();
+      PlatformStatus process = snapshot.node(nodeId).platform().toOptional().orElseThrow();
+      entries.put(nodeId, new Entry(process.since(), probe.getValue().await()));
     }
   }
 
   Observed<ListenerReport> report(int nodeId) {
     Entry entry = entries.get(nodeId);
-    return entry == null
-        ? Observed.missing("the node is not serving")
-        : entry.result().map(result -> withOwnAddressChecks(nodeId, result));
+    if (entry == null) {
+      return Observed.missing("the node is not serving");
+    }
+    return entry.result().map(result -> withOwnAddressChecks(nodeId, result));
   }
 
+  /** Returns whether the node's listeners must be probed in this observation. */
   private boolean isDue(int nodeId, Optional<Change> change, Instant now) {
-    return !(report(nodeId)
-            instanceof Known<ListenerReport>(ListenerReport report, Instant observedAt))
-        || change
-            .filter(
-                pending ->
-                    observedAt.isBefore(pending.since())
-                        || observedAt.plus(REPEAT_INTERVAL).isBefore(now)
-                        || report.findLost(pending.baseline().listeners()).isPresent())
-            .isPresent();
+    if (!(report(nodeId) instanceof Known<ListenerReport>(var report, Instant observedAt))) {
+      return true;
+    }
+    if (change.isEmpty()) {
+      return false;
+    }
+    boolean predatesChange = observedAt.isBefore(change.get().since());
+    boolean isOld = observedAt.plus(REPEAT_INTERVAL).isBefore(now);
+    boolean isFailing = report.findLost(change.get().baseline().listeners()).isPresent();
+    return predatesChange || isOld || isFailing;
   }
 
   /**
-   * A copied advertised address leads to a healthy node, which cannot be told apart without a
-   * login.
+   * Adds a check that no other node advertises the same address. If {@code advertised.listeners}
+   * was copied from a healthy node, that node answers, and every check without a login passes.
    */
   private ListenerReport withOwnAddressChecks(int nodeId, Result result) {
     List<Check> checks = new ArrayList<>(result.report().checks());
@@ -167,19 +196,8 @@ final class ListenerMonitor implements AutoCloseable {
       String listener = check.property().listener();
       if (check.property().kind() == Kind.CONNECTS && check.failure().isEmpty()) {
         String endpoint = result.endpoints().get(listener);
-        checks.add(
-            new Check(
-                new ListenerProperty(listener, Kind.OWN_ADDRESS, ""),
-                check.address(),
-                entries.entrySet().stream()
-                    .filter(
-                        other ->
-                            other.getKey() != nodeId
-                                && other.getValue().result()
-                                    instanceof Known<Result>(Result known, _)
-                                && known.endpoints().containsValue(endpoint))
-                    .map(other -> "node " + other.getKey() + " advertises it too")
-                    .findFirst()));
+        var property = new ListenerProperty(listener, Kind.OWN_ADDRESS, "");
+        checks.add(new Check(property, check.address(), findAddressConflict(nodeId, endpoint)));
       }
     }
     checks.sort(
@@ -193,16 +211,30 @@ final class ListenerMonitor implements AutoCloseable {
         result.report().certificates());
   }
 
-  private Result probe(AdvertisedListenerProbe.Target target, Set<String> ignored)
+  private Optional<String> findAddressConflict(int nodeId, @Nullable String endpoint) {
+    for (var other : entries.entrySet()) {
+      int otherId = other.getKey();
+      Optional<Result> result = other.getValue().result().toOptional();
+      if (otherId != nodeId
+          && result.isPresent()
+          && result.get().endpoints().containsValue(endpoint)) {
+        return Optional.of("node " + otherId + " advertises it too");
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Reads the node's config, and tests the listeners that the config advertises. */
+  private Result probeNode(AdvertisedListenerProbe.Target target, Set<String> ignored)
       throws ExecutionException, InterruptedException, TimeoutException {
     RollNode node = target.node();
     Optional<Admin> admin = adminClients.forNode(node);
     if (admin.isEmpty()) {
       return new Result(ListenerReport.unlisted(AdminClients.NO_CONTROLLER_CLIENT), Map.of());
     }
-    Collection<ConfigEntry> entries;
+    Collection<ConfigEntry> configEntries;
     try {
-      entries = describeEntries(admin.get(), node.id(), timeout);
+      configEntries = describeEntries(admin.get(), node.id(), timeout);
     } catch (ExecutionException e) {
       if (!(e.getCause() instanceof AuthorizationException)) {
         throw e;
@@ -210,7 +242,17 @@ final class ListenerMonitor implements AutoCloseable {
       return new Result(
           ListenerReport.unlisted("Sluice is denied DescribeConfigs on the cluster"), Map.of());
     }
-    Map<String, String> config = valuesOf(entries);
+    return probeListeners(target, configEntries, ignored);
+  }
+
+  /** Tests all listeners of one node concurrently. */
+  private Result probeListeners(
+      AdvertisedListenerProbe.Target target,
+      Collection<ConfigEntry> configEntries,
+      Set<String> ignored)
+      throws ExecutionException, InterruptedException {
+    RollNode node = target.node();
+    Map<String, String> config = valuesOf(configEntries);
     List<AdvertisedListener> listeners =
         AdvertisedListener.parse(config, node.id(), node.host().orElse(""));
     var executor = Executors.newVirtualThreadPerTaskExecutor();
@@ -225,15 +267,13 @@ final class ListenerMonitor implements AutoCloseable {
         checks.addAll(result.get().checks());
         result.get().certificate().ifPresent(certificates::add);
       }
-      return new Result(
-          new ListenerReport(
-              checks,
-              Optional.empty(),
-              replicationEndpoint(config, checks),
-              securityOf(entries),
-              certificates),
-          listeners.stream()
-              .collect(Collectors.toMap(AdvertisedListener::name, ListenerMonitor::endpoint)));
+      Optional<String> replication = replicationEndpoint(config, checks);
+      Map<String, String> security = securityOf(configEntries);
+      var report =
+          new ListenerReport(checks, Optional.empty(), replication, security, certificates);
+      Map<String, String> endpoints = new HashMap<>();
+      listeners.forEach(listener -> endpoints.put(listener.name(), endpoint(listener)));
+      return new Result(report, endpoints);
     } finally {
       executor.shutdownNow();
     }
@@ -249,30 +289,33 @@ final class ListenerMonitor implements AutoCloseable {
               Optional.of("it is ignored on request"));
       return new AdvertisedListenerProbe.Result(List.of(skipped), Optional.empty());
     }
-    return new AdvertisedListenerProbe(
-            listener,
-            target,
-            listener.controller() ? adminClients.controllerConfig() : adminClients.brokerConfig(),
-            timeout)
-        .run();
+    Map<String, Object> clientConfig =
+        listener.controller() ? adminClients.controllerConfig() : adminClients.brokerConfig();
+    return new AdvertisedListenerProbe(listener, target, clientConfig, timeout).run();
   }
 
   /**
-   * Sluice's connection stands for a follower's only on a plaintext listener without an authorizer.
-   * Elsewhere, a change can lock out the brokers' credentials and leave Sluice's working.
+   * Describes the inter-broker listener if Sluice's own connection to it proves that followers can
+   * connect too. That holds only for plaintext without an authorizer. With TLS, SASL or ACLs, a
+   * change can lock out the other brokers while Sluice's credentials still work.
    */
   static Optional<String> replicationEndpoint(Map<String, String> config, List<Check> checks) {
     String name = interBrokerListener(config);
-    List<Check> passed = checks.stream().filter(check -> check.failure().isEmpty()).toList();
-    List<ListenerProperty> properties = passed.stream().map(Check::property).toList();
-    if (!config.getOrDefault("authorizer.class.name", "").isBlank()
-        || !properties.contains(new ListenerProperty(name, Kind.PROTOCOL, "PLAINTEXT"))) {
+    boolean hasAuthorizer = !config.getOrDefault("authorizer.class.name", "").isBlank();
+    boolean isPlaintext =
+        findPassed(checks, new ListenerProperty(name, Kind.PROTOCOL, "PLAINTEXT")).isPresent();
+    Optional<Check> reachedNode = findPassed(checks, new ListenerProperty(name, Kind.NODE, ""));
+    if (hasAuthorizer || !isPlaintext || reachedNode.isEmpty()) {
       return Optional.empty();
     }
-    return passed.stream()
-        .filter(check -> check.property().equals(new ListenerProperty(name, Kind.NODE, "")))
-        .findFirst()
-        .map(check -> name + "://" + check.address() + " of " + config.get("listeners"));
+    return Optional.of(
+        name + "://" + reachedNode.get().address() + " of " + config.get("listeners"));
+  }
+
+  private static Optional<Check> findPassed(List<Check> checks, ListenerProperty property) {
+    return checks.stream()
+        .filter(check -> check.property().equals(property) && check.failure().isEmpty())
+        .findFirst();
   }
 
   /** Returns the settings in the form that {@link SecurityConfigs} compares. */
@@ -286,23 +329,32 @@ final class ListenerMonitor implements AutoCloseable {
       }
     }
     Map<String, String> config = valuesOf(entries);
+    Map<String, String> protocols = protocolsByListener(config);
+    var protocolMap = new StringJoiner(",");
+    protocols.forEach((listener, protocol) -> protocolMap.add(listener + ":" + protocol));
+    security.put(SecurityConfigs.PROTOCOLS, protocolMap.toString());
+    String interBrokerProtocol = protocols.getOrDefault(interBrokerListener(config), "");
+    security.put(SecurityConfigs.INTER_BROKER_LISTENER, interBrokerProtocol);
+    return security;
+  }
+
+  /**
+   * Returns the security protocol of each listener that the node binds, sorted by listener name.
+   */
+  private static Map<String, String> protocolsByListener(Map<String, String> config) {
     Map<String, String> protocols = new TreeMap<>();
     for (String listener : upperCaseList(config, "listeners")) {
-      protocols.put(listener.split(":", 2)[0], "PLAINTEXT");
+      String name = listener.split(":", 2)[0];
+      protocols.put(name, "PLAINTEXT");
     }
     for (String mapping : upperCaseList(config, SecurityConfigs.PROTOCOLS)) {
-      String[] pair = mapping.split(":", 2);
-      protocols.computeIfPresent(pair[0].strip(), (_, _) -> pair[pair.length - 1].strip());
+      String[] parts = mapping.split(":", 2);
+      String name = parts[0].strip();
+      if (protocols.containsKey(name)) {
+        protocols.put(name, parts[parts.length - 1].strip());
+      }
     }
-    security.put(
-        SecurityConfigs.PROTOCOLS,
-        protocols.entrySet().stream()
-            .map(listener -> listener.getKey() + ":" + listener.getValue())
-            .collect(Collectors.joining(",")));
-    security.put(
-        SecurityConfigs.INTER_BROKER_LISTENER,
-        protocols.getOrDefault(interBrokerListener(config), ""));
-    return security;
+    return protocols;
   }
 
   private static List<String> upperCaseList(Map<String, String> config, String key) {
@@ -313,11 +365,8 @@ final class ListenerMonitor implements AutoCloseable {
   }
 
   private static String interBrokerListener(Map<String, String> config) {
-    return config
-        .getOrDefault(
-            "inter.broker.listener.name",
-            config.getOrDefault("security.inter.broker.protocol", "PLAINTEXT"))
-        .toUpperCase(Locale.ROOT);
+    String fallback = config.getOrDefault("security.inter.broker.protocol", "PLAINTEXT");
+    return config.getOrDefault("inter.broker.listener.name", fallback).toUpperCase(Locale.ROOT);
   }
 
   static Map<String, String> describeConfig(Admin admin, int nodeId, Duration timeout)
@@ -329,11 +378,9 @@ final class ListenerMonitor implements AutoCloseable {
       throws ExecutionException, InterruptedException, TimeoutException {
     var resource = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(nodeId));
     var options = new DescribeConfigsOptions().timeoutMs((int) timeout.toMillis());
-    return AdminClients.get(admin.describeConfigs(List.of(resource), options).all(), timeout)
-        .values()
-        .stream()
-        .flatMap(config -> config.entries().stream())
-        .toList();
+    var configs =
+        AdminClients.get(admin.describeConfigs(List.of(resource), options).all(), timeout);
+    return List.copyOf(Objects.requireNonNull(configs.get(resource)).entries());
   }
 
   private static Map<String, String> valuesOf(Collection<ConfigEntry> entries) {
@@ -342,13 +389,17 @@ final class ListenerMonitor implements AutoCloseable {
         .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
   }
 
-  /** With TLS, an ingress can route several names on one IP address and port to different nodes. */
+  /** Returns the listener's address in a form that is equal for two names of the same socket. */
   private static String endpoint(AdvertisedListener listener) {
-    InetAddress resolved =
-        listener.usesTls() ? null : new InetSocketAddress(listener.host(), 0).getAddress();
-    return resolved == null
-        ? listener.address()
-        : Utils.formatAddress(resolved.getHostAddress(), listener.port());
+    if (listener.usesTls()) {
+      // With SNI, an ingress can route several names on one IP address and port to different nodes.
+      return listener.address();
+    }
+    InetAddress resolved = new InetSocketAddress(listener.host(), 0).getAddress();
+    if (resolved == null) {
+      return listener.address();
+    }
+    return Utils.formatAddress(resolved.getHostAddress(), listener.port());
   }
 
   @Override

@@ -32,20 +32,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out how the processes that a roll stops end. Use only on the roll thread.
+ * Finds out whether each node that the roll stops has a controlled shutdown.
  *
- * <p>In a controlled shutdown, a broker closes its connections only after the other brokers have
- * learned that it handed over. After any other exit, they list it as a leader until its session
- * times out. An observation is too slow to see that difference, so a thread holds a connection to
- * the broker, and asks the others as soon as it closes. The broker flushes its logs only
- * afterwards, so only the exit status shows that the shutdown has completed.
+ * <p>In a controlled shutdown, a broker hands over its leaderships before it closes its
+ * connections. After a crash, the other brokers list it as a leader until its session times out.
+ * Observations are too far apart to see that difference. A thread therefore holds a connection to
+ * the broker, and asks the other brokers as soon as that connection closes.
+ *
+ * <p>The broker flushes its logs only afterwards, so only the exit status shows that the shutdown
+ * has completed. Use only on the roll thread.
  */
 final class ShutdownMonitor implements AutoCloseable {
 
-  /** With Kafka's defaults, no session times out within seven seconds of an exit. */
+  /**
+   * A handover that is visible this soon after the connection closed was the broker's own doing.
+   * With Kafka's defaults, the session of a crashed broker lasts for at least seven more seconds.
+   */
   private static final Duration CONTROLLED_WITHIN = Duration.ofSeconds(2);
 
+  /** A broker that is still listed this long after the connection closed did not hand over. */
   private static final Duration UNCONTROLLED_AFTER = Duration.ofSeconds(4);
+
   private static final Duration GIVE_UP_AFTER = Duration.ofSeconds(30);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final int CONNECT_TIMEOUT_MS = 1_000;
@@ -56,7 +63,7 @@ final class ShutdownMonitor implements AutoCloseable {
   private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
   private final Map<Integer, Watch> watches = new HashMap<>();
 
-  private record Watch(Instant process, Future<Optional<ShutdownReport>> report) {}
+  private record Watch(Instant processStartedAt, Future<Optional<ShutdownReport>> report) {}
 
   ShutdownMonitor(Platform platform) {
     this.platform = platform;
@@ -68,32 +75,12 @@ final class ShutdownMonitor implements AutoCloseable {
    * @param batchIds the nodes that stop with it
    */
   void watch(NodeStatus node, ClusterSnapshot snapshot, Brokers brokers, Set<Integer> batchIds) {
-    List<Integer> peerIds =
-        snapshot.nodes().values().stream()
-            .filter(
-                peer -> peer.isBroker() && peer.servesRequests() && !batchIds.contains(peer.id()))
-            .map(NodeStatus::id)
-            .limit(MAX_PEERS)
-            .toList();
+    List<Integer> peerIds = choosePeers(snapshot, batchIds);
     if (peerIds.isEmpty()
         || !(node.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _))) {
       return;
     }
-    List<TopicPartition> led = new ArrayList<>();
-    snapshot
-        .partitions()
-        .toOptional()
-        .orElse(PartitionTable.EMPTY)
-        .forEach(
-            partition -> {
-              // Nothing but a shutdown takes a partition from a preferred leader that is healthy.
-              if (led.isEmpty()
-                  && partition.isLedBy(node.id())
-                  && partition.leaderPosition() == 0) {
-                led.add(new TopicPartition(partition.topic(), partition.partition()));
-              }
-            });
-    var watcher = new Watcher(node.id(), led, peerIds, brokers);
+    var watcher = new Watcher(node.id(), findLedPartition(node.id(), snapshot), peerIds, brokers);
     Watch earlier =
         watches.put(node.id(), new Watch(process.since(), executor.submit(watcher::run)));
     if (earlier != null) {
@@ -101,13 +88,42 @@ final class ShutdownMonitor implements AutoCloseable {
     }
   }
 
+  /** Returns a few brokers that keep running during the batch, and so can be asked about it. */
+  private static List<Integer> choosePeers(ClusterSnapshot snapshot, Set<Integer> batchIds) {
+    List<Integer> peerIds = new ArrayList<>();
+    for (NodeStatus node : snapshot.nodes().values()) {
+      boolean keepsServing = node.servesRequests() && !batchIds.contains(node.id());
+      if (node.isBroker() && keepsServing && peerIds.size() < MAX_PEERS) {
+        peerIds.add(node.id());
+      }
+    }
+    return peerIds;
+  }
+
+  /**
+   * Returns a partition that the broker leads as its preferred leader. Leader rebalancing does not
+   * move such a partition, so a new leader shows that the broker has handed it over.
+   */
+  private static Optional<TopicPartition> findLedPartition(int brokerId, ClusterSnapshot snapshot) {
+    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    List<TopicPartition> found = new ArrayList<>();
+    table.forEach(
+        partition -> {
+          if (found.isEmpty() && partition.isLedBy(brokerId) && partition.leaderPosition() == 0) {
+            found.add(new TopicPartition(partition.topic(), partition.partition()));
+          }
+        });
+    return found.stream().findFirst();
+  }
+
   /** Returns how the process that a restart stops has ended, once there is evidence. */
   Optional<ShutdownReport> report(RollNode node, Restart restart) {
     if (restart.processStartedAt().isEmpty()) {
       return Optional.empty();
     }
-    Instant process = restart.processStartedAt().get();
-    return withExit(node.isBroker(), watched(node.id(), process), platform.exitOf(node, process));
+    Instant startedAt = restart.processStartedAt().get();
+    Optional<ShutdownReport> handover = watcherReport(node.id(), startedAt);
+    return withExit(node.isBroker(), handover, platform.exitOf(node, startedAt));
   }
 
   /** Combines what Kafka showed when the process closed its connections with how it then exited. */
@@ -120,95 +136,126 @@ final class ShutdownMonitor implements AutoCloseable {
     if (exit.get().killed()) {
       return Optional.of(ShutdownReport.uncontrolled(description));
     }
-    // A broker also exits normally after its handover has timed out.
+    // A normal exit alone proves nothing, because a broker also exits so if its handover times out.
     if (broker && watched.isEmpty()) {
       return Optional.empty();
     }
     return ShutdownReport.combine(watched, Optional.of(ShutdownReport.controlled(description)));
   }
 
-  private Optional<ShutdownReport> watched(int nodeId, Instant process) {
+  /** Returns what the watcher of this process has found, or empty if it has no verdict yet. */
+  private Optional<ShutdownReport> watcherReport(int nodeId, Instant processStartedAt) {
     Watch watch = watches.get(nodeId);
-    if (watch == null
-        || !watch.process().equals(process)
-        || watch.report().state() != Future.State.SUCCESS) {
+    if (watch == null || !watch.processStartedAt().equals(processStartedAt)) {
       return Optional.empty();
     }
-    return watch.report().resultNow();
+    boolean finished = watch.report().state() == Future.State.SUCCESS;
+    return finished ? watch.report().resultNow() : Optional.empty();
   }
 
+  /** Waits on its own thread until one broker stops listening, and then asks the broker's peers. */
   private record Watcher(
-      int brokerId, List<TopicPartition> led, List<Integer> peerIds, Brokers brokers) {
+      int brokerId, Optional<TopicPartition> ledPartition, List<Integer> peerIds, Brokers brokers) {
 
     Optional<ShutdownReport> run() throws IOException, InterruptedException {
       Node broker = brokers.node(brokerId);
       var address = new InetSocketAddress(broker.host(), broker.port());
-      if (!hold(address)) {
+      if (!connectAndAwaitClose(address)) {
         LOG.debug(
             "Cannot watch the shutdown of node {}: {} accepts no connection", brokerId, address);
         return Optional.empty();
       }
-      // Kafka also closes a connection that is idle.
-      long closedNanos = System.nanoTime();
-      Thread.sleep(POLL_INTERVAL);
-      while (hold(address)) {
+      // Kafka also closes idle connections, so reconnect until the broker refuses.
+      long closedNanos;
+      do {
         closedNanos = System.nanoTime();
         Thread.sleep(POLL_INTERVAL);
-      }
-      Optional<ShutdownReport> report = judge(address, closedNanos);
+      } while (connectAndAwaitClose(address));
+      Optional<ShutdownReport> report = awaitHandover(address, closedNanos);
       LOG.debug("Node {} closed its connections: {}", brokerId, report);
       return report;
     }
 
-    private Optional<ShutdownReport> judge(InetSocketAddress address, long closedNanos)
+    /**
+     * Asks the peers whether the broker handed over its partitions. Returns empty if their answers
+     * prove neither a controlled nor an uncontrolled shutdown.
+     */
+    private Optional<ShutdownReport> awaitHandover(InetSocketAddress address, long closedNanos)
         throws InterruptedException {
-      while (since(closedNanos).compareTo(GIVE_UP_AFTER) < 0) {
-        boolean late = since(closedNanos).compareTo(UNCONTROLLED_AFTER) >= 0;
-        int listedBy = 0;
-        for (int peerId : peerIds) {
-          try {
-            if (hasHandedOver(brokers.ask(peerId, this::fetchMetadata))) {
-              return since(closedNanos).compareTo(CONTROLLED_WITHIN) <= 0
-                  ? Optional.of(ShutdownReport.handedOver())
-                  : Optional.empty();
-            }
-            listedBy++;
-          } catch (IOException e) {
-            LOG.debug("Cannot ask broker {} about node {}", peerId, brokerId, e);
-          }
+      while (elapsedSince(closedNanos).compareTo(GIVE_UP_AFTER) < 0) {
+        boolean handoverOverdue = elapsedSince(closedNanos).compareTo(UNCONTROLLED_AFTER) >= 0;
+        PeerView view = askPeers();
+        if (view == PeerView.HANDED_OVER) {
+          // Later on, the controller may have moved the partitions because the session timed out.
+          boolean inTime = elapsedSince(closedNanos).compareTo(CONTROLLED_WITHIN) <= 0;
+          return inTime ? Optional.of(ShutdownReport.handedOver()) : Optional.empty();
         }
-        if (late && listedBy > 0) {
-          // The other brokers may already be describing the next process.
-          return isListening(address)
-              ? Optional.empty()
-              : Optional.of(
-                  ShutdownReport.uncontrolled(
-                      "the other brokers still listed it after it had exited"));
+        if (view == PeerView.STILL_LISTED && handoverOverdue) {
+          if (isListening(address)) {
+            return Optional.empty(); // The peers may already be describing the next process.
+          }
+          return Optional.of(
+              ShutdownReport.uncontrolled("the other brokers still listed it after it had exited"));
         }
         Thread.sleep(POLL_INTERVAL);
       }
       return Optional.empty();
     }
 
-    private MetadataResponseData fetchMetadata(NodeConnection connection) throws IOException {
-      return Brokers.metadata(connection, led.stream().map(TopicPartition::topic).toList());
+    /** What the other brokers say about the stopped broker. */
+    private enum PeerView {
+      HANDED_OVER,
+      STILL_LISTED,
+      NO_ANSWER
     }
 
-    /** The brokers learn of the new leaders before the exit, and of the fencing only about then. */
+    /**
+     * One peer that has seen the handover is enough, because the others may have older metadata.
+     */
+    private PeerView askPeers() {
+      PeerView view = PeerView.NO_ANSWER;
+      for (int peerId : peerIds) {
+        try {
+          if (hasHandedOver(brokers.ask(peerId, this::fetchMetadata))) {
+            return PeerView.HANDED_OVER;
+          }
+          view = PeerView.STILL_LISTED;
+        } catch (IOException e) {
+          LOG.debug("Cannot ask broker {} about node {}", peerId, brokerId, e);
+        }
+      }
+      return view;
+    }
+
+    private MetadataResponseData fetchMetadata(NodeConnection connection) throws IOException {
+      return Brokers.metadata(
+          connection, ledPartition.stream().map(TopicPartition::topic).toList());
+    }
+
+    /**
+     * Returns whether the broker is fenced, or its partition has another leader. The new leader is
+     * the earlier sign, because a broker is fenced only at about the time that it exits.
+     */
     private boolean hasHandedOver(MetadataResponseData metadata) {
-      return metadata.brokers().find(brokerId) == null
-          || metadata.topics().stream()
-              .flatMap(topic -> topic.partitions().stream())
-              .anyMatch(
-                  partition ->
-                      partition.partitionIndex() == led.getFirst().partition()
-                          && partition.leaderId() != brokerId);
+      boolean fenced = metadata.brokers().find(brokerId) == null;
+      if (fenced) {
+        return true;
+      }
+      for (var topic : metadata.topics()) {
+        for (var partition : topic.partitions()) {
+          boolean wasLed = partition.partitionIndex() == ledPartition.orElseThrow().partition();
+          if (wasLed && partition.leaderId() != brokerId) {
+            return true;
+          }
+        }
+      }
+      return false;
     }
 
     /**
      * Connects, and returns true once the broker closes the connection; false if it accepts none.
      */
-    private static boolean hold(InetSocketAddress address) {
+    private static boolean connectAndAwaitClose(InetSocketAddress address) {
       boolean connected = false;
       try (var socket = new Socket()) {
         socket.setKeepAlive(true);
@@ -230,7 +277,7 @@ final class ShutdownMonitor implements AutoCloseable {
       }
     }
 
-    private static Duration since(long startNanos) {
+    private static Duration elapsedSince(long startNanos) {
       return Duration.ofNanos(System.nanoTime() - startNanos);
     }
   }

@@ -23,15 +23,16 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +52,8 @@ final class StorageMonitor implements AutoCloseable {
   /** By node ID, the directory that holds its metadata log. Written by the probes. */
   private final Map<Integer, String> metadataPaths = new ConcurrentHashMap<>();
 
-  private record Entry(Instant process, Observed<StorageReport> report) {}
+  /** The latest report on the process that started at the given time. */
+  private record Entry(Instant processStartedAt, Observed<StorageReport> report) {}
 
   StorageMonitor(
       AdminClients adminClients, Platform platform, Duration observationTimeout, Clock clock) {
@@ -64,14 +66,14 @@ final class StorageMonitor implements AutoCloseable {
   /**
    * Probes the serving nodes whose report is missing or outdated, and waits for the results.
    *
-   * @param nextIds the nodes that are about to be changed, and need a baseline
+   * @param nextBatchIds the nodes that are about to be changed, and need a baseline
    */
   void refresh(
       Observation observation,
       Brokers brokers,
       RollHistory history,
       RollPolicy policy,
-      Set<Integer> nextIds)
+      Set<Integer> nextBatchIds)
       throws InterruptedException {
     ClusterSnapshot snapshot = observation.snapshot();
     long deadlineNanos = runner.newDeadlineNanos();
@@ -83,175 +85,214 @@ final class StorageMonitor implements AutoCloseable {
       if (!(status.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _))) {
         continue;
       }
-      entries.computeIfPresent(
-          id, (_, entry) -> entry.process().equals(process.since()) ? entry : null);
-      boolean wanted = change.isPresent() || !policy.skippedNodes().contains(id);
-      boolean needsBaseline = nextIds.contains(id);
-      if (wanted
-          && status.servesRequests()
-          && !history.forNode(id).isReplacing(Optional.of(process.since()))
-          && (needsBaseline || isDue(id, change))) {
-        // A baseline that could not be read is retried as one, so that the node stays blocked.
-        boolean samples = needsBaseline || (change.isEmpty() && entries.containsKey(id));
-        probes.put(
-            id,
-            runner.submit(
-                "storage of " + id,
-                deadlineNanos,
-                () ->
-                    status.isBroker()
-                        ? probeBroker(
-                            node,
-                            new StorageProbe(brokers, id),
-                            change,
-                            samples ? Optional.of(snapshot.partitions()) : Optional.empty())
-                        : new StorageReport(
-                            identify(node, metadataDirectory(node, describeConfig(node)), Set.of()),
-                            List.of(),
-                            0,
-                            Map.of())));
+      forgetEarlierProcess(id, process.since());
+      boolean skipped = change.isEmpty() && policy.skippedNodes().contains(id);
+      boolean beingStopped = history.forNode(id).isReplacing(Optional.of(process.since()));
+      if (skipped || beingStopped || !status.servesRequests()) {
+        continue;
       }
+      boolean aboutToChange = nextBatchIds.contains(id);
+      if (!aboutToChange && !isDue(id, change)) {
+        continue;
+      }
+      // An unchanged node is due again only if its last probe failed. That may have been the
+      // baseline, so the node must stay blocked until a whole baseline can be read.
+      boolean retriesFailedProbe = change.isEmpty() && entries.containsKey(id);
+      boolean readsBaseline = aboutToChange || retriesFailedProbe;
+      Callable<StorageReport> probe =
+          status.isBroker()
+              ? () -> probeBroker(node, brokers, change, readsBaseline, snapshot)
+              : () -> probeController(node);
+      probes.put(id, runner.submit("storage of " + id, deadlineNanos, probe));
     }
-    for (var probe : probes.entrySet()) {
-      Instant process = snapshot.node(probe.getKey()).platform().toOptional().orElseThrow().since();
-      entries.put(probe.getKey(), new Entry(process, probe.getValue().await()));
+    awaitReports(probes, snapshot);
+  }
+
+  private void forgetEarlierProcess(int nodeId, Instant processStartedAt) {
+    Entry entry = entries.get(nodeId);
+    if (entry != null && !entry.processStartedAt().equals(processStartedAt)) {
+      entries.remove(nodeId);
     }
   }
 
+  private void awaitReports(
+      Map<Integer, PendingProbe<StorageReport>> probes, ClusterSnapshot snapshot)
+      throws InterruptedException {
+    for (var probe : probes.entrySet()) {
+      int nodeId = probe.getKey();
+      PlatformStatus process = snapshot.node(nodeId).platform().toOptional().orElseThrow();
+      entries.put(nodeId, new Entry(process.since(), probe.getValue().await()));
+    }
+  }
+
+  /** Returns the node's latest report, together with what the quorum knows of its metadata log. */
   Observed<StorageReport> report(int nodeId, Observed<QuorumStatus> quorum) {
     Entry entry = entries.get(nodeId);
     if (entry == null) {
       return Observed.missing("the node is not serving");
     }
-    return entry
-        .report()
-        .map(
-            report ->
-                new StorageReport(
-                    withMetadataLog(
-                        report.directories(),
-                        metadataPaths.get(nodeId),
-                        metadataLog(nodeId, quorum)),
-                    report.logs(),
-                    report.omittedLogs(),
-                    report.retention()));
+    if (!(entry.report() instanceof Known<StorageReport>(var probed, Instant observedAt))) {
+      return entry.report();
+    }
+    List<Directory> directories =
+        withMetadataLog(
+            probed.directories(), metadataPaths.get(nodeId), metadataLog(nodeId, quorum));
+    var report =
+        new StorageReport(directories, probed.logs(), probed.omittedLogs(), probed.retention());
+    return Observed.known(report, observedAt);
   }
 
-  /** The ID of the metadata log changes if its directory is emptied, so it vouches for that one. */
+  /**
+   * Adds the metadata log to the directories. Emptying the directory that holds the metadata log
+   * changes the log's ID, so that directory is no longer identified only by its volume.
+   */
   static List<Directory> withMetadataLog(
       List<Directory> directories, @Nullable String metadataPath, Optional<Directory> metadataLog) {
-    List<Directory> all = new ArrayList<>(directories);
-    if (metadataLog.isPresent()) {
-      all.replaceAll(
-          dir ->
-              dir.path().equals(metadataPath)
-                  ? new Directory(dir.path(), dir.id(), dir.inUse(), false, dir.missingIdReason())
-                  : dir);
-      all.add(metadataLog.get());
+    if (metadataLog.isEmpty()) {
+      return directories;
     }
+    List<Directory> all = new ArrayList<>();
+    for (Directory dir : directories) {
+      boolean volumeOnly = dir.volumeOnly() && !dir.path().equals(metadataPath);
+      all.add(new Directory(dir.path(), dir.id(), dir.inUse(), volumeOnly, dir.missingIdReason()));
+    }
+    all.add(metadataLog.get());
     return all;
   }
 
   /**
-   * Since Kafka 3.9, the leader knows brokers and dynamic voters by their directory IDs. It goes on
-   * listing an old ID, so only the one that fetched last counts.
+   * Returns the node's metadata log with the directory ID that the quorum's leader reports. Since
+   * Kafka 3.9, the leader knows that ID for brokers and dynamic voters.
    */
   static Optional<Directory> metadataLog(int nodeId, Observed<QuorumStatus> quorum) {
-    return quorum.toOptional().stream()
-        .flatMap(status -> Stream.concat(status.voters().stream(), status.observers().stream()))
-        .filter(
-            replica ->
-                replica.id() == nodeId
-                    && replica.lastCaughtUpTimeMs() != QuorumStatus.UNKNOWN_TIMESTAMP)
-        .max(Comparator.comparingLong(QuorumStatus.Replica::lastCaughtUpTimeMs))
-        .filter(replica -> !replica.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID))
-        .map(
-            replica ->
-                new Directory(
-                    StorageReport.METADATA_LOG,
-                    Optional.of(replica.directoryId().toString()),
-                    false));
+    if (!(quorum instanceof Known<QuorumStatus>(var status, _))) {
+      return Optional.empty();
+    }
+    List<QuorumStatus.Replica> replicas = new ArrayList<>(status.voters());
+    replicas.addAll(status.observers());
+    replicas.removeIf(replica -> replica.id() != nodeId);
+    replicas.removeIf(replica -> replica.lastCaughtUpTimeMs() == QuorumStatus.UNKNOWN_TIMESTAMP);
+    if (replicas.isEmpty()) {
+      return Optional.empty();
+    }
+    // After a disk was replaced, the leader lists the node under both its old and its new ID.
+    QuorumStatus.Replica latest =
+        Collections.max(
+            replicas, Comparator.comparingLong(QuorumStatus.Replica::lastCaughtUpTimeMs));
+    if (latest.directoryId().equals(QuorumStatus.NO_DIRECTORY_ID)) {
+      return Optional.empty();
+    }
+    Optional<String> id = Optional.of(latest.directoryId().toString());
+    return Optional.of(new Directory(StorageReport.METADATA_LOG, id, /* inUse= */ false));
   }
 
+  /** Returns whether the node has no report, or none that can verify its pending change. */
   private boolean isDue(int nodeId, Optional<Change> change) {
     Entry entry = entries.get(nodeId);
     if (entry == null
-        || !(entry.report() instanceof Known<StorageReport>(StorageReport report, Instant at))) {
+        || !(entry.report() instanceof Known<StorageReport>(var report, Instant observedAt))) {
       return true;
     }
-    return change.isPresent()
-        && (at.isBefore(change.get().since())
-            || report.logs().stream()
-                .anyMatch(log -> log.endOffset() == StorageReport.Log.UNKNOWN));
+    if (change.isEmpty()) {
+      return false;
+    }
+    boolean predatesChange = observedAt.isBefore(change.get().since());
+    boolean lacksOffsets =
+        report.logs().stream().anyMatch(log -> log.endOffset() == StorageReport.Log.UNKNOWN);
+    return predatesChange || lacksOffsets;
   }
 
-  /** The offsets go first, because an empty replica stays behind only until it has caught up. */
+  /**
+   * Reads a broker's end offsets, retention settings and log directories.
+   *
+   * @param change the pending change, whose baseline names the logs to read again
+   * @param readsBaseline whether to also choose and read the logs for a new baseline
+   */
   private StorageReport probeBroker(
       RollNode node,
-      StorageProbe probe,
+      Brokers brokers,
       Optional<Change> change,
-      Optional<Observed<PartitionTable>> toSample)
+      boolean readsBaseline,
+      ClusterSnapshot snapshot)
       throws Exception {
+    var probe = new StorageProbe(brokers, node.id());
+    // Read the offsets first, because a replica that lost its data is already copying it again.
     List<StorageReport.Log> logs = new ArrayList<>();
     if (change.isPresent()) {
       logs.addAll(probe.reread(change.get().baseline().storage().logs()));
     }
-    // Only an exemption lets a broker stop while the partitions are unknown.
-    var sample =
-        toSample.isPresent()
-            ? probe.sample(toSample.get().toOptional().orElse(PartitionTable.EMPTY))
-            : new StorageProbe.Sample(Set.of(), List.of(), 0);
-    logs.addAll(sample.logs());
-    Map<String, String> retention = new HashMap<>(describeConfig(node));
-    var _ = metadataDirectory(node, retention);
-    retention.keySet().retainAll(StorageReport.RETENTION_KEYS);
-    return new StorageReport(
-        identify(node, probe.directories(), sample.usedDirectories()),
-        logs,
-        sample.omitted(),
-        retention);
-  }
+    var sample = new StorageProbe.Sample(Set.of(), List.of(), 0);
+    if (readsBaseline) {
+      // Unknown partitions need no error here: they block the restart unless the node is exempt.
+      sample = probe.sample(snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY));
+      logs.addAll(sample.logs());
+    }
 
-  private List<Directory> identify(RollNode node, List<String> paths, Set<String> used)
-      throws IOException, InterruptedException {
-    Map<String, String> ids = paths.isEmpty() ? Map.of() : platform.storageIds(node, paths);
-    return paths.stream()
-        .map(
-            path ->
-                new Directory(
-                    path,
-                    Optional.ofNullable(ids.get(path)),
-                    used.contains(path) || !node.isBroker(),
-                    platform.identifiesOnlyVolumes(),
-                    ids.containsKey(path)
-                        ? Optional.empty()
-                        : platform.explainMissingStorageId(path)))
-        .toList();
+    Map<String, String> config = describeConfig(node);
+    findMetadataPath(config).ifPresent(path -> metadataPaths.put(node.id(), path));
+    Map<String, String> retention = new HashMap<>(config);
+    retention.keySet().retainAll(StorageReport.RETENTION_KEYS);
+
+    List<Directory> directories = identify(node, probe.directories(), sample.usedDirectories());
+    return new StorageReport(directories, logs, sample.omitted(), retention);
   }
 
   /**
-   * Returns and remembers the directory of the metadata log, if the configuration names it. A
-   * controller has no other, and does not describe it.
+   * Identifies a dedicated controller's only directory. Controllers do not answer DescribeLogDirs,
+   * so the path comes from the config.
    */
-  private List<String> metadataDirectory(RollNode node, Map<String, String> config) {
-    List<String> path =
-        Stream.of("metadata.log.dir", "log.dirs", "log.dir")
-            .flatMap(key -> Stream.ofNullable(config.get(key)))
-            .limit(1)
-            .map(paths -> paths.split(",", 2)[0].strip())
-            .filter(first -> first.startsWith("/"))
-            .toList();
-    path.forEach(known -> metadataPaths.put(node.id(), known));
-    return path;
+  private StorageReport probeController(RollNode node) throws Exception {
+    Optional<String> path = findMetadataPath(describeConfig(node));
+    if (path.isEmpty()) {
+      return StorageReport.EMPTY;
+    }
+    metadataPaths.put(node.id(), path.get());
+    List<Directory> directories = identify(node, List.of(path.get()), Set.of());
+    return new StorageReport(directories, List.of(), 0, Map.of());
   }
 
-  /** Returns nothing without access, which the listener check then lists. */
+  /** Asks the platform for the ID of the storage behind each path. */
+  private List<Directory> identify(RollNode node, List<String> paths, Set<String> pathsWithReplicas)
+      throws IOException, InterruptedException {
+    if (paths.isEmpty()) {
+      return List.of();
+    }
+    Map<String, String> ids = platform.storageIds(node, paths);
+    List<Directory> directories = new ArrayList<>();
+    for (String path : paths) {
+      Optional<String> id = Optional.ofNullable(ids.get(path));
+      boolean inUse = pathsWithReplicas.contains(path) || !node.isBroker();
+      Optional<String> missingIdReason =
+          id.isPresent() ? Optional.empty() : platform.explainMissingStorageId(path);
+      directories.add(
+          new Directory(path, id, inUse, platform.identifiesOnlyVolumes(), missingIdReason));
+    }
+    return directories;
+  }
+
+  /** Returns the directory of the metadata log, if the config gives it as an absolute path. */
+  private static Optional<String> findMetadataPath(Map<String, String> config) {
+    for (String key : List.of("metadata.log.dir", "log.dirs", "log.dir")) {
+      String paths = config.get(key);
+      if (paths != null) {
+        String first = paths.split(",", 2)[0].strip();
+        return first.startsWith("/") ? Optional.of(first) : Optional.empty();
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the node's config, or an empty map if Sluice has no access to it. The {@link
+   * ListenerMonitor} already reports that lack of access.
+   */
   private Map<String, String> describeConfig(RollNode node) throws Exception {
     Optional<Admin> admin = adminClients.forNode(node);
+    if (admin.isEmpty()) {
+      return Map.of();
+    }
     try {
-      return admin.isEmpty()
-          ? Map.of()
-          : ListenerMonitor.describeConfig(admin.get(), node.id(), timeout.dividedBy(2));
+      return ListenerMonitor.describeConfig(admin.get(), node.id(), timeout.dividedBy(2));
     } catch (ExecutionException e) {
       if (e.getCause() instanceof AuthorizationException) {
         return Map.of();

@@ -29,8 +29,14 @@ import org.apache.kafka.common.requests.DescribeLogDirsRequest;
 import org.apache.kafka.common.requests.DescribeLogDirsResponse;
 import org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest;
 import org.apache.kafka.common.requests.OffsetsForLeaderEpochResponse;
+import org.jspecify.annotations.Nullable;
 
-/** Reads the log directories and end offsets of one broker. All methods block. */
+/**
+ * Reads the log directories and end offsets of one broker, to detect data that a restart has lost.
+ *
+ * <p>A log is an <em>only copy</em> if this broker is its partition's only in-sync replica. All
+ * methods block.
+ */
 record StorageProbe(Brokers brokers, int brokerId) {
 
   /** Keeps the baselines of a batch within the size of a ConfigMap. */
@@ -59,55 +65,70 @@ record StorageProbe(Brokers brokers, int brokerId) {
   }
 
   /**
-   * Selects the logs that have no other in-sync replica, and the largest others of each directory.
+   * Chooses and reads the logs for a baseline: in each directory, the only copies and the largest
+   * replicated logs.
    */
   Sample sample(PartitionTable table) throws IOException {
-    Map<TopicPartition, Boolean> onlyCopy = new HashMap<>();
-    table.forEach(
-        partition -> {
-          if (!partition.isOffline() && partition.isr().contains(brokerId)) {
-            onlyCopy.put(
-                new TopicPartition(partition.topic(), partition.partition()),
-                partition.isrSize() == 1);
-          }
-        });
-    Set<String> used = new TreeSet<>();
+    Map<TopicPartition, Integer> isrSizes = isrSizesOfInSyncReplicas(table);
+    Set<String> usedDirectories = new TreeSet<>();
     List<TopicPartition> selected = new ArrayList<>();
     int omitted = 0;
-    var directories = describe(new DescribeLogDirsRequestData().setTopics(null));
+    var allTopics = new DescribeLogDirsRequestData().setTopics(null);
+    List<DescribeLogDirsResult> directories = describe(allTopics);
     for (DescribeLogDirsResult directory : directories) {
-      List<TopicPartition> unreplicated = new ArrayList<>();
+      List<TopicPartition> onlyCopies = new ArrayList<>();
       List<TopicPartition> replicated = new ArrayList<>();
       for (Replica replica : largestFirst(directory)) {
-        used.add(directory.logDir());
-        if (onlyCopy.containsKey(replica.partition()) && replica.size() > 0) {
-          (onlyCopy.get(replica.partition()) ? unreplicated : replicated).add(replica.partition());
+        usedDirectories.add(directory.logDir());
+        Integer isrSize = isrSizes.get(replica.partition());
+        if (isrSize == null || replica.size() <= 0) {
+          continue; // The replica is out of sync or empty.
+        }
+        if (isrSize == 1) {
+          onlyCopies.add(replica.partition());
+        } else {
+          replicated.add(replica.partition());
         }
       }
       int limit = Math.ceilDiv(MAX_ONLY_COPIES, directories.size());
-      omitted += Math.max(0, unreplicated.size() - limit);
-      unreplicated.stream().limit(limit).forEach(selected::add);
+      omitted += Math.max(0, onlyCopies.size() - limit);
+      onlyCopies.stream().limit(limit).forEach(selected::add);
       replicated.stream().limit(REPLICATED_LOGS_PER_DIRECTORY).forEach(selected::add);
     }
-    return new Sample(used, withStartOffsets(readCommitted(selected)), omitted);
+    return new Sample(usedDirectories, withStartOffsets(readCommitted(selected)), omitted);
+  }
+
+  /** Returns the ISR size of each online partition that has this broker in its ISR. */
+  private Map<TopicPartition, Integer> isrSizesOfInSyncReplicas(PartitionTable table) {
+    Map<TopicPartition, Integer> isrSizes = new HashMap<>();
+    table.forEach(
+        partition -> {
+          if (!partition.isOffline() && partition.isr().contains(brokerId)) {
+            var name = new TopicPartition(partition.topic(), partition.partition());
+            isrSizes.put(name, partition.isrSize());
+          }
+        });
+    return isrSizes;
   }
 
   private static List<Replica> largestFirst(DescribeLogDirsResult directory) {
-    return directory.topics().stream()
-        .flatMap(
-            topic ->
-                topic.partitions().stream()
-                    .filter(partition -> !partition.isFutureKey())
-                    .map(
-                        partition ->
-                            new Replica(
-                                new TopicPartition(topic.name(), partition.partitionIndex()),
-                                partition.partitionSize())))
-        .sorted(Comparator.comparingLong(Replica::size).reversed())
-        .toList();
+    List<Replica> replicas = new ArrayList<>();
+    for (var topic : directory.topics()) {
+      for (var partition : topic.partitions()) {
+        if (!partition.isFutureKey()) {
+          var name = new TopicPartition(topic.name(), partition.partitionIndex());
+          replicas.add(new Replica(name, partition.partitionSize()));
+        }
+      }
+    }
+    replicas.sort(Comparator.comparingLong(Replica::size).reversed());
+    return replicas;
   }
 
-  /** A replica may later truncate what is above the high watermark, but nothing below it. */
+  /**
+   * Reads the offset up to which the broker must still have each log after a restart. That is at
+   * most the high watermark, because a follower may rightly truncate the records above it.
+   */
   private List<Log> readCommitted(List<TopicPartition> partitions) throws IOException {
     if (partitions.isEmpty()) {
       return List.of();
@@ -117,28 +138,20 @@ record StorageProbe(Brokers brokers, int brokerId) {
         brokers.ask(brokerId, connection -> EndOffsets.logEnds(connection, partitions));
     List<Log> logs = new ArrayList<>();
     for (var led : byLeader(placements).entrySet()) {
-      Map<TopicPartition, Long> committed =
+      int leaderId = led.getKey();
+      Map<TopicPartition, Long> highWatermarks =
           brokers.ask(
-              led.getKey(), connection -> EndOffsets.highWatermarks(connection, led.getValue()));
+              leaderId, connection -> EndOffsets.highWatermarks(connection, led.getValue()));
       for (TopicPartition partition : led.getValue()) {
         Placement placement = Objects.requireNonNull(placements.get(partition));
-        boolean onlyCopy = placement.partition().isrNodes().equals(List.of(brokerId));
         long logEnd = logEnds.getOrDefault(partition, Log.UNKNOWN);
-        // An eligible leader replica can take over even from the only one in sync (KIP-966).
+        long highWatermark = highWatermarks.getOrDefault(partition, Log.UNKNOWN);
+        // Only a partition's sole replica never truncates. Being alone in the ISR is not enough,
+        // because an eligible leader replica can take over (KIP-966).
         boolean unreplicated = placement.partition().replicaNodes().size() == 1;
-        long end =
-            unreplicated
-                ? logEnd
-                : Math.min(logEnd, committed.getOrDefault(partition, Log.UNKNOWN));
+        long end = unreplicated ? logEnd : Math.min(logEnd, highWatermark);
         if (end >= 0) {
-          logs.add(
-              new Log(
-                  partition.topic(),
-                  placement.topicId(),
-                  partition.partition(),
-                  placement.partition().leaderEpoch(),
-                  end,
-                  onlyCopy));
+          logs.add(toLog(partition, placement, end));
         } else if (unreplicated) {
           throw new IOException(
               "broker " + brokerId + " does not report the end offset of " + partition);
@@ -146,6 +159,13 @@ record StorageProbe(Brokers brokers, int brokerId) {
       }
     }
     return logs;
+  }
+
+  private Log toLog(TopicPartition name, Placement placement, long endOffset) {
+    boolean onlyCopy = placement.partition().isrNodes().equals(List.of(brokerId));
+    int leaderEpoch = placement.partition().leaderEpoch();
+    return new Log(
+        name.topic(), placement.topicId(), name.partition(), leaderEpoch, endOffset, onlyCopy);
   }
 
   /**
@@ -160,36 +180,61 @@ record StorageProbe(Brokers brokers, int brokerId) {
     Map<TopicPartition, Placement> placements = placements(partitions);
     Map<TopicPartition, Log> remaining = new LinkedHashMap<>();
     for (Log log : baseline) {
-      Placement placement = placements.get(partitionOf(log));
-      if (placement != null
-          && placement.topicId().equals(log.topicId())
-          && (log.onlyCopy() || placement.partition().replicaNodes().contains(brokerId))) {
+      if (mustStillExist(log, placements.get(partitionOf(log)))) {
         remaining.put(partitionOf(log), log);
       }
     }
-    Map<TopicPartition, Long> ends =
+    Map<TopicPartition, Long> logEnds =
         brokers.ask(brokerId, connection -> EndOffsets.logEnds(connection, partitions));
-    placements
-        .keySet()
-        .removeIf(
-            partition -> !remaining.containsKey(partition) || !remaining.get(partition).onlyCopy());
-    Map<TopicPartition, Long> epochEnds = new HashMap<>();
-    for (var led : byLeader(placements).entrySet()) {
-      List<Log> logs = led.getValue().stream().map(remaining::get).toList();
-      epochEnds.putAll(brokers.ask(led.getKey(), connection -> epochEnds(connection, logs)));
-    }
+    Map<TopicPartition, Long> epochEnds = epochEndsOfOnlyCopies(remaining, placements);
+
     List<Log> logs = new ArrayList<>();
-    remaining.forEach(
-        (partition, log) -> {
-          long end = ends.getOrDefault(partition, Log.UNKNOWN);
-          // Producers can refill an empty log, but not with records of the old leader epoch.
-          boolean needsEpoch = log.onlyCopy() && (end == Log.UNKNOWN || end >= log.endOffset());
-          logs.add(
-              log.withEndOffset(needsEpoch ? epochEnds.getOrDefault(partition, Log.UNKNOWN) : end));
-        });
+    for (Log log : remaining.values()) {
+      long end = logEnds.getOrDefault(partitionOf(log), Log.UNKNOWN);
+      boolean visiblyShorter = end != Log.UNKNOWN && end < log.endOffset();
+      if (log.onlyCopy() && !visiblyShorter) {
+        // Producers can refill an emptied log, but not with records of the old leader epoch.
+        end = epochEnds.getOrDefault(partitionOf(log), Log.UNKNOWN);
+      }
+      logs.add(log.withEndOffset(end));
+    }
     return withStartOffsets(logs);
   }
 
+  /**
+   * Returns false if the topic was deleted or recreated, or a replicated log was reassigned. An
+   * only copy is checked even after a reassignment, because the new replicas copied its data.
+   */
+  private boolean mustStillExist(Log log, @Nullable Placement placement) {
+    if (placement == null || !placement.topicId().equals(log.topicId())) {
+      return false;
+    }
+    return log.onlyCopy() || placement.partition().replicaNodes().contains(brokerId);
+  }
+
+  /** Asks the current leader of each only copy where the baseline's leader epoch ends. */
+  private Map<TopicPartition, Long> epochEndsOfOnlyCopies(
+      Map<TopicPartition, Log> logs, Map<TopicPartition, Placement> placements) throws IOException {
+    Map<TopicPartition, Long> ends = new HashMap<>();
+    for (var led : byLeader(placements).entrySet()) {
+      List<Log> onlyCopies = new ArrayList<>();
+      for (TopicPartition partition : led.getValue()) {
+        Log log = logs.get(partition);
+        if (log != null && log.onlyCopy()) {
+          onlyCopies.add(log);
+        }
+      }
+      if (!onlyCopies.isEmpty()) {
+        int leaderId = led.getKey();
+        ends.putAll(brokers.ask(leaderId, connection -> epochEnds(connection, onlyCopies)));
+      }
+    }
+    return ends;
+  }
+
+  /**
+   * Sets the log start offset of each only copy, which shows whether retention has deleted records.
+   */
   private List<Log> withStartOffsets(List<Log> logs) throws IOException {
     List<TopicPartition> onlyCopies =
         logs.stream().filter(Log::onlyCopy).map(StorageProbe::partitionOf).toList();
@@ -210,22 +255,16 @@ record StorageProbe(Brokers brokers, int brokerId) {
       if (topics.find(log.topic()) == null) {
         topics.add(new OffsetForLeaderTopic().setTopic(log.topic()));
       }
-      topics
-          .find(log.topic())
-          .partitions()
-          .add(
-              new OffsetForLeaderPartition()
-                  .setPartition(log.partition())
-                  .setLeaderEpoch(log.leaderEpoch()));
+      var partition =
+          new OffsetForLeaderPartition()
+              .setPartition(log.partition())
+              .setLeaderEpoch(log.leaderEpoch());
+      topics.find(log.topic()).partitions().add(partition);
     }
+    var request = OffsetsForLeaderEpochRequest.Builder.forConsumer(topics);
+    var response = connection.send(request, OffsetsForLeaderEpochResponse.class).data();
     Map<TopicPartition, Long> ends = new HashMap<>();
-    for (var topic :
-        connection
-            .send(
-                OffsetsForLeaderEpochRequest.Builder.forConsumer(topics),
-                OffsetsForLeaderEpochResponse.class)
-            .data()
-            .topics()) {
+    for (var topic : response.topics()) {
       for (var partition : topic.partitions()) {
         if (partition.errorCode() == Errors.NONE.code()) {
           ends.put(new TopicPartition(topic.topic(), partition.partition()), partition.endOffset());
@@ -235,7 +274,10 @@ record StorageProbe(Brokers brokers, int brokerId) {
     return ends;
   }
 
-  /** Leaves out only the partitions that are known not to exist. */
+  /**
+   * Reads the topic ID, leader and replicas of each partition. A deleted partition is left out, and
+   * any other error fails the probe.
+   */
   private Map<TopicPartition, Placement> placements(List<TopicPartition> partitions)
       throws IOException {
     Set<String> topics = partitions.stream().map(TopicPartition::topic).collect(Collectors.toSet());
@@ -261,28 +303,22 @@ record StorageProbe(Brokers brokers, int brokerId) {
   private static Map<Integer, List<TopicPartition>> byLeader(
       Map<TopicPartition, Placement> placements) {
     Map<Integer, List<TopicPartition>> byLeader = new TreeMap<>();
-    placements.forEach(
-        (name, placement) -> {
-          if (placement.partition().leaderId() >= 0) {
-            byLeader
-                .computeIfAbsent(placement.partition().leaderId(), _ -> new ArrayList<>())
-                .add(name);
-          }
-        });
+    for (var placement : placements.entrySet()) {
+      int leaderId = placement.getValue().partition().leaderId();
+      if (leaderId >= 0) {
+        byLeader.computeIfAbsent(leaderId, _ -> new ArrayList<>()).add(placement.getKey());
+      }
+    }
     return byLeader;
   }
 
-  private List<DescribeLogDirsResult> describe(DescribeLogDirsRequestData request)
-      throws IOException {
-    var results =
+  /** Sends DescribeLogDirs, and returns the directories that are online. */
+  private List<DescribeLogDirsResult> describe(DescribeLogDirsRequestData data) throws IOException {
+    var request = new DescribeLogDirsRequest.Builder(data);
+    var response =
         brokers.ask(
-            brokerId,
-            connection ->
-                connection
-                    .send(
-                        new DescribeLogDirsRequest.Builder(request), DescribeLogDirsResponse.class)
-                    .data()
-                    .results());
+            brokerId, connection -> connection.send(request, DescribeLogDirsResponse.class));
+    List<DescribeLogDirsResult> results = response.data().results();
     if (results.isEmpty()) {
       throw new IOException("DescribeLogDirs listed no directory");
     }

@@ -17,10 +17,12 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the verify hook in the background, again and again, for each node that meets every earlier
- * condition. Use only on the roll thread.
+ * Runs the operator's verify hook: once before a node is changed, and then repeatedly in the
+ * background once the node has passed the checks that precede the hook. Use only on the roll
+ * thread.
  */
 final class VerifyHookMonitor implements AutoCloseable {
 
@@ -45,16 +47,21 @@ final class VerifyHookMonitor implements AutoCloseable {
       results.put(node.id(), run.resultNow());
     }
     Known<HookResult> result = results.get(node.id());
-    // A failure before the change blocks the roll until the hook passes again.
-    boolean awaited =
-        history.change().pending().isPresent()
-            ? history.progress().hasReached(Check.HOOK)
-            : result != null && result.value().failure().isPresent();
-    if (awaited
-        && (result == null || result.observedAt().plus(INTERVAL).isBefore(clock.instant()))) {
+    boolean hasRecentResult =
+        result != null && !result.observedAt().plus(INTERVAL).isBefore(clock.instant());
+    if (rollWaitsForHook(history, result) && !hasRecentResult) {
       running.computeIfAbsent(node.id(), _ -> executor.submit(() -> run(node)));
     }
     return result == null ? Observed.missing("the hook has not run") : result;
+  }
+
+  private static boolean rollWaitsForHook(
+      NodeHistory history, @Nullable Known<HookResult> lastResult) {
+    if (history.change().pending().isPresent()) {
+      return history.progress().hasReached(Check.HOOK);
+    }
+    // A failure before the change blocks the roll until the hook passes again.
+    return lastResult != null && lastResult.value().failure().isPresent();
   }
 
   /** Runs the hook for a node that is about to be changed, and waits for the result. */
