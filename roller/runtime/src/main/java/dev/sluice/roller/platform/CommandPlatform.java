@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +21,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /** Observes and restarts nodes by running the operator's commands. */
 public final class CommandPlatform implements Platform {
@@ -129,13 +129,12 @@ public final class CommandPlatform implements Platform {
   public static List<String> findUndefinedPlaceholders(
       Commands commands, RollNode node, Map<Integer, Map<String, String>> variables) {
     Map<String, String> values = node.variables(variables.getOrDefault(node.id(), Map.of()));
-    return Stream.of(
-            commands.stop().stream(),
-            Stream.of(commands.start(), commands.status()),
-            commands.revision().stream(),
-            commands.log().stream(),
-            commands.hooks().values().stream().map(StepCommand::template))
-        .flatMap(templates -> templates)
+    List<CommandTemplate> templates = new ArrayList<>(List.of(commands.start(), commands.status()));
+    commands.stop().ifPresent(templates::add);
+    commands.revision().ifPresent(templates::add);
+    commands.log().ifPresent(templates::add);
+    commands.hooks().values().forEach(hook -> templates.add(hook.template()));
+    return templates.stream()
         .flatMap(CommandTemplate::placeholders)
         .filter(name -> !values.containsKey(name))
         .sorted()
@@ -180,20 +179,14 @@ public final class CommandPlatform implements Platform {
 
   PlatformStatus status(RollNode node, StatusReader reader)
       throws IOException, InterruptedException {
-    // Read first, so that a slow status cannot be taken for the end of a later process.
+    // Look this up before the command runs. A concurrent call may see a newer process meanwhile,
+    // and an exit that this call reports must not be attributed to that process.
     Optional<Instant> lastStart = Optional.ofNullable(lastStartTimes.get(node.id()));
     StatusCommandOutput status = reader.read(node);
     trackProcess(node, status, lastStart);
     Instant localSince = stateChangeTimes.update(node.id(), status, Instant.now());
 
-    Map<String, String> revision = Map.of();
-    if (commands.revision().isPresent()) {
-      revision = StatusCommandOutput.parsePairs(run(commands.revision().get(), node));
-      if (!revision.containsKey("desired") || !revision.containsKey("running")) {
-        throw new IOException(
-            "the revision command must print running=... and desired=..., but printed " + revision);
-      }
-    }
+    Map<String, String> revision = readRevisions(node);
     return new PlatformStatus(
         status.processState(),
         status.since(),
@@ -207,7 +200,25 @@ public final class CommandPlatform implements Platform {
         status.recoveryCpuTime());
   }
 
-  /** An exit without a start time belongs to the process last seen running, once that is gone. */
+  /** Returns the output of the revision command, or an empty map if there is no such command. */
+  private Map<String, String> readRevisions(RollNode node)
+      throws IOException, InterruptedException {
+    if (commands.revision().isEmpty()) {
+      return Map.of();
+    }
+    var revisions = StatusCommandOutput.parsePairs(run(commands.revision().get(), node));
+    if (!revisions.containsKey("desired") || !revisions.containsKey("running")) {
+      throw new IOException(
+          "the revision command must print running=... and desired=..., but printed " + revisions);
+    }
+    return revisions;
+  }
+
+  /**
+   * Remembers the start time of a running process, and how the previous process has exited.
+   *
+   * @param lastStart the start time of the process that was last seen running
+   */
   private void trackProcess(
       RollNode node, StatusCommandOutput status, Optional<Instant> lastStart) {
     if (status.processState() == ProcessState.STOPPING) {
@@ -217,12 +228,18 @@ public final class CommandPlatform implements Platform {
     if (running) {
       lastStartTimes.put(node.id(), status.since());
     }
-    if (status.lastExit().isPresent()) {
-      StatusCommandOutput.LastExit last = status.lastExit().get();
-      last.processStartedAt()
-          .or(() -> lastStart)
-          .filter(startedAt -> !running || !startedAt.equals(status.since()))
-          .ifPresent(startedAt -> exits.record(node.id(), startedAt, last.exit()));
+    if (status.lastExit().isEmpty()) {
+      return;
+    }
+    StatusCommandOutput.LastExit lastExit = status.lastExit().get();
+    // Unless the status says which process has exited, assume the process last seen running.
+    Optional<Instant> startedAt = lastExit.processStartedAt().or(() -> lastStart);
+    if (startedAt.isEmpty()) {
+      return;
+    }
+    boolean stillRunning = running && startedAt.get().equals(status.since());
+    if (!stillRunning) {
+      exits.record(node.id(), startedAt.get(), lastExit.exit());
     }
   }
 
@@ -243,22 +260,20 @@ public final class CommandPlatform implements Platform {
   public StepExecutor stepExecutor(List<RollNode> nodes) {
 
     Map<MaintenanceStep, StepCommand> steps = new TreeMap<>(commands.hooks());
-    commands
-        .stop()
-        .ifPresent(
-            stop ->
-                steps.put(MaintenanceStep.STOP, new StepCommand(stop, commands.restartTimeout())));
-    steps.put(
-        commands.stop().isPresent() ? MaintenanceStep.START : MaintenanceStep.RESTART,
-        new StepCommand(commands.start(), commands.restartTimeout()));
+    Duration timeout = commands.restartTimeout();
+    if (commands.stop().isPresent()) {
+      steps.put(MaintenanceStep.STOP, new StepCommand(commands.stop().get(), timeout));
+      steps.put(MaintenanceStep.START, new StepCommand(commands.start(), timeout));
+    } else {
+      steps.put(MaintenanceStep.RESTART, new StepCommand(commands.start(), timeout));
+    }
     return new CommandStepExecutor(
-        steps,
-        (template, id) ->
-            template.expand(
-                nodes.stream().filter(node -> node.id() == id).findFirst().orElseThrow(),
-                variables.getOrDefault(id, Map.of())),
-        stateDir,
-        Clock.systemUTC());
+        steps, (template, id) -> expandForNode(template, id, nodes), stateDir, Clock.systemUTC());
+  }
+
+  private List<String> expandForNode(CommandTemplate template, int nodeId, List<RollNode> nodes) {
+    RollNode node = nodes.stream().filter(known -> known.id() == nodeId).findFirst().orElseThrow();
+    return template.expand(node, variables.getOrDefault(nodeId, Map.of()));
   }
 
   @Override

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -32,17 +33,16 @@ final class CommandPreflightCheck {
       for (int i = 0; i < nodes.size(); i++) {
         int id = nodes.get(i).id();
         try {
+          Optional<String> process = statuses.get(i).get().fingerprint();
+          if (process.isEmpty()) {
+            continue;
+          }
           // Commands that differ can still reach one host under two names.
-          var otherId =
-              statuses
-                  .get(i)
-                  .get()
-                  .fingerprint()
-                  .map(process -> nodeIdByProcess.putIfAbsent(process, id));
-          if (otherId.isPresent()) {
+          Integer otherId = nodeIdByProcess.putIfAbsent(process.get(), id);
+          if (otherId != null) {
             throw new IOException(
                 "Nodes %d and %d map to the same systemd unit on the same host. Use {id} or a node variable in the unit name."
-                    .formatted(otherId.get(), id));
+                    .formatted(otherId, id));
           }
         } catch (ExecutionException e) {
           if (!skippedIds.contains(id)) {

@@ -77,7 +77,10 @@ final class CommandStepExecutor implements StepExecutor {
       return Optional.of(
           process.failure("timed out after " + PlannerMessageFormat.duration(timeout)));
     }
-    if (result.orElse(null) instanceof StepResult.Lost && startedNodeIds.contains(nodeId)) {
+    // A command without an exit status may never have run if an earlier roller was to start it.
+    // If this roller started it, then something has killed it.
+    boolean noExitStatus = result.isPresent() && result.get() instanceof StepResult.Lost;
+    if (noExitStatus && startedNodeIds.contains(nodeId)) {
       return Optional.of(process.failure("was killed"));
     }
     return result;

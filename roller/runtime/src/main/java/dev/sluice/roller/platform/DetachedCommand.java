@@ -79,7 +79,7 @@ final class DetachedCommand {
         throw new IOException("cannot start /bin/sh");
       }
       writeRun(runId, Stream.of(shell.pid(), Long.valueOf(commandPid)));
-      input.write('\n');
+      input.write('\n'); // The wrapper waits for this line before it runs the command.
     }
   }
 

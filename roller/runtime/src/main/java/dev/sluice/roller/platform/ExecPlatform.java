@@ -5,7 +5,6 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.observe.PlatformStatus;
-import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RemedyFormat;
 import dev.sluice.roller.RollNode;
@@ -28,13 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restarts nodes with one command of the operator's, and leaves everything else to another
- * platform.
+ * The platform of {@code roll exec}. It restarts a node with the operator's command, and delegates
+ * everything else to the configured platform.
  *
- * <p>Without a platform, only Kafka can tell that a node has restarted. The moment at which its
- * listener closes then stands in for the start time of the new process. It is kept in a file, so
- * that a later run knows it too. So is the listener's address, because Kafka before 4.0 omits a
- * broker that the command has left down.
+ * <p>If no platform is configured, nothing reports the start time of a process. This class then
+ * watches the node's listener, and reports the moment at which the listener closed as the start
+ * time of the new process. It saves that time in a file for later runs. It also saves the
+ * listener's address, because Kafka before 4.0 does not list a broker that is down.
  */
 public final class ExecPlatform implements Platform {
   /** Much shorter than any restart of Kafka. */
@@ -75,16 +74,21 @@ public final class ExecPlatform implements Platform {
   @Override
   public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
       throws IOException, InterruptedException {
-    for (RollNode node : nodes.stream().filter(node -> !skippedIds.contains(node.id())).toList()) {
+    for (RollNode node : nodes) {
+      if (skippedIds.contains(node.id())) {
+        continue;
+      }
       if (needsWatching() && withLastAddress(node).address().isEmpty()) {
+        if (node.isBroker()) {
+          throw new IOException(
+              "Node %d is down. Start it, and run the command again.".formatted(node.id()));
+        }
         throw new IOException(
-            node.isBroker()
-                ? "Node %d is down. Start it, and run the command again.".formatted(node.id())
-                : "Cannot tell when node %d restarts. Set its address and roles under 'nodes', or configure a platform."
-                    .formatted(node.id()));
+            "Cannot tell when node %d restarts. Set its address and roles under 'nodes', or configure a platform."
+                .formatted(node.id()));
       }
       try {
-        var _ = expand(command.template(), node);
+        var _ = expand(command.template(), node); // Fails if a placeholder has no value.
       } catch (IllegalArgumentException e) {
         throw new IOException(e.getMessage(), e);
       }
@@ -94,16 +98,11 @@ public final class ExecPlatform implements Platform {
 
   @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
-    return needsWatching() && Files.exists(marker(node))
-        ? new PlatformStatus(
-            ProcessState.RUNNING,
-            Files.getLastModifiedTime(marker(node)).toInstant(),
-            true,
-            "",
-            "",
-            "",
-            List.of())
-        : delegate.status(node);
+    if (!needsWatching() || !Files.exists(lastShutdownFile(node))) {
+      return delegate.status(node);
+    }
+    Instant lastShutdown = Files.getLastModifiedTime(lastShutdownFile(node)).toInstant();
+    return ReadOnlyPlatform.assumeRunningSince(lastShutdown);
   }
 
   @Override
@@ -124,50 +123,63 @@ public final class ExecPlatform implements Platform {
 
   @Override
   public StepExecutor stepExecutor(List<RollNode> nodes) {
-    Map<Integer, RollNode> byId =
-        nodes.stream().collect(Collectors.toMap(RollNode::id, node -> node));
-    var executor =
-        new CommandStepExecutor(
-            Map.of(MaintenanceStep.RESTART, command),
-            (template, id) -> expand(template, Objects.requireNonNull(byId.get(id))),
-            stateDir,
-            Clock.systemUTC());
-    Map<Integer, Thread> watchers = new HashMap<>();
-    return new StepExecutor() {
-      @Override
-      public List<MaintenanceStep> steps() {
-        return executor.steps();
-      }
+    return new WatchingStepExecutor(nodes);
+  }
 
-      @Override
-      public void start(int nodeId, NodeChange state) throws IOException {
-        executor.start(nodeId, state);
-        watch(nodeId);
-      }
+  /**
+   * Runs the operator's command and, without a platform, watches for the node's listener to close.
+   */
+  private final class WatchingStepExecutor implements StepExecutor {
+    private final Map<Integer, RollNode> nodesById;
+    private final Map<Integer, Thread> watchers = new HashMap<>();
+    private final CommandStepExecutor executor;
 
-      @Override
-      public Optional<StepResult> poll(int nodeId, Steps steps)
-          throws IOException, InterruptedException {
-        if (!watchers.containsKey(nodeId)) {
-          watch(nodeId); // An earlier run started the command.
-        }
-        return executor.poll(nodeId, steps);
-      }
+    WatchingStepExecutor(List<RollNode> nodes) {
+      nodesById = nodes.stream().collect(Collectors.toMap(RollNode::id, node -> node));
+      executor =
+          new CommandStepExecutor(
+              Map.of(MaintenanceStep.RESTART, command),
+              (template, id) -> expand(template, node(id)),
+              stateDir,
+              Clock.systemUTC());
+    }
 
-      private void watch(int nodeId) throws IOException {
-        if (needsWatching()) {
-          RollNode node = withLastAddress(Objects.requireNonNull(byId.get(nodeId)));
-          Files.createDirectories(nodeDir(node));
-          Files.writeString(addressFile(node), node.address().orElse(""));
-          watchers.compute(
-              node.id(),
-              (_, watcher) ->
-                  watcher != null && watcher.isAlive()
-                      ? watcher
-                      : Thread.ofVirtual().start(() -> awaitShutdown(node)));
-        }
+    @Override
+    public List<MaintenanceStep> steps() {
+      return executor.steps();
+    }
+
+    @Override
+    public void start(int nodeId, NodeChange state) throws IOException {
+      executor.start(nodeId, state);
+      watch(nodeId);
+    }
+
+    @Override
+    public Optional<StepResult> poll(int nodeId, Steps steps)
+        throws IOException, InterruptedException {
+      if (!watchers.containsKey(nodeId)) {
+        watch(nodeId); // An earlier run started the command.
       }
-    };
+      return executor.poll(nodeId, steps);
+    }
+
+    private void watch(int nodeId) throws IOException {
+      if (!needsWatching()) {
+        return;
+      }
+      RollNode node = withLastAddress(node(nodeId));
+      Files.createDirectories(nodeDir(node));
+      Files.writeString(addressFile(node), node.address().orElse(""));
+      Thread watcher = watchers.get(nodeId);
+      if (watcher == null || !watcher.isAlive()) {
+        watchers.put(nodeId, Thread.ofVirtual().start(() -> awaitShutdown(node)));
+      }
+    }
+
+    private RollNode node(int nodeId) {
+      return Objects.requireNonNull(nodesById.get(nodeId));
+    }
   }
 
   @Override
@@ -180,7 +192,7 @@ public final class ExecPlatform implements Platform {
       while (!refusesConnections.test(node)) {
         Thread.sleep(WATCH_INTERVAL);
       }
-      Files.writeString(marker(node), Instant.now() + "\n");
+      Files.writeString(lastShutdownFile(node), Instant.now() + "\n");
     } catch (IOException | InterruptedException e) {
       LOG.warn("Cannot record the restart of node {}: {}", node.id(), e.toString());
     }
@@ -207,7 +219,7 @@ public final class ExecPlatform implements Platform {
     return nodeDir(node).resolve("last-address");
   }
 
-  private Path marker(RollNode node) {
+  private Path lastShutdownFile(RollNode node) {
     return nodeDir(node).resolve("last-shutdown");
   }
 

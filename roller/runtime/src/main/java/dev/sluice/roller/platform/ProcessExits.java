@@ -26,10 +26,12 @@ public final class ProcessExits {
   /** Interprets an exit status as a shell reports it, which is 128 + n after signal n. */
   public static ProcessExit fromStatus(int status) {
     int signal = status - SIGNAL_STATUS_OFFSET;
-    return signal > 0 && signal <= MAX_SIGNAL && !SHUTDOWN_SIGNALS.contains(signal)
-        ? new ProcessExit(
-            true, "it was killed by signal %d (exit status %d)".formatted(signal, status))
-        : new ProcessExit(false, "it exited with status " + status);
+    boolean endedBySignal = signal > 0 && signal <= MAX_SIGNAL;
+    if (endedBySignal && !SHUTDOWN_SIGNALS.contains(signal)) {
+      return new ProcessExit(
+          true, "it was killed by signal %d (exit status %d)".formatted(signal, status));
+    }
+    return new ProcessExit(false, "it exited with status " + status);
   }
 
   static ProcessExit fromSignal(int signal) {

@@ -24,7 +24,12 @@ public final class ReadOnlyPlatform implements Platform {
 
   @Override
   public PlatformStatus status(RollNode node) {
-    return new PlatformStatus(ProcessState.RUNNING, Instant.EPOCH, true, "", "", "", List.of());
+    return assumeRunningSince(Instant.EPOCH);
+  }
+
+  /** Returns the status of a ready process that has no revisions and no restart requests. */
+  static PlatformStatus assumeRunningSince(Instant startedAt) {
+    return new PlatformStatus(ProcessState.RUNNING, startedAt, true, "", "", "", List.of());
   }
 
   @Override

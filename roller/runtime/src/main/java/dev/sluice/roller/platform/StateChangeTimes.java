@@ -20,9 +20,8 @@ final class StateChangeTimes {
 
   private record Estimate(ProcessState state, Instant since, Instant localSince) {
     Estimate refine(Estimate next) {
-      return state == next.state && since.equals(next.since) && localSince.isBefore(next.localSince)
-          ? this
-          : next;
+      boolean sameStateChange = state == next.state && since.equals(next.since);
+      return sameStateChange && localSince.isBefore(next.localSince) ? this : next;
     }
   }
 
@@ -31,15 +30,13 @@ final class StateChangeTimes {
     boolean startingWithoutTime =
         status.processState() == ProcessState.PENDING
             && status.since().equals(PlatformStatus.UNKNOWN_SINCE);
-    Instant localSince =
-        startingWithoutTime
-            ? receivedAt
-            : status.age().map(receivedAt::minus).orElse(status.since());
-    return estimates
-        .merge(
-            nodeId,
-            new Estimate(status.processState(), status.since(), localSince),
-            Estimate::refine)
-        .localSince();
+    Instant localSince = status.since();
+    if (startingWithoutTime) {
+      localSince = receivedAt;
+    } else if (status.age().isPresent()) {
+      localSince = receivedAt.minus(status.age().get());
+    }
+    var estimate = new Estimate(status.processState(), status.since(), localSince);
+    return estimates.merge(nodeId, estimate, Estimate::refine).localSince();
   }
 }

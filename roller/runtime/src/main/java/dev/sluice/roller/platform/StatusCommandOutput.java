@@ -73,53 +73,77 @@ record StatusCommandOutput(
           "systemd cannot load the unit %s (%s)"
               .formatted(fields.getOrDefault("Id", "of this node"), loadState));
     }
-    boolean hasMainProcess =
-        !fields.getOrDefault("MainPID", "0").equals("0")
-            || fields.getOrDefault("SubState", "").equals("start-post");
+    ProcessState state = parseState(fields, output);
+    boolean running = state == ProcessState.RUNNING || state == ProcessState.STOPPING;
+    Optional<Instant> since = parseSince(fields, state);
+    if (since.isEmpty() && running) {
+      throw new IOException(
+          "the status command must print the process start time as since=... or systemd's ExecMainStartTimestamp, so that restarts can be detected");
+    }
+    boolean ready = running && !"false".equals(fields.get("ready"));
+    String reason = fields.getOrDefault("reason", describeUnit(fields, state));
+    Optional<Duration> age =
+        since.isPresent() ? parseAge(fields, since.get(), running) : Optional.empty();
+    Optional<String> fingerprint = running ? parseFingerprint(fields) : Optional.empty();
+    Optional<String> storageId =
+        Optional.ofNullable(fields.get("storage")).filter(id -> !id.isEmpty());
+    return new StatusCommandOutput(
+        state,
+        since.orElse(PlatformStatus.UNKNOWN_SINCE),
+        ready,
+        reason,
+        age,
+        fingerprint,
+        parseLastExit(fields, state),
+        storageId,
+        parseRecoveryCpuTime(fields));
+  }
+
+  private static ProcessState parseState(Map<String, String> fields, String output)
+      throws IOException {
     String state = fields.getOrDefault("state", fields.getOrDefault("ActiveState", ""));
-    ProcessState processState =
-        switch (state) {
-          case "running", "active", "reloading" -> ProcessState.RUNNING;
-          case "stopping", "deactivating" -> ProcessState.STOPPING;
-          case "starting", "activating" -> {
-            if (fields.getOrDefault("SubState", "").startsWith("auto-restart")) {
-              yield ProcessState.CANNOT_START;
-            }
-            // A unit that waits for Kafka's port stays in this state throughout log recovery.
-            yield hasMainProcess ? ProcessState.RUNNING : ProcessState.PENDING;
-          }
-          case "stopped", "inactive" -> ProcessState.ABSENT;
-          case "failed" -> ProcessState.CANNOT_START;
-          default ->
-              throw new IOException(
-                  "the status command must print state=running|starting|stopping|stopped|failed or systemd's ActiveState, but printed '"
-                      + output.strip().lines().findFirst().orElse("")
-                      + "'");
-        };
-    boolean running = processState == ProcessState.RUNNING || processState == ProcessState.STOPPING;
+    return switch (state) {
+      case "running", "active", "reloading" -> ProcessState.RUNNING;
+      case "stopping", "deactivating" -> ProcessState.STOPPING;
+      case "starting", "activating" -> {
+        if (fields.getOrDefault("SubState", "").startsWith("auto-restart")) {
+          yield ProcessState.CANNOT_START;
+        }
+        // A unit that waits for Kafka's port stays in this state throughout log recovery.
+        yield hasMainProcess(fields) ? ProcessState.RUNNING : ProcessState.PENDING;
+      }
+      case "stopped", "inactive" -> ProcessState.ABSENT;
+      case "failed" -> ProcessState.CANNOT_START;
+      default ->
+          throw new IOException(
+              "the status command must print state=running|starting|stopping|stopped|failed or systemd's ActiveState, but printed '"
+                  + output.strip().lines().findFirst().orElse("")
+                  + "'");
+    };
+  }
+
+  private static boolean hasMainProcess(Map<String, String> fields) {
+    boolean hasPid = !fields.getOrDefault("MainPID", "0").equals("0");
+    return hasPid || "start-post".equals(fields.get("SubState"));
+  }
+
+  /** Returns when a running process started, or when a stopped process exited. */
+  private static Optional<Instant> parseSince(Map<String, String> fields, ProcessState processState)
+      throws IOException {
     String systemdTimestamp =
         switch (processState) {
           case RUNNING, STOPPING -> fields.getOrDefault("ExecMainStartTimestamp", "");
           case ABSENT, CANNOT_START -> fields.getOrDefault("ExecMainExitTimestamp", "");
           case PENDING -> ""; // Both timestamps belong to the previous process.
         };
-    Optional<Instant> since = parseInstant(fields.getOrDefault("since", systemdTimestamp));
-    if (since.isEmpty() && running) {
-      throw new IOException(
-          "the status command must print the process start time as since=... or systemd's ExecMainStartTimestamp, so that restarts can be detected");
+    return parseInstant(fields.getOrDefault("since", systemdTimestamp));
+  }
+
+  private static Optional<String> parseFingerprint(Map<String, String> fields) {
+    if (!hasMainProcess(fields) || !fields.containsKey(MONOTONIC_START)) {
+      return Optional.empty();
     }
-    return new StatusCommandOutput(
-        processState,
-        since.orElse(PlatformStatus.UNKNOWN_SINCE),
-        running && !fields.getOrDefault("ready", "true").equals("false"),
-        fields.getOrDefault("reason", describeUnit(fields, processState)),
-        since.isPresent() ? parseAge(fields, since.get(), running) : Optional.empty(),
-        running && hasMainProcess && fields.containsKey(MONOTONIC_START)
-            ? Optional.of(fields.get("MainPID") + "@" + fields.get(MONOTONIC_START))
-            : Optional.empty(),
-        parseLastExit(fields, processState),
-        Optional.ofNullable(fields.get("storage")).filter(id -> !id.isEmpty()),
-        parseRecoveryCpuTime(fields));
+    return Optional.of(fields.get("MainPID") + "@" + fields.get(MONOTONIC_START));
   }
 
   private static Optional<Duration> parseRecoveryCpuTime(Map<String, String> fields) {

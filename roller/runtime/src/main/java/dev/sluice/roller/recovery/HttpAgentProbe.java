@@ -116,13 +116,11 @@ public final class HttpAgentProbe implements LogRecoveryProbe {
   }
 
   private static String authorization(Optional<String> username, String secret) {
-    return username
-        .map(
-            name ->
-                "Basic "
-                    + Base64.getEncoder()
-                        .encodeToString((name + ":" + secret).getBytes(StandardCharsets.UTF_8)))
-        .orElse("Bearer " + secret.strip());
+    if (username.isEmpty()) {
+      return "Bearer " + secret.strip();
+    }
+    byte[] login = (username.get() + ":" + secret).getBytes(StandardCharsets.UTF_8);
+    return "Basic " + Base64.getEncoder().encodeToString(login);
   }
 
   /** Replaces the client when the key material has changed. */

@@ -54,12 +54,12 @@ final class JmxDeserializationFilter implements ObjectInputFilter {
       return Status.UNDECIDED;
     }
     Class<?> type = info.serialClass();
-    return info.depth() <= MAX_DEPTH
+    boolean withinLimits =
+        info.depth() <= MAX_DEPTH
             && info.references() <= MAX_ELEMENTS
-            && info.arrayLength() <= MAX_ELEMENTS
-            && (type == null || isAllowed(type))
-        ? Status.ALLOWED
-        : Status.REJECTED;
+            && info.arrayLength() <= MAX_ELEMENTS;
+    boolean allowedType = type == null || isAllowed(type);
+    return withinLimits && allowedType ? Status.ALLOWED : Status.REJECTED;
   }
 
   private static boolean isAllowed(Class<?> type) {

@@ -129,13 +129,10 @@ public final class JmxProbe implements LogRecoveryProbe {
     Map<String, Object> environment = new HashMap<>();
     // The periodic check would read responses on a thread that has no deserialization filter.
     environment.put("jmx.remote.x.client.connection.check.period", 0L);
-    credentials
-        .username()
-        .ifPresent(
-            username ->
-                environment.put(
-                    JMXConnector.CREDENTIALS,
-                    new String[] {username, credentials.secret().orElse("")}));
+    if (credentials.username().isPresent()) {
+      String[] login = {credentials.username().get(), credentials.secret().orElse("")};
+      environment.put(JMXConnector.CREDENTIALS, login);
+    }
     if (credentials.sslContext().isPresent()) {
       RmiTlsSocketFactory.use(credentials.sslContext().get());
       // The server chooses the transport. Refuse plaintext before the password is sent.

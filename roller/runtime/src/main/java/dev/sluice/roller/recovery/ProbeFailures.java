@@ -23,14 +23,17 @@ final class ProbeFailures {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String message = String.valueOf(cause.getMessage());
       if (cause instanceof SecurityException) {
-        return rejected(
-            message.contains("SslRMIClientSocketFactory") || message.contains("UnicastRef2")
-                ? endpoint + " does not use TLS although recovery.tls is set"
-                : endpoint + " rejected recovery.username and recovery.password: " + message);
+        boolean plaintextStub =
+            message.contains("SslRMIClientSocketFactory") || message.contains("UnicastRef2");
+        if (plaintextStub) {
+          return rejected(endpoint + " does not use TLS although recovery.tls is set");
+        }
+        return rejected(endpoint + " rejected recovery.username and recovery.password: " + message);
       }
-      if (cause instanceof CertificateException
-          || (cause instanceof SSLException
-              && (message.contains("fatal alert") || message.contains("SSL message")))) {
+      boolean handshakeRejected =
+          cause instanceof SSLException
+              && (message.contains("fatal alert") || message.contains("SSL message"));
+      if (cause instanceof CertificateException || handshakeRejected) {
         return rejected(
             "TLS handshake with " + endpoint + " failed; check recovery.tls: " + message);
       }

@@ -11,6 +11,7 @@ import dev.sluice.planner.model.WaitReason;
 import dev.sluice.roller.status.RollReport.Batch;
 import dev.sluice.roller.status.RollReport.NodeAction;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -47,60 +48,82 @@ public record RollForecast(
 
   /** Computes the forecast at the time of the decision. This is a pure function. */
   public static RollForecast of(RollDecision decision, RollReport report, RollPlan plan) {
-    var times = new BatchTimes(decision.nodes(), report.batches());
-    var current = currentBatch(decision, report);
-    // The plan may predate the start of the current batch.
-    var scheduled = new HashSet<>(current.map(RollForecast::nodeIds).orElse(List.of()));
+    Optional<Batch> current = currentBatch(decision, report);
+    // The plan may predate the start of the current batch, and so still list that batch's nodes.
+    Set<Integer> startedIds = new HashSet<>(current.map(RollForecast::nodeIds).orElse(List.of()));
     if (decision instanceof RollDecision.Wait(_, _, WaitReason.RestartInProgress(var nodes))) {
-      nodes.forEach(node -> scheduled.add(node.nodeId()));
+      nodes.forEach(node -> startedIds.add(node.nodeId()));
     }
-    var parts = new ArrayList<Optional<Duration>>();
-    current
-        .filter(batch -> batch.stage() != RollStage.RECONFIGURE)
-        .ifPresent(
-            batch -> {
-              var elapsed = Duration.between(batch.startedAt(), decision.time());
-              parts.add(times.perBatch(nodeIds(batch)).map(mean -> remainder(mean, elapsed)));
-            });
+    List<RollPlan.Step> steps = stepsWithout(startedIds, plan);
 
-    var steps = new ArrayList<RollPlan.Step>();
-    for (var step : plan.steps()) {
+    Set<Integer> scheduledIds = new HashSet<>(startedIds);
+    steps.forEach(step -> scheduledIds.addAll(step.targets().keySet()));
+    List<BlockedNode> blocked =
+        plan.blocked().stream().filter(node -> !scheduledIds.contains(node.nodeId())).toList();
+
+    Optional<Duration> timeLeft = Optional.empty();
+    if (!(decision instanceof RollDecision.Halt)) {
+      var times = new BatchTimes(decision.nodes(), report.batches());
+      timeLeft = estimateTimeLeft(times, current, steps, blocked, decision.time());
+    }
+    return new RollForecast(current.isPresent(), steps, blocked, timeLeft);
+  }
+
+  private static List<RollPlan.Step> stepsWithout(Set<Integer> nodeIds, RollPlan plan) {
+    List<RollPlan.Step> steps = new ArrayList<>();
+    for (RollPlan.Step step : plan.steps()) {
       var targets = new TreeMap<>(step.targets());
-      targets.keySet().removeAll(scheduled);
+      targets.keySet().removeAll(nodeIds);
       if (!targets.isEmpty()) {
-        parts.add(
-            step.stage() == RollStage.RECONFIGURE
-                ? Optional.of(Duration.ZERO)
-                : times.perBatch(targets.keySet()));
         steps.add(new RollPlan.Step(step.stage(), targets, step.conflicts(), step.outages()));
       }
     }
-    steps.forEach(step -> scheduled.addAll(step.targets().keySet()));
-
-    var blocked =
-        plan.blocked().stream().filter(node -> !scheduled.contains(node.nodeId())).toList();
-    blocked.stream()
-        .filter(node -> !(node.reason() instanceof BlockReason.Skipped))
-        .map(BlockedNode::nodeId)
-        .distinct()
-        .forEach(nodeId -> parts.add(times.perNode(nodeId)));
-    return new RollForecast(
-        current.isPresent(),
-        steps,
-        blocked,
-        decision instanceof RollDecision.Halt ? Optional.empty() : sum(parts));
+    return steps;
   }
 
+  /** Adds up the rest of the current batch, the planned batches and the blocked nodes. */
+  private static Optional<Duration> estimateTimeLeft(
+      BatchTimes times,
+      Optional<Batch> current,
+      List<RollPlan.Step> steps,
+      List<BlockedNode> blocked,
+      Instant now) {
+    List<Optional<Duration>> estimates = new ArrayList<>();
+    if (current.isPresent() && current.get().stage() != RollStage.RECONFIGURE) {
+      Duration elapsed = Duration.between(current.get().startedAt(), now);
+      estimates.add(times.perBatch(nodeIds(current.get())).map(mean -> remainder(mean, elapsed)));
+    }
+    for (RollPlan.Step step : steps) {
+      if (step.stage() == RollStage.RECONFIGURE) {
+        estimates.add(Optional.of(Duration.ZERO));
+      } else {
+        estimates.add(times.perBatch(step.targets().keySet()));
+      }
+    }
+    Set<Integer> waitingIds = new HashSet<>();
+    for (BlockedNode node : blocked) {
+      if (!(node.reason() instanceof BlockReason.Skipped)) {
+        waitingIds.add(node.nodeId());
+      }
+    }
+    waitingIds.forEach(nodeId -> estimates.add(times.perNode(nodeId)));
+    return sum(estimates);
+  }
+
+  /** Returns the report's last batch if that batch is still running. */
   private static Optional<Batch> currentBatch(RollDecision decision, RollReport report) {
     if (report.batches().isEmpty()
         || !(RollState.of(decision) instanceof RollState.Rolling(var rollingIds))) {
       return Optional.empty();
     }
     var last = report.batches().getLast();
-    boolean running =
-        decision instanceof RollDecision.Execute
-            ? last.startedAt().equals(decision.time())
-            : !Collections.disjoint(rollingIds, nodeIds(last));
+    boolean running;
+    if (decision instanceof RollDecision.Execute) {
+      // Until the decided batch starts, the report's last batch is the previous batch.
+      running = last.startedAt().equals(decision.time());
+    } else {
+      running = !Collections.disjoint(rollingIds, nodeIds(last));
+    }
     return running ? Optional.of(last) : Optional.empty();
   }
 
@@ -114,9 +137,10 @@ public record RollForecast(
 
   /** Returns the sum, or empty if there are no parts or one of them is unknown. */
   private static Optional<Duration> sum(List<Optional<Duration>> parts) {
-    return parts.stream().allMatch(Optional::isPresent)
-        ? parts.stream().flatMap(Optional::stream).reduce(Duration::plus)
-        : Optional.empty();
+    if (parts.stream().anyMatch(Optional::isEmpty)) {
+      return Optional.empty();
+    }
+    return parts.stream().flatMap(Optional::stream).reduce(Duration::plus);
   }
 
   /** The durations of the completed restart batches. */

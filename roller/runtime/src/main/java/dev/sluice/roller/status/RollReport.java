@@ -53,11 +53,23 @@ public record RollReport(
       outages = List.copyOf(outages);
     }
 
-    /** Returns the time until all nodes were ready again, or empty if one of them has none. */
+    Batch withActions(List<NodeAction> newActions) {
+      return new Batch(startedAt, stage, newActions, outages, canary);
+    }
+
+    Batch plusCanaryStats(CanaryStats stats) {
+      CanaryStats total = canary.orElse(CanaryStats.ZERO).plus(stats);
+      return new Batch(startedAt, stage, actions, outages, Optional.of(total));
+    }
+
+    /** Returns the time until all nodes were ready again, or empty while any node is not. */
     public Optional<Duration> duration() {
-      return actions.stream().allMatch(action -> action.duration().isPresent())
-          ? actions.stream().flatMap(action -> action.duration().stream()).max(Duration::compareTo)
-          : Optional.empty();
+      if (actions.stream().anyMatch(action -> action.duration().isEmpty())) {
+        return Optional.empty();
+      }
+      return actions.stream()
+          .flatMap(action -> action.duration().stream())
+          .max(Duration::compareTo);
     }
   }
 
@@ -68,7 +80,16 @@ public record RollReport(
    * @param failure the error from the platform or Kafka, if any
    */
   public record NodeAction(
-      int nodeId, String description, Optional<Duration> duration, Optional<String> failure) {}
+      int nodeId, String description, Optional<Duration> duration, Optional<String> failure) {
+
+    NodeAction withDuration(Duration elapsed) {
+      return new NodeAction(nodeId, description, Optional.of(elapsed), failure);
+    }
+
+    NodeAction withFailure(String reason) {
+      return new NodeAction(nodeId, description, duration, Optional.of(reason));
+    }
+  }
 
   public Duration duration() {
     return Duration.between(startedAt, updatedAt);

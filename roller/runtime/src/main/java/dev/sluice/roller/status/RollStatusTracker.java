@@ -6,6 +6,8 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.observe.PartitionCursor;
+import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.ServedCertificate;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.Observation;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +42,7 @@ public final class RollStatusTracker implements RollListener {
   private static final int MAX_UNDER_MIN_ISR = 20;
 
   private final List<Batch> batches = new ArrayList<>();
-  private final Map<Integer, Instant> pendingSince = new LinkedHashMap<>();
+  private final Map<Integer, Instant> actionStartTimes = new LinkedHashMap<>();
   private final Map<String, Duration> waitTimes = new LinkedHashMap<>();
   private final Set<String> underMinIsr = new LinkedHashSet<>();
   private final Map<Integer, List<ServedCertificate>> certificatesBefore = new LinkedHashMap<>();
@@ -74,9 +77,10 @@ public final class RollStatusTracker implements RollListener {
 
     /** Returns the forecast for the rest of the roll, or empty once it has ended. */
     public Optional<RollForecast> forecast() {
-      return outcome.isPresent()
-          ? Optional.empty()
-          : planSupplier.get().map(plan -> RollForecast.of(decision, report, plan));
+      if (outcome.isPresent()) {
+        return Optional.empty();
+      }
+      return planSupplier.get().map(plan -> RollForecast.of(decision, report, plan));
     }
   }
 
@@ -92,7 +96,9 @@ public final class RollStatusTracker implements RollListener {
 
     @Override
     public synchronized Optional<RollPlan> get() {
-      plan = plan == null ? planSupplier.get() : plan;
+      if (plan == null) {
+        plan = planSupplier.get();
+      }
       return Optional.of(plan);
     }
   }
@@ -104,7 +110,9 @@ public final class RollStatusTracker implements RollListener {
 
   @Override
   public void onObservation(Duration duration) {
-    maxObservationTime = duration.compareTo(maxObservationTime) > 0 ? duration : maxObservationTime;
+    if (duration.compareTo(maxObservationTime) > 0) {
+      maxObservationTime = duration;
+    }
   }
 
   @Override
@@ -114,13 +122,7 @@ public final class RollStatusTracker implements RollListener {
       return;
     }
     Batch last = batches.removeLast();
-    batches.add(
-        new Batch(
-            last.startedAt(),
-            last.stage(),
-            last.actions(),
-            last.outages(),
-            Optional.of(last.canary().orElse(CanaryStats.ZERO).plus(stats))));
+    batches.add(last.plusCanaryStats(stats));
   }
 
   @Override
@@ -132,35 +134,33 @@ public final class RollStatusTracker implements RollListener {
   public void onDecision(Observation observation, RollDecision decision) {
     Instant now = decision.time();
     Status last = status;
-    if (last != null
-        && last.decision() instanceof RollDecision.Done
-        && !(decision instanceof RollDecision.Done)) {
+    boolean wasIdle = last != null && last.decision() instanceof RollDecision.Done;
+    if (wasIdle && !(decision instanceof RollDecision.Done)) {
       forgetPreviousRoll();
     }
-    startedAt = startedAt == null ? now : startedAt;
+    if (startedAt == null) {
+      startedAt = now;
+    }
     clusterNodes = observation.nodes();
     recordWaitTime(now);
-    observation
-        .snapshot()
-        .partitions()
-        .toOptional()
-        .ifPresent(
-            table ->
-                table.forEach(
-                    partition -> {
-                      if (partition.hasSpareReplica()
-                          && partition.isUnderMinIsr()
-                          && underMinIsr.size() < MAX_UNDER_MIN_ISR) {
-                        underMinIsr.add(partition.name());
-                      }
-                    }));
+    PartitionTable partitions =
+        observation.snapshot().partitions().toOptional().orElse(PartitionTable.EMPTY);
+    partitions.forEach(this::recordIfUnderMinIsr);
     for (NodeAssessment node : decision.nodes()) {
       if (node.change() instanceof NodeChange.Accepted) {
-        onNodeReturned(node.nodeId(), now);
+        onNodeAccepted(node.nodeId(), now);
       }
     }
-    waitReason = decision instanceof RollDecision.Wait hold ? describe(hold.reason()) : "";
+    waitReason = decision instanceof RollDecision.Wait wait ? describe(wait.reason()) : "";
     publish(decision, Optional.empty());
+  }
+
+  private void recordIfUnderMinIsr(PartitionCursor partition) {
+    // Without a spare replica, a partition drops below its min ISR in every restart.
+    boolean unexpected = partition.hasSpareReplica() && partition.isUnderMinIsr();
+    if (unexpected && underMinIsr.size() < MAX_UNDER_MIN_ISR) {
+      underMinIsr.add(partition.name());
+    }
   }
 
   @Override
@@ -171,13 +171,12 @@ public final class RollStatusTracker implements RollListener {
   @Override
   public void onBatchStarted(RollDecision.Execute batch) {
     List<NodeAction> actions = new ArrayList<>();
-    batch
-        .targets()
-        .forEach(
-            (id, action) -> {
-              actions.add(new NodeAction(id, action.message(), Optional.empty(), Optional.empty()));
-              pendingSince.put(id, batch.time());
-            });
+    for (var target : batch.targets().entrySet()) {
+      int nodeId = target.getKey();
+      String description = target.getValue().message();
+      actions.add(new NodeAction(nodeId, description, Optional.empty(), Optional.empty()));
+      actionStartTimes.put(nodeId, batch.time());
+    }
     for (NodeAssessment node : batch.nodes()) {
       if (batch.targets().containsKey(node.nodeId())) {
         certificatesBefore.putIfAbsent(node.nodeId(), node.certificates());
@@ -192,10 +191,7 @@ public final class RollStatusTracker implements RollListener {
 
   @Override
   public void onActionFailed(int nodeId, String reason) {
-    updateLastAction(
-        nodeId,
-        action ->
-            new NodeAction(nodeId, action.description(), action.duration(), Optional.of(reason)));
+    updateLastAction(nodeId, action -> action.withFailure(reason));
     status().ifPresent(last -> publish(last.decision(), Optional.empty()));
   }
 
@@ -207,49 +203,43 @@ public final class RollStatusTracker implements RollListener {
     }
   }
 
-  /** One tracker sees all the rolls of {@code sluice roll serve}. */
+  /** Starts a new report, because {@code sluice roll serve} uses one tracker for all its rolls. */
   private void forgetPreviousRoll() {
     startedAt = null;
     batches.clear();
-    pendingSince.clear();
+    actionStartTimes.clear();
     waitTimes.clear();
     underMinIsr.clear();
     certificatesBefore.clear();
     canaryBaseline = Optional.empty();
   }
 
-  private void onNodeReturned(int nodeId, Instant now) {
-    Instant actionTime = pendingSince.remove(nodeId);
+  private void onNodeAccepted(int nodeId, Instant now) {
+    Instant actionTime = actionStartTimes.remove(nodeId);
     if (actionTime != null) {
       Duration duration = Duration.between(actionTime, now);
-      updateLastAction(
-          nodeId,
-          action ->
-              new NodeAction(
-                  action.nodeId(), action.description(), Optional.of(duration), action.failure()));
+      updateLastAction(nodeId, action -> action.withDuration(duration));
     }
   }
 
-  private void updateLastAction(int nodeId, java.util.function.UnaryOperator<NodeAction> update) {
+  /** Replaces the node's action in the latest batch that includes the node. */
+  private void updateLastAction(int nodeId, UnaryOperator<NodeAction> update) {
     for (int i = batches.size() - 1; i >= 0; i--) {
       Batch batch = batches.get(i);
       if (batch.actions().stream().anyMatch(action -> action.nodeId() == nodeId)) {
-        List<NodeAction> updated =
-            batch.actions().stream()
-                .map(action -> action.nodeId() == nodeId ? update.apply(action) : action)
-                .toList();
-        batches.set(
-            i,
-            new Batch(batch.startedAt(), batch.stage(), updated, batch.outages(), batch.canary()));
+        List<NodeAction> actions = new ArrayList<>(batch.actions());
+        actions.replaceAll(action -> action.nodeId() == nodeId ? update.apply(action) : action);
+        batches.set(i, batch.withActions(actions));
         return;
       }
     }
   }
 
+  /** Adds the time since the previous decision to the reason for which the roll was waiting. */
   private void recordWaitTime(Instant now) {
-    if (lastDecisionAt != null
-        && !waitReason.isEmpty()
-        && (waitTimes.containsKey(waitReason) || waitTimes.size() < MAX_WAIT_REASONS)) {
+    boolean wasWaiting = !waitReason.isEmpty();
+    boolean hasRoom = waitTimes.containsKey(waitReason) || waitTimes.size() < MAX_WAIT_REASONS;
+    if (lastDecisionAt != null && wasWaiting && hasRoom) {
       waitTimes.merge(waitReason, Duration.between(lastDecisionAt, now), Duration::plus);
     }
     lastDecisionAt = now;
@@ -265,10 +255,7 @@ public final class RollStatusTracker implements RollListener {
           "restart of "
               + String.join(", ", nodes.stream().map(node -> "node " + node.nodeId()).toList());
       case WaitReason.AllBlocked(List<BlockedNode> blocked) ->
-          blocked.stream()
-              .findFirst()
-              .map(BlockedNode::message)
-              .orElse("all remaining actions are blocked");
+          blocked.isEmpty() ? "all remaining actions are blocked" : blocked.getFirst().message();
       case WaitReason.MaintenanceInProgress _ -> reason.message();
       case WaitReason.ClusterDegraded _ -> "the cluster is less healthy than before the roll";
       case WaitReason.OutOfWindow _ -> "no maintenance window is open";

@@ -73,6 +73,7 @@ public final class FileJournal implements RollJournal {
         try {
           entries.read(line);
         } catch (IOException e) {
+          // A reader without the lock tolerates a bad last line, which may be half written.
           if (strict || reader.readLine() != null) {
             throw new IOException(
                 "Invalid entry in journal %s (%s); move the file away to start a new roll"

@@ -52,7 +52,7 @@ public final class FileRollStore implements RollStore {
     if (!Files.exists(file)) {
       Files.writeString(file, UUID.randomUUID().toString());
     }
-    // A copy of the directory is another owner.
+    // The ID includes the path, so that rollers in two copies of the directory exclude each other.
     UUID id =
         UUID.nameUUIDFromBytes(
             (Files.readString(file) + clusterDir.toRealPath()).getBytes(StandardCharsets.UTF_8));

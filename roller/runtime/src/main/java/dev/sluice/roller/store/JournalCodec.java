@@ -36,28 +36,35 @@ public final class JournalCodec {
 
   static final String VERSION_FIELD = "version";
 
-  private static final ObjectMapper MAPPER =
-      new ObjectMapper()
-          .registerModule(new Jdk8Module())
-          .registerModule(
-              new SimpleModule()
-                  .addSerializer(Instant.class, ToStringSerializer.instance)
-                  .addDeserializer(Instant.class, new InstantDeserializer())
-                  .addDeserializer(Progress.class, new NoProgress()))
-          .addMixIn(NodeHistory.class, OmitsProgress.class)
-          .addMixIn(NodeChange.Applying.class, OmitsProgress.class)
-          .addMixIn(NodeChange.Verifying.class, OmitsProgress.class)
-          .addMixIn(NodeChange.AwaitingRepair.class, OmitsProgress.class)
-          .addMixIn(JournalEntry.class, JournalEntryTypes.class)
-          .addMixIn(RestartReason.class, RestartReasonTypes.class)
-          .addMixIn(NodeChange.class, NodeChangeTypes.class)
-          .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
-          .setDefaultPropertyInclusion(Include.NON_ABSENT)
-          .enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES)
-          .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+  private static final ObjectMapper MAPPER = createMapper();
 
   private JournalCodec() {}
+
+  private static ObjectMapper createMapper() {
+    var valueTypes = new SimpleModule();
+    valueTypes.addSerializer(Instant.class, ToStringSerializer.instance);
+    valueTypes.addDeserializer(Instant.class, new InstantDeserializer());
+    valueTypes.addDeserializer(Progress.class, new NoProgress());
+
+    var mapper = new ObjectMapper();
+    mapper.registerModule(new Jdk8Module());
+    mapper.registerModule(valueTypes);
+    mapper.addMixIn(NodeHistory.class, OmitsProgress.class);
+    mapper.addMixIn(NodeChange.Applying.class, OmitsProgress.class);
+    mapper.addMixIn(NodeChange.Verifying.class, OmitsProgress.class);
+    mapper.addMixIn(NodeChange.AwaitingRepair.class, OmitsProgress.class);
+    mapper.addMixIn(JournalEntry.class, JournalEntryTypes.class);
+    mapper.addMixIn(RestartReason.class, RestartReasonTypes.class);
+    mapper.addMixIn(NodeChange.class, NodeChangeTypes.class);
+    mapper.setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE);
+    mapper.setDefaultPropertyInclusion(Include.NON_ABSENT);
+
+    // A damaged entry must fail, instead of being completed with default values.
+    mapper.enable(DeserializationFeature.FAIL_ON_NULL_CREATOR_PROPERTIES);
+    mapper.enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
+    mapper.enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+    return mapper;
+  }
 
   public static String encode(JournalEntry entry) {
     ObjectNode json = MAPPER.valueToTree(entry);
@@ -150,7 +157,7 @@ public final class JournalCodec {
   })
   private interface NodeChangeTypes {}
 
-  /** Timers mean nothing to a later run. */
+  /** Leaves out a node's progress timers, because a later run must measure its own waits. */
   @JsonIgnoreProperties(
       value = {"progress", "startup"},
       allowSetters = true)
