@@ -128,7 +128,7 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
   }
 
   @Override
-  public Optional<String> update(int nodeId, List<ConfigOperation> operations) {
+  public UpdateResult update(int nodeId, List<ConfigOperation> operations) {
     throw new AssertionError("No node has a dynamic config to update");
   }
 

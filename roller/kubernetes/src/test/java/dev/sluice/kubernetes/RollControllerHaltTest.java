@@ -446,9 +446,9 @@ class RollControllerHaltTest {
     }
 
     @Override
-    public Optional<String> update(int nodeId, List<ConfigOperation> operations) {
+    public UpdateResult update(int nodeId, List<ConfigOperation> operations) {
       limits.put(nodeId, desiredLimit);
-      return Optional.empty();
+      return new UpdateResult.Applied();
     }
 
     @Override

@@ -31,13 +31,13 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   }
 
   @Override
-  public void onBatchDropped(RollDecision.Execute act, List<BlockedNode> blockedNodes) {
-    listeners.forEach(listener -> listener.onBatchDropped(act, blockedNodes));
+  public void onBatchDropped(RollDecision.Execute batch, List<BlockedNode> blockedNodes) {
+    listeners.forEach(listener -> listener.onBatchDropped(batch, blockedNodes));
   }
 
   @Override
-  public void onBatchStarted(RollDecision.Execute act) {
-    listeners.forEach(listener -> listener.onBatchStarted(act));
+  public void onBatchStarted(RollDecision.Execute batch) {
+    listeners.forEach(listener -> listener.onBatchStarted(batch));
   }
 
   @Override

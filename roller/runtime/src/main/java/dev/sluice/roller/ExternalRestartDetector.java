@@ -2,6 +2,7 @@ package dev.sluice.roller;
 
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Duration;
@@ -21,24 +22,21 @@ final class ExternalRestartDetector {
    * Returns a copy of the snapshot that reports any external restart within the cooldown period.
    */
   ClusterSnapshot detect(ClusterSnapshot snapshot, RollHistory history, Duration cooldown) {
-    snapshot
-        .nodes()
-        .forEach(
-            (id, node) -> {
-              if (node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)
-                  && platform.isRunning()) {
-                recordStartTime(id, platform.since(), snapshot.now(), history);
-              }
-            });
-    boolean recent = Duration.between(lastDetectedAt, snapshot.now()).compareTo(cooldown) < 0;
-    return snapshot.withObstacles(
-        snapshot.obstacles().withConcurrentRoll(recent ? lastRestartMessage : Optional.empty()));
+    for (NodeStatus node : snapshot.nodes().values()) {
+      if (node.platform() instanceof Known<PlatformStatus>(var process, _) && process.isRunning()) {
+        recordStartTime(node.id(), process.since(), snapshot.now(), history);
+      }
+    }
+    boolean inCooldown = Duration.between(lastDetectedAt, snapshot.now()).compareTo(cooldown) < 0;
+    Optional<String> recentRestart = inCooldown ? lastRestartMessage : Optional.empty();
+    return snapshot.withObstacles(snapshot.obstacles().withConcurrentRoll(recentRestart));
   }
 
   private void recordStartTime(int nodeId, Instant startedAt, Instant now, RollHistory history) {
     Instant previous = startTimes.put(nodeId, startedAt);
-    boolean expected = history.forNode(nodeId).pendingRestart().isPresent();
-    if (previous != null && !previous.equals(startedAt) && !expected) {
+    boolean restarted = previous != null && !previous.equals(startedAt);
+    boolean requestedByRoll = history.forNode(nodeId).pendingRestart().isPresent();
+    if (restarted && !requestedByRoll) {
       lastRestartMessage =
           Optional.of("node " + nodeId + " was restarted outside this roll at " + startedAt);
       lastDetectedAt = now;

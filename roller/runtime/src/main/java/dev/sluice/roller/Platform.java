@@ -84,7 +84,7 @@ public interface Platform {
   /** Returns the executor of the steps that restart the nodes. */
   StepExecutor stepExecutor(List<RollNode> nodes);
 
-  /** Words the ways out of a halt for a command that uses this platform. */
+  /** Returns the wording of the advice that follows a halt on this platform. */
   default RemedyFormat remedies() {
     return RemedyFormat.COMMAND_LINE;
   }

@@ -5,7 +5,10 @@ import dev.sluice.planner.model.Remedy;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Words the ways out of a halt for the place where the operator sees them. */
+/**
+ * Tells the operator how to continue after a halt. The instructions depend on how Sluice runs: for
+ * example, {@code roll run} takes options, whereas {@code roll serve} reads annotations.
+ */
 @FunctionalInterface
 public interface RemedyFormat {
 
@@ -48,7 +51,7 @@ public interface RemedyFormat {
   /** Returns whole sentences, of which the last may end in a command instead of a full stop. */
   String describe(Remedy remedy);
 
-  /** Describes every way out of a halt; empty if it needs none. */
+  /** Describes all remedies of a halt. Returns an empty string if the halt needs none. */
   default String describeAll(HaltReason reason) {
     return reason.remedies().stream()
         .map(this::describe)

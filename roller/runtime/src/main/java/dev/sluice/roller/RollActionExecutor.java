@@ -2,7 +2,6 @@ package dev.sluice.roller;
 
 import dev.sluice.planner.config.ConfigOperation;
 import java.util.List;
-import java.util.Optional;
 import org.apache.kafka.common.TopicPartition;
 
 /** Applies the planner's decisions to a cluster. Use only on the roll thread. */
@@ -11,12 +10,17 @@ public interface RollActionExecutor {
   /** Returns the executor of the steps that restart a node. */
   StepExecutor stepExecutor();
 
-  /**
-   * Updates a node's dynamic configs, and waits a bounded time until they are in effect.
-   *
-   * @return why the update failed, if it did
-   */
-  Optional<String> update(int nodeId, List<ConfigOperation> operations) throws InterruptedException;
+  /** The result of a dynamic config update. */
+  sealed interface UpdateResult {
+    /** The node reports the new values. */
+    record Applied() implements UpdateResult {}
+
+    /** The request failed, or the new values did not take effect in time. */
+    record Failed(String reason) implements UpdateResult {}
+  }
+
+  /** Updates a node's dynamic configs, and waits a bounded time until they are in effect. */
+  UpdateResult update(int nodeId, List<ConfigOperation> operations) throws InterruptedException;
 
   /** Returns the ACLs whose absence has made an action fail since the last call. */
   default List<String> pollMissingAcls() {

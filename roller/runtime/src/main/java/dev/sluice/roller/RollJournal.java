@@ -33,10 +33,9 @@ public interface RollJournal extends Closeable {
 
   void append(JournalEntry entry);
 
-  /** Records whatever a later run could not rebuild of the history from the entries so far. */
+  /** Appends the parts of the history that differ from what the journal already holds, if any. */
   default void checkpoint(RollHistory history, Instant time) {
-    JournalEntry.Checkpoint.between(
-            unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY), history, time)
-        .ifPresent(this::append);
+    RollHistory journaled = unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+    JournalEntry.Checkpoint.between(journaled, history, time).ifPresent(this::append);
   }
 }

@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -252,9 +251,9 @@ public final class RollLoop {
     listener.onBatchStarted(batch);
     for (int nodeId : batch.targets().keySet()) {
       if (batch.actionFor(nodeId) instanceof RequiredAction.Reconfigure(var operations)) {
-        Optional<String> failure = executor.update(nodeId, operations);
-        if (failure.isPresent()) {
-          history = steps.recordFailure(history, nodeId, failure.get(), now);
+        var result = executor.update(nodeId, operations);
+        if (result instanceof RollActionExecutor.UpdateResult.Failed(String reason)) {
+          history = steps.recordFailure(history, nodeId, reason, now);
         }
       } else {
         history = steps.start(history, nodeId, now);

@@ -42,8 +42,8 @@ public sealed interface RollOutcome {
    * The roll could not continue safely.
    *
    * @param logTails the log tails of the nodes that caused the halt, by node ID
-   * @param incidents the harm that the run saw
-   * @param remedy the ways out; see {@link RemedyFormat#describeAll}
+   * @param incidents the harm to the cluster that the run observed
+   * @param remedy how the operator can continue; see {@link RemedyFormat#describeAll}
    */
   record Halted(
       RollDecision.Halt halt,
@@ -59,12 +59,12 @@ public sealed interface RollOutcome {
     /** Describes why the roll halted, in whole sentences. */
     public String problem() {
       String problem = halt.message() + (halt.message().endsWith(".") ? "" : ".");
-      return halt.reason().condition() instanceof HaltReason.Incidents || incidents.isEmpty()
-          ? problem
-          : problem
-              + " Also, "
-              + incidents.stream().map(Incident::message).collect(Collectors.joining("; "))
-              + ".";
+      boolean haltNamesIncidents = halt.reason().condition() instanceof HaltReason.Incidents;
+      if (haltNamesIncidents || incidents.isEmpty()) {
+        return problem;
+      }
+      String harm = incidents.stream().map(Incident::message).collect(Collectors.joining("; "));
+      return problem + " Also, " + harm + ".";
     }
 
     @Override

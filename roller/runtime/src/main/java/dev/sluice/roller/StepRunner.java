@@ -22,7 +22,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Journals each event of a node's steps, and then starts the step that is due. Use on one thread.
+ * Drives the steps of each restart, such as the stop command, the hooks and the start command.
+ *
+ * <p>A step is marked as running in the journal before it starts. If the roller is killed, the next
+ * roller therefore knows which step may still be running. Use only on the roll thread.
  */
 final class StepRunner {
 
@@ -42,24 +45,31 @@ final class StepRunner {
   SortedMap<Integer, StepResult> poll(RollHistory history) throws InterruptedException {
     SortedMap<Integer, StepResult> results = new TreeMap<>();
     for (var node : history.inMaintenance().entrySet()) {
+      int nodeId = node.getKey();
       Steps steps = node.getValue().steps();
-      try {
-        if (steps.isRunning()) {
-          executor
-              .poll(node.getKey(), steps)
-              .ifPresent(result -> results.put(node.getKey(), result));
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(
-            "Cannot read the result of the %s of node %d: %s"
-                .formatted(steps.current().description(), node.getKey(), e),
-            e);
+      if (steps.isRunning()) {
+        pollStep(nodeId, steps).ifPresent(result -> results.put(nodeId, result));
       }
     }
     return results;
   }
 
-  /** Applies the results, and then takes every step that a snapshot taken after them allows. */
+  private Optional<StepResult> pollStep(int nodeId, Steps steps) throws InterruptedException {
+    try {
+      return executor.poll(nodeId, steps);
+    } catch (IOException e) {
+      String step = steps.current().description();
+      throw new UncheckedIOException(
+          "Cannot read the result of the %s of node %d: %s".formatted(step, nodeId, e), e);
+    }
+  }
+
+  /**
+   * Records the steps that have ended, and then takes every further step that the planner allows.
+   *
+   * @param results the return value of {@link #poll}
+   * @param snapshot must have been taken after that poll, so that it shows the steps' effects
+   */
   RollHistory advance(
       Map<Integer, StepResult> results,
       ClusterSnapshot snapshot,
@@ -68,8 +78,8 @@ final class StepRunner {
     Instant now = snapshot.now();
     RollHistory history = before;
     for (var result : results.entrySet()) {
-      history =
-          apply(history, result.getKey(), new NodeEvent.StepEnded(now, result.getValue()), now);
+      var stepEnded = new NodeEvent.StepEnded(now, result.getValue());
+      history = apply(history, result.getKey(), stepEnded, now);
     }
     while (true) {
       Optional<StepDecision> next = Planner.nextStep(snapshot, history, policy);
@@ -77,31 +87,37 @@ final class StepRunner {
         return history;
       }
       NodeAssessment node = next.get().node();
-      history =
-          apply(
-              history.afterObservation(List.of(node), now), node.nodeId(), next.get().event(), now);
+      history = history.afterObservation(List.of(node), now);
+      history = apply(history, node.nodeId(), next.get().event(), now);
     }
   }
 
-  /** Journals an event, and starts the step that it makes the running one. */
+  /**
+   * Applies an event to a node, journals the new state, and starts the node's next step if one is
+   * due.
+   */
   RollHistory apply(RollHistory before, int nodeId, NodeEvent event, Instant now) {
     RollHistory history = before.after(nodeId, event);
     journal.checkpoint(history, now);
-    Steps ended = before.forNode(nodeId).change().steps();
-    switch (event) {
-      case NodeEvent.StepEnded(_, StepResult.Failed(String reason))
-          when ended.current() == MaintenanceStep.REPLACE_POD ->
-          history = recordFailure(history, nodeId, reason, now);
-      case NodeEvent.StepEnded(_, StepResult result) ->
-          report(nodeId, ended.describe(nodeId, result.message()), now);
-      case NodeEvent.FoundRunning(_, StepResult result) ->
-          report(nodeId, ended.describe(nodeId, result.message()), now);
-      default -> {}
+    Steps previousSteps = before.forNode(nodeId).change().steps();
+    if (event instanceof NodeEvent.StepEnded(_, StepResult result)) {
+      if (result instanceof StepResult.Failed(String reason)
+          && previousSteps.current() == MaintenanceStep.REPLACE_POD) {
+        // Unlike a failed command, a rejected eviction or deletion is tried again.
+        history = recordFailure(history, nodeId, reason, now);
+      } else {
+        report(nodeId, previousSteps.describe(nodeId, result.message()), now);
+      }
+    } else if (event instanceof NodeEvent.FoundRunning(_, StepResult result)) {
+      report(nodeId, previousSteps.describe(nodeId, result.message()), now);
     }
     return start(history, nodeId, now);
   }
 
-  /** Starts the node's step if the history, which must be journaled, says that it is running. */
+  /**
+   * Launches the step that the history marks as running on this node, if any. The caller must
+   * already have journaled that history.
+   */
   RollHistory start(RollHistory history, int nodeId, Instant now) {
     NodeChange state = history.forNode(nodeId).change();
     if (!state.steps().isRunning()) {

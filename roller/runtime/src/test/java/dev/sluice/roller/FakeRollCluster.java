@@ -175,7 +175,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   }
 
   @Override
-  public Optional<String> update(int nodeId, List<ConfigOperation> operations) {
+  public UpdateResult update(int nodeId, List<ConfigOperation> operations) {
     throw new AssertionError("No node has a dynamic config to update");
   }
 

@@ -73,7 +73,7 @@ final class ClusterMembershipProbe {
       adminClients.onControllerResponse();
       return members;
     } catch (ExecutionException e) {
-      // No broker may have been running when metadata.version was checked.
+      // The check of metadata.version at startup misses an old cluster if all brokers are down.
       if (e.getCause() instanceof UnsupportedVersionException) {
         adminClients.disableControllerClient();
       }

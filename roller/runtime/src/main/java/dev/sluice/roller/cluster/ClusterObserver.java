@@ -4,6 +4,7 @@ import static dev.sluice.roller.cluster.client.MissingAclCollector.ALTER;
 import static dev.sluice.roller.cluster.client.MissingAclCollector.DESCRIBE;
 
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.DesiredConfig;
@@ -23,6 +24,8 @@ import dev.sluice.planner.observe.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.Reassignments;
+import dev.sluice.planner.observe.ServerInfo;
+import dev.sluice.planner.observe.StartupConfig;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.LogRecoveryProbe;
@@ -32,6 +35,7 @@ import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.MissingAclCollector;
 import dev.sluice.roller.cluster.client.ParallelProbeRunner;
+import dev.sluice.roller.cluster.client.ParallelProbeRunner.PendingProbe;
 import dev.sluice.roller.cluster.client.PermanentErrorDetector;
 import dev.sluice.roller.cluster.partition.PartitionProbe;
 import dev.sluice.roller.cluster.partition.ReplicationProbe;
@@ -53,13 +57,18 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ListPartitionReassignmentsOptions;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Observes a Kafka cluster with concurrent probes that share a deadline and fail independently.
+ * Builds the planner's snapshot of a Kafka cluster.
+ *
+ * <p>An observation has two rounds. The first asks Kafka for its members, its quorum and its
+ * reassignments, and probes each node's process, log recovery and listener. These probes run
+ * concurrently under one deadline. The second round describes the partitions. A probe that fails
+ * leaves only its own values missing.
  *
  * <p>Use only on the roll thread.
  */
@@ -92,7 +101,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   private final ClusterMembershipProbe membership;
 
-  /** By node ID and process start time, so that one process cannot vouch for the next. */
+  /**
+   * Keyed by node ID and process start time, so that a new process inherits no earlier progress.
+   */
   private final Map<Map.Entry<Integer, Instant>, ReplicationProbe> replicationProbes =
       new HashMap<>();
 
@@ -182,7 +193,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   @Override
   public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
-    return toObservation(withPartitions(observeWithoutPartitions(history, policy), history));
+    BaseObservation base = observeWithoutPartitions(history, policy);
+    return toObservation(withPartitions(base, history));
   }
 
   /** Returns the brokers that were last found registered, by ID. */
@@ -193,10 +205,10 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   /** Describes the partitions, by far the most expensive step, only if a broker needs a restart. */
   Observation observeWhileIdle(RollHistory history, RollPolicy policy) throws InterruptedException {
     BaseObservation base = observeWithoutPartitions(history, policy);
-    return toObservation(
-        Planner.needsPartitions(base.snapshot(), history, policy)
-            ? withPartitions(base, history)
-            : base.snapshot());
+    if (Planner.needsPartitions(base.snapshot(), history, policy)) {
+      return toObservation(withPartitions(base, history));
+    }
+    return toObservation(base.snapshot());
   }
 
   private Observation toObservation(ClusterSnapshot snapshot) {
@@ -210,166 +222,205 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     if (base.registeredBrokers() instanceof Missing<Map<Integer, Node>>(String reason)) {
       return snapshot.withPartitions(Observed.missing(reason));
     }
-    var scope =
-        partitionScope(
-            snapshot, base.registeredBrokers().toOptional().orElseThrow().values(), history);
-    Observed<PartitionTable> partitions =
-        partitionProbeRunner
-            .submit(
-                "partitions",
-                partitionProbeRunner.newDeadlineNanos(),
-                () -> PartitionProbe.describe(context.adminClients(), scope, context.timeout()))
-            .await();
+    Collection<Node> brokers = base.registeredBrokers().toOptional().orElseThrow().values();
+    Observed<PartitionTable> partitions = describePartitions(snapshot, brokers, history);
+    Instant now = clock.instant();
+    Obstacles obstacles =
+        snapshot.obstacles().plusErrors(List.of(), permanentErrors.drain(history, now));
     return new ClusterSnapshot(
-        clock.instant(),
-        snapshot.nodes(),
-        snapshot.quorum(),
-        partitions,
-        snapshot.reassignments(),
-        snapshot
-            .obstacles()
-            .plusErrors(List.of(), permanentErrors.drain(history, clock.instant())));
+        now, snapshot.nodes(), snapshot.quorum(), partitions, snapshot.reassignments(), obstacles);
   }
 
-  private PartitionProbe.Scope partitionScope(
-      ClusterSnapshot snapshot, Collection<Node> brokers, RollHistory history) {
-    Map<Integer, ReplicationProbe> probes = new HashMap<>();
-    for (int id : history.nodes().keySet()) {
-      NodeStatus status = snapshot.nodes().get(id);
-      var restart = history.forNode(id).pendingRestart();
-      if (status != null
-          && restart.isPresent()
-          && status.platform() instanceof Observed.Known<PlatformStatus>(var process, _)
-          && restart.get().hasReplacedProcess(process)) {
-        probes.put(
-            id,
-            replicationProbes.computeIfAbsent(
-                Map.entry(id, process.since()), _ -> new ReplicationProbe()));
-      }
-    }
-    replicationProbes.keySet().removeIf(key -> !probes.containsKey(key.getKey()));
-    // A failed node may refuse to answer, and its own settings end with its rollback.
-    Set<Integer> respondingIds =
-        snapshot.nodes().values().stream()
-            .filter(NodeStatus::responds)
-            .filter(node -> !history.awaitsRollback(node.id()))
-            .map(NodeStatus::id)
-            .collect(Collectors.toSet());
-    // Any unfenced broker may answer for the whole cluster, so all of them must be up to date.
-    Optional<String> staleness =
-        snapshot
-            .quorum()
-            .toOptional()
-            .flatMap(
-                quorum ->
-                    brokers.stream()
-                        .filter(
-                            broker ->
-                                !broker.isFenced()
-                                    && respondingIds.contains(broker.id())
-                                    && quorum.isLagging(broker.id()))
-                        .findFirst())
-            .map(
-                broker ->
-                    "broker "
-                        + broker.id()
-                        + " lags behind the metadata log and may report outdated ISRs");
-    Set<Integer> desiredMinIsrs =
-        context.nodes().stream()
-            .filter(RollNode::isBroker)
-            .flatMap(node -> configComparer.desired(node).flatMap(DesiredConfig::minIsr).stream())
-            .collect(Collectors.toSet());
-    return new PartitionProbe.Scope(brokers, respondingIds, desiredMinIsrs, staleness, probes);
+  private Observed<PartitionTable> describePartitions(
+      ClusterSnapshot snapshot, Collection<Node> brokers, RollHistory history)
+      throws InterruptedException {
+    Set<Integer> respondingIds = respondingNodeIds(snapshot, history);
+    Optional<String> staleness = findStaleMetadata(snapshot.quorum(), brokers, respondingIds);
+    Map<Integer, ReplicationProbe> probes = updateReplicationProbes(snapshot, history);
+    var scope =
+        new PartitionProbe.Scope(brokers, respondingIds, desiredMinIsrs(), staleness, probes);
+
+    Callable<PartitionTable> request =
+        () -> PartitionProbe.describe(context.adminClients(), scope, context.timeout());
+    long deadlineNanos = partitionProbeRunner.newDeadlineNanos();
+    return partitionProbeRunner.submit("partitions", deadlineNanos, request).await();
   }
 
   /**
-   * A snapshot without partitions, and the brokers to query for them if the cluster ID was
-   * verified.
+   * Returns a probe for each node that has restarted but is not accepted yet, by node ID. Discards
+   * the probes of all other nodes.
+   */
+  private Map<Integer, ReplicationProbe> updateReplicationProbes(
+      ClusterSnapshot snapshot, RollHistory history) {
+    Map<Integer, ReplicationProbe> probes = new HashMap<>();
+    for (NodeStatus node : snapshot.nodes().values()) {
+      Optional<Restart> restart = history.forNode(node.id()).pendingRestart();
+      Optional<PlatformStatus> process = node.platform().toOptional();
+      if (restart.isEmpty() || process.isEmpty()) {
+        continue;
+      }
+      if (restart.get().hasReplacedProcess(process.get())) {
+        var processKey = Map.entry(node.id(), process.get().since());
+        probes.put(
+            node.id(), replicationProbes.computeIfAbsent(processKey, _ -> new ReplicationProbe()));
+      }
+    }
+    replicationProbes.keySet().removeIf(processKey -> !probes.containsKey(processKey.getKey()));
+    return probes;
+  }
+
+  /**
+   * Returns the nodes that can be asked for their min ISR. A node that awaits a rollback is left
+   * out, because it may reject the request, and the rollback replaces its settings anyway.
+   */
+  private static Set<Integer> respondingNodeIds(ClusterSnapshot snapshot, RollHistory history) {
+    Set<Integer> ids = new HashSet<>();
+    for (NodeStatus node : snapshot.nodes().values()) {
+      if (node.responds() && !history.awaitsRollback(node.id())) {
+        ids.add(node.id());
+      }
+    }
+    return ids;
+  }
+
+  /**
+   * Describes the first broker whose metadata is outdated, if any. The Admin client may ask any
+   * unfenced broker for the ISRs, so all of them must be up to date.
+   */
+  private static Optional<String> findStaleMetadata(
+      Observed<QuorumStatus> observedQuorum, Collection<Node> brokers, Set<Integer> respondingIds) {
+    if (!(observedQuorum instanceof Known<QuorumStatus>(var quorum, _))) {
+      return Optional.empty();
+    }
+    for (Node broker : brokers) {
+      boolean mayAnswer = !broker.isFenced() && respondingIds.contains(broker.id());
+      if (mayAnswer && quorum.isLagging(broker.id())) {
+        return Optional.of(
+            "broker " + broker.id() + " lags behind the metadata log and may report outdated ISRs");
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the values of {@code min.insync.replicas} that brokers will load when they restart. */
+  private Set<Integer> desiredMinIsrs() {
+    Set<Integer> values = new HashSet<>();
+    for (RollNode node : context.nodes()) {
+      if (node.isBroker()) {
+        configComparer.desired(node).flatMap(DesiredConfig::minIsr).ifPresent(values::add);
+      }
+    }
+    return values;
+  }
+
+  /**
+   * The result of an observation's first round.
+   *
+   * @param snapshot has no partitions yet
+   * @param registeredBrokers missing unless the brokers have confirmed the cluster ID
    */
   private record BaseObservation(
       ClusterSnapshot snapshot, Observed<Map<Integer, Node>> registeredBrokers) {}
+
+  /**
+   * The requests in flight that concern the whole cluster.
+   *
+   * @param loginFailure set if the brokers or the controllers reject Sluice's credentials
+   */
+  private record PendingClusterProbes(
+      PendingProbe<Map<Integer, Node>> brokers,
+      PendingProbe<Map<Integer, Node>> controllers,
+      PendingProbe<QuorumStatus> quorum,
+      PendingProbe<Reassignments> reassignments,
+      AtomicReference<String> loginFailure) {}
 
   private BaseObservation observeWithoutPartitions(RollHistory history, RollPolicy policy)
       throws InterruptedException {
     context.adminClients().reloadCredentials();
     long deadlineNanos = probeRunner.newDeadlineNanos();
-    var authenticationFailure = new AtomicReference<String>();
-    var brokers =
-        probeRunner.submit(
-            "brokers",
-            deadlineNanos,
-            recordingAuthenticationFailure(
-                "brokers", authenticationFailure, membership::fetchBrokers));
-    var controllers =
-        probeRunner.submit(
-            "controllers",
-            deadlineNanos,
-            recordingAuthenticationFailure(
-                "controllers",
-                authenticationFailure,
-                missingAcls.requiring(ALTER, NodeRole.CONTROLLER, membership::fetchControllers)));
-    var quorum = probeRunner.submit("quorum", deadlineNanos, this::fetchQuorum);
-    var reassignments =
-        probeRunner.submit(
-            "reassignments",
-            deadlineNanos,
-            missingAcls.requiring(DESCRIBE, NodeRole.BROKER, this::fetchReassignments));
-    List<PendingNodeProbes> pendingProbes = new ArrayList<>();
+    PendingClusterProbes clusterProbes = submitClusterProbes(deadlineNanos);
+    List<PendingNodeProbes> nodeProbes = new ArrayList<>();
     for (RollNode node : context.nodes()) {
-      pendingProbes.add(submitProbes(node, deadlineNanos));
+      nodeProbes.add(submitNodeProbes(node, deadlineNanos));
     }
-    Observed<Map<Integer, Node>> registeredBrokers = brokers.await();
-    Observed<Map<Integer, Node>> registeredControllers = controllers.await();
-    if (registeredBrokers instanceof Known<Map<Integer, Node>>(var brokersById, _)) {
+
+    // The member lists supply the addresses of the listeners that could not be probed so far.
+    Observed<Map<Integer, Node>> brokers = clusterProbes.brokers().await();
+    Observed<Map<Integer, Node>> controllers = clusterProbes.controllers().await();
+    rememberMembers(brokers, controllers);
+    nodeProbes.replaceAll(probes -> ensureListenerProbe(probes, deadlineNanos));
+
+    Observed<Map<Integer, Node>> quorumSource = hasControllerClient() ? controllers : brokers;
+    Observed<QuorumStatus> describedQuorum =
+        awaitIfSameCluster(quorumSource, clusterProbes.quorum());
+    Observed<Reassignments> reassignments =
+        awaitIfSameCluster(brokers, clusterProbes.reassignments());
+    List<NodeProbeResults> results =
+        awaitNodeProbes(nodeProbes, clusterProbes.loginFailure().get());
+    Observed<QuorumStatus> quorum =
+        quorumLossDetector.evaluate(describedQuorum, results, clock.instant());
+
+    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
+    for (NodeProbeResults result : results) {
+      NodeStatus status = toNodeStatus(result, results, brokers, quorum, history, policy);
+      nodes.put(status.id(), status);
+    }
+    Instant now = clock.instant();
+    Observed<PartitionTable> partitions = Observed.missing(PARTITIONS_NOT_NEEDED);
+    Obstacles obstacles =
+        Obstacles.NONE.plusErrors(missingAcls.drain(), permanentErrors.drain(history, now));
+    var snapshot = new ClusterSnapshot(now, nodes, quorum, partitions, reassignments, obstacles);
+    return new BaseObservation(snapshot, brokers);
+  }
+
+  private PendingClusterProbes submitClusterProbes(long deadlineNanos) {
+    var loginFailure = new AtomicReference<String>();
+    var brokers = recordingLoginFailure("brokers", loginFailure, membership::fetchBrokers);
+    var fetchControllers =
+        missingAcls.requiring(ALTER, NodeRole.CONTROLLER, membership::fetchControllers);
+    var controllers = recordingLoginFailure("controllers", loginFailure, fetchControllers);
+    var reassignments = missingAcls.requiring(DESCRIBE, NodeRole.BROKER, this::fetchReassignments);
+    return new PendingClusterProbes(
+        probeRunner.submit("brokers", deadlineNanos, brokers),
+        probeRunner.submit("controllers", deadlineNanos, controllers),
+        probeRunner.submit("quorum", deadlineNanos, this::fetchQuorum),
+        probeRunner.submit("reassignments", deadlineNanos, reassignments),
+        loginFailure);
+  }
+
+  /** Keeps the addresses and racks that Kafka reports, for use while the nodes are down. */
+  private void rememberMembers(
+      Observed<Map<Integer, Node>> brokers, Observed<Map<Integer, Node>> controllers) {
+    if (brokers instanceof Known<Map<Integer, Node>>(var brokersById, _)) {
       latestBrokers = brokersById;
       nodesWithRacks.replaceAll(node -> withReportedRack(node, brokersById));
     }
-    listenerProbe.addDiscoveredAddresses(registeredBrokers, registeredControllers);
-    pendingProbes.replaceAll(
-        probes ->
-            probes.listenerProbe().isPresent()
-                ? probes
-                : probes.withListenerProbe(submitListenerProbe(probes.node(), deadlineNanos)));
-    Observed<QuorumStatus> describedQuorum =
-        awaitIfVerified(
-            context.adminClients().controllers().isPresent()
-                ? registeredControllers
-                : registeredBrokers,
-            quorum);
-    Observed<Reassignments> activeReassignments = awaitIfVerified(registeredBrokers, reassignments);
-    List<NodeProbeResults> results = new ArrayList<>();
-    String failure = authenticationFailure.get();
-    for (PendingNodeProbes probes : pendingProbes) {
-      NodeProbeResults result = probes.awaitAll();
-      // Rejected credentials hide part of the cluster. Marking every node as unknown blocks all
-      // actions.
-      results.add(
-          failure == null
-              ? result
-              : new NodeProbeResults(
-                  result.node(), Observed.missing(failure), result.recovery(), result.listener()));
-    }
-    Observed<QuorumStatus> quorumStatus =
-        quorumLossDetector.evaluate(describedQuorum, results, clock.instant());
-    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
-    for (NodeProbeResults probes : results) {
-      nodes.put(
-          probes.node().id(),
-          toNodeStatus(probes, results, registeredBrokers, quorumStatus, history, policy));
-    }
-    ClusterSnapshot snapshot =
-        new ClusterSnapshot(
-            clock.instant(),
-            nodes,
-            quorumStatus,
-            Observed.<PartitionTable>missing(PARTITIONS_NOT_NEEDED),
-            activeReassignments,
-            Obstacles.NONE.plusErrors(
-                missingAcls.drain(), permanentErrors.drain(history, clock.instant())));
-    return new BaseObservation(snapshot, registeredBrokers);
+    listenerProbe.addDiscoveredAddresses(brokers, controllers);
   }
 
-  private static <T> Callable<T> recordingAuthenticationFailure(
+  private static List<NodeProbeResults> awaitNodeProbes(
+      List<PendingNodeProbes> nodeProbes, @Nullable String loginFailure)
+      throws InterruptedException {
+    List<NodeProbeResults> results = new ArrayList<>();
+    for (PendingNodeProbes probes : nodeProbes) {
+      NodeProbeResults result = probes.awaitAll();
+      if (loginFailure != null) {
+        // Rejected credentials hide part of the cluster. Without a process status, every node
+        // counts as unknown, which blocks all actions.
+        Observed<PlatformStatus> unknown = Observed.missing(loginFailure);
+        result = new NodeProbeResults(result.node(), unknown, result.recovery(), result.listener());
+      }
+      results.add(result);
+    }
+    return results;
+  }
+
+  private boolean hasControllerClient() {
+    return context.adminClients().controllers().isPresent();
+  }
+
+  /** Wraps a request, so that it also stores an authentication error in {@code failure}. */
+  private static <T> Callable<T> recordingLoginFailure(
       String target, AtomicReference<String> failure, Callable<T> request) {
     return () -> {
       try {
@@ -387,61 +438,69 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     };
   }
 
-  /** Awaits a result, and discards it unless the same endpoint has confirmed the cluster ID. */
-  private static <T> Observed<T> awaitIfVerified(
-      Observed<Map<Integer, Node>> members, ParallelProbeRunner.PendingProbe<T> probe)
-      throws InterruptedException {
+  /**
+   * Awaits a response that carries no cluster ID, and discards it if it might be from another
+   * cluster.
+   *
+   * @param members the member list from the same Admin client, which is known only if the cluster
+   *     ID matched
+   */
+  private static <T> Observed<T> awaitIfSameCluster(
+      Observed<Map<Integer, Node>> members, PendingProbe<T> probe) throws InterruptedException {
     Observed<T> result = probe.await();
-    return members instanceof Missing<Map<Integer, Node>>(String reason)
-        ? Observed.missing(reason)
-        : result;
+    if (members instanceof Missing<Map<Integer, Node>>(String reason)) {
+      return Observed.missing(reason);
+    }
+    return result;
   }
 
   /** Submits a node's probes. The listener probe is deferred if the address is not known yet. */
-  private PendingNodeProbes submitProbes(RollNode node, long deadlineNanos) {
-    String suffix = " of " + node.id();
-    return new PendingNodeProbes(
-        node,
+  private PendingNodeProbes submitNodeProbes(RollNode node, long deadlineNanos) {
+    var process =
         probeRunner.submit(
-            "platform" + suffix, deadlineNanos, () -> context.platform().status(node)),
+            "platform of " + node.id(), deadlineNanos, () -> context.platform().status(node));
+    var recovery =
         probeRunner.submit(
-            "recovery" + suffix, deadlineNanos, () -> context.recoveryProbe().probe(node)),
-        listenerProbe.hasAddress(node)
-            ? Optional.of(submitListenerProbe(node, deadlineNanos))
-            : Optional.empty());
+            "recovery of " + node.id(), deadlineNanos, () -> context.recoveryProbe().probe(node));
+    var probes = new PendingNodeProbes(node, process, recovery, Optional.empty());
+    return listenerProbe.hasAddress(node) ? ensureListenerProbe(probes, deadlineNanos) : probes;
   }
 
-  private ParallelProbeRunner.PendingProbe<NodeListenerProbe.Result> submitListenerProbe(
-      RollNode node, long deadlineNanos) {
-    return probeRunner.submit(
-        PermanentErrorDetector.listenerKey(node.id()),
-        deadlineNanos,
-        () -> listenerProbe.probe(node));
+  /** Submits the probe of the node's listener, unless it has been submitted already. */
+  private PendingNodeProbes ensureListenerProbe(PendingNodeProbes probes, long deadlineNanos) {
+    if (probes.listenerProbe().isPresent()) {
+      return probes;
+    }
+    RollNode node = probes.node();
+    String key = PermanentErrorDetector.listenerKey(node.id());
+    return probes.withListenerProbe(
+        probeRunner.submit(key, deadlineNanos, () -> listenerProbe.probe(node)));
   }
 
   private QuorumStatus fetchQuorum() throws Exception {
     Callable<QuorumStatus> request =
         () -> QuorumProbe.describe(context.adminClients(), context.timeout());
-    // The controller client also fails this request if it only lacks Alter, which it needs to
-    // bootstrap. Listing the reassignments detects a missing Describe in that case.
-    return context.adminClients().controllers().isPresent()
-        ? request.call()
-        : missingAcls.requiring(DESCRIBE, NodeRole.BROKER, request).call();
+    if (hasControllerClient()) {
+      // A denial would not prove that the Describe ACL is missing, because the controller client
+      // also needs Alter to bootstrap. Listing the reassignments tests Describe instead.
+      return request.call();
+    }
+    return missingAcls.requiring(DESCRIBE, NodeRole.BROKER, request).call();
   }
 
   private Reassignments fetchReassignments() throws Exception {
     var options =
         new ListPartitionReassignmentsOptions().timeoutMs((int) context.timeout().toMillis());
-    Map<Integer, String> partitionByNode = new TreeMap<>();
-    AdminClients.get(
-            context.adminClients().brokers().listPartitionReassignments(options).reassignments(),
-            context.timeout())
-        .forEach(
-            (partition, reassignment) ->
-                reassignment
-                    .replicas()
-                    .forEach(id -> partitionByNode.putIfAbsent(id, partition.toString())));
-    return Reassignments.of(partitionByNode);
+    var response = context.adminClients().brokers().listPartitionReassignments(options);
+    var reassignments = AdminClients.get(response.reassignments(), context.timeout());
+    Map<Integer, String> examplePartitionByNode = new TreeMap<>();
+    for (var reassignment : reassignments.entrySet()) {
+      String partition = reassignment.getKey().toString();
+      for (int replicaId : reassignment.getValue().replicas()) {
+        examplePartitionByNode.putIfAbsent(replicaId, partition);
+      }
+    }
+    return Reassignments.of(examplePartitionByNode);
   }
 
   private NodeStatus toNodeStatus(
@@ -455,37 +514,45 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Set<NodeRole> roles = actualRoles(node, brokers, quorum);
     Observed<Boolean> responsive =
         responsiveness(results, roles, quorum, policy.timeouts().startupTimeout());
-    Observed<ConfigDiff> configDiff =
-        configComparer.compare(
-            node,
-            currentConfig(results, roles),
-            results.platform(),
-            history,
-            policy.configApprovals());
-    List<CurrentConfig> peers =
-        describedConfig(results, roles) instanceof Known<CurrentConfig>
-            ? List.of()
-            : allResults.stream()
-                .filter(peer -> actualRoles(peer.node(), brokers, quorum).equals(roles))
-                .flatMap(peer -> describedConfig(peer, roles).toOptional().stream())
-                .toList();
-    Optional<String> stranger =
-        brokers.toOptional().flatMap(byId -> describeStranger(node, byId, context.nodes()));
+    Observed<Boolean> fenced =
+        brokers.map(byId -> roles.contains(NodeRole.BROKER) && isFenced(byId, node));
+    Observed<PlatformStatus> process =
+        discardIfContradicted(results.platform(), responsive)
+            .map(status -> withNodeIdHint(node, status, brokers))
+            .map(status -> withRestartRequest(node, status));
+
+    Observed<CurrentConfig> config = currentConfig(results, roles);
+    Observed<ConfigDiff> diff =
+        configComparer.compare(node, config, results.platform(), history, policy.configApprovals());
+    // A node that cannot describe its config is compared with the nodes that have the same roles.
+    List<CurrentConfig> peerConfigs = List.of();
+    if (describedConfig(results, roles) instanceof Missing<CurrentConfig>) {
+      peerConfigs = configsOfNodesWithRoles(roles, allResults, brokers, quorum);
+    }
+    StartupConfig startup = configComparer.startupConfig(node, diff, peerConfigs);
+
+    ServerInfo server = NodeListenerProbe.serverOf(results.listener());
     return new NodeStatus(
-        node.id(),
-        roles,
-        crossCheck(results.platform(), responsive)
-            .map(status -> withRequest(node, stranger.map(status::withReason).orElse(status))),
-        results.recovery(),
-        responsive,
-        brokers.map(nodes -> roles.contains(NodeRole.BROKER) && isFenced(nodes, node)),
-        configDiff,
-        NodeListenerProbe.serverOf(results.listener()),
-        configComparer.startupConfig(node, configDiff, peers));
+        node.id(), roles, process, results.recovery(), responsive, fenced, diff, server, startup);
+  }
+
+  private static List<CurrentConfig> configsOfNodesWithRoles(
+      Set<NodeRole> roles,
+      List<NodeProbeResults> allResults,
+      Observed<Map<Integer, Node>> brokers,
+      Observed<QuorumStatus> quorum) {
+    List<CurrentConfig> configs = new ArrayList<>();
+    for (NodeProbeResults results : allResults) {
+      if (actualRoles(results.node(), brokers, quorum).equals(roles)) {
+        describedConfig(results, roles).toOptional().ifPresent(configs::add);
+      }
+    }
+    return configs;
   }
 
   /**
-   * Falls back to the quorum status for a dedicated controller whose listener is not accessible.
+   * Returns whether a node responds. If Sluice has no client for the controllers, a dedicated
+   * controller also counts as responding while the quorum's leader sees it fetch.
    */
   private Observed<Boolean> responsiveness(
       NodeProbeResults results,
@@ -495,23 +562,25 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     RollNode node = results.node();
     Observed<Boolean> probed =
         listenerProbe.responsiveness(node, results.listener(), results.platform(), startupTimeout);
-    // A probe that failed outright may have reached a node of another cluster.
-    boolean probeFailed =
-        listenerProbe.hasAddress(node)
-            && results.listener() instanceof Missing<NodeListenerProbe.Result>;
-    if (roles.contains(NodeRole.BROKER)
-        || context.adminClients().controllers().isPresent()
-        || probeFailed) {
+    if (roles.contains(NodeRole.BROKER) || hasControllerClient()) {
       return probed;
     }
-    if (quorum instanceof Known<QuorumStatus>(QuorumStatus status, Instant at)
-        && results.platform() instanceof Known<PlatformStatus>(PlatformStatus process, _)
-        && status.isFetching(node.id(), Duration.between(process.localSince(), at))) {
-      return Observed.known(true, at);
+    boolean hasAddress = listenerProbe.hasAddress(node);
+    if (hasAddress && results.listener() instanceof Missing<?>) {
+      // The probe may have reached a node of another cluster, which the quorum must not cover up.
+      return probed;
     }
-    return listenerProbe.hasAddress(node)
-        ? probed
-        : Observed.missing("the metadata quorum does not report the controller as caught up");
+    if (quorum instanceof Known<QuorumStatus>(var status, Instant observedAt)
+        && results.platform() instanceof Known<PlatformStatus>(var process, _)) {
+      Duration uptime = Duration.between(process.localSince(), observedAt);
+      if (status.isFetching(node.id(), uptime)) {
+        return Observed.known(true, observedAt);
+      }
+    }
+    if (hasAddress) {
+      return probed;
+    }
+    return Observed.missing("the metadata quorum does not report the controller as caught up");
   }
 
   /**
@@ -519,64 +588,82 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
    */
   static Set<NodeRole> actualRoles(
       RollNode node, Observed<Map<Integer, Node>> brokers, Observed<QuorumStatus> quorum) {
-    if (!(brokers instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)
-        && quorum instanceof Known<QuorumStatus>(QuorumStatus status, _))) {
+    Optional<Map<Integer, Node>> brokersById = brokers.toOptional();
+    Optional<QuorumStatus> quorumStatus = quorum.toOptional();
+    if (brokersById.isEmpty() || quorumStatus.isEmpty()) {
       return node.roles();
     }
     Set<NodeRole> roles = EnumSet.noneOf(NodeRole.class);
-    if (nodes.containsKey(node.id())) {
+    if (brokersById.get().containsKey(node.id())) {
       roles.add(NodeRole.BROKER);
     }
-    if (status.voters().stream().anyMatch(voter -> voter.id() == node.id())) {
+    if (quorumStatus.get().voters().stream().anyMatch(voter -> voter.id() == node.id())) {
       roles.add(NodeRole.CONTROLLER);
     }
     return roles.isEmpty() ? node.roles() : roles;
   }
 
   /**
-   * Distrusts a platform that reports a serving node as stopped, which would skip the safety
-   * checks.
+   * Discards a process status that says "not running" while Kafka responds. A stopped node is
+   * restarted without safety checks, so a wrong status could cause an outage.
    */
-  static Observed<PlatformStatus> crossCheck(
+  static Observed<PlatformStatus> discardIfContradicted(
       Observed<PlatformStatus> platform, Observed<Boolean> responsive) {
-    return platform instanceof Known<PlatformStatus>(PlatformStatus status, _)
-            && !status.isRunning()
-            && responsive instanceof Known<Boolean>(Boolean responds, _)
-            && responds
-        ? Observed.missing(
-            status.processState() == ProcessState.PENDING
-                ? "the process is stopping or starting, but Kafka responds"
-                : "the process is reported as not running, but Kafka responds; if this persists, check the unit name or status command")
-        : platform;
+    if (!(platform instanceof Known<PlatformStatus>(var process, _))) {
+      return platform;
+    }
+    boolean responds = responsive.toOptional().orElse(false);
+    if (process.isRunning() || !responds) {
+      return platform;
+    }
+    if (process.processState() == ProcessState.PENDING) {
+      return Observed.missing("the process is stopping or starting, but Kafka responds");
+    }
+    return Observed.missing(
+        "the process is reported as not running, but Kafka responds; if this persists, check the unit name or status command");
   }
 
   /** Keeps the last known rack of a fenced broker, which Kafka does not describe before 4.0. */
   static RollNode withReportedRack(RollNode node, Map<Integer, Node> brokers) {
     Node broker = brokers.get(node.id());
-    return broker == null || (broker.isFenced() && !broker.hasRack())
-        ? node
-        : node.withRack(Optional.ofNullable(broker.rack()));
+    if (broker == null || (broker.isFenced() && !broker.hasRack())) {
+      return node;
+    }
+    return node.withRack(Optional.ofNullable(broker.rack()));
+  }
+
+  /** Adds an explanation to the status if the broker seems to run under another {@code node.id}. */
+  private PlatformStatus withNodeIdHint(
+      RollNode node, PlatformStatus status, Observed<Map<Integer, Node>> brokers) {
+    Map<Integer, Node> brokersById = brokers.toOptional().orElse(Map.of());
+    Optional<String> hint = describeUnknownBrokerOnHost(node, brokersById, context.nodes());
+    return hint.map(status::withReason).orElse(status);
   }
 
   /**
-   * Names the unknown broker that serves at a fenced broker's host, as after a change of node.id.
+   * If the node is a fenced broker, describes an unfenced broker on the same host that is not part
+   * of the roll. That is how an accidental change of {@code node.id} shows.
    */
-  static Optional<String> describeStranger(
+  static Optional<String> describeUnknownBrokerOnHost(
       RollNode node, Map<Integer, Node> brokers, List<RollNode> nodes) {
     if (!node.isBroker() || !isFenced(brokers, node)) {
       return Optional.empty();
     }
     Set<String> hosts = new HashSet<>();
     node.host().ifPresent(hosts::add);
-    Optional.ofNullable(brokers.get(node.id())).map(Node::host).ifPresent(hosts::add);
-    return brokers.values().stream()
-        .filter(broker -> !broker.isFenced() && hosts.contains(broker.host()))
-        .filter(broker -> nodes.stream().noneMatch(known -> known.id() == broker.id()))
-        .findFirst()
-        .map(
-            broker ->
-                "broker %d, which is not part of this roll, serves on its host %s; check node.id"
-                    .formatted(broker.id(), broker.host()));
+    Node registration = brokers.get(node.id());
+    if (registration != null) {
+      hosts.add(registration.host());
+    }
+    for (Node broker : brokers.values()) {
+      boolean servesOnSameHost = !broker.isFenced() && hosts.contains(broker.host());
+      if (servesOnSameHost && nodes.stream().noneMatch(known -> known.id() == broker.id())) {
+        return Optional.of(
+            "broker %d, which is not part of this roll, serves on its host %s; check node.id"
+                .formatted(broker.id(), broker.host()));
+      }
+    }
+    return Optional.empty();
   }
 
   /** Treats an unregistered broker as fenced, because it serves no partitions either. */
@@ -585,36 +672,43 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     return broker == null || broker.isFenced();
   }
 
-  private PlatformStatus withRequest(RollNode node, PlatformStatus platform) {
-    Optional<RollRequest> request =
-        context.request().filter(candidate -> candidate.includes(node.id()));
-    if (request.isEmpty() || request.get().reason().isEmpty()) {
-      return platform;
+  /**
+   * Adds a restart request to the status if the roll has a {@code --reason} and selects the node.
+   */
+  private PlatformStatus withRestartRequest(RollNode node, PlatformStatus status) {
+    if (context.request().isEmpty()) {
+      return status;
     }
-    List<RestartRequest> requests = new ArrayList<>(platform.restartRequests());
-    requests.add(
-        new RestartRequest(
-            RestartTrigger.ROLL, request.get().reason().get(), request.get().requestedAt()));
-    return platform.withRestartRequests(requests);
+    RollRequest roll = context.request().get();
+    if (roll.reason().isEmpty() || !roll.includes(node.id())) {
+      return status;
+    }
+    List<RestartRequest> requests = new ArrayList<>(status.restartRequests());
+    requests.add(new RestartRequest(RestartTrigger.ROLL, roll.reason().get(), roll.requestedAt()));
+    return status.withRestartRequests(requests);
   }
 
+  /**
+   * Returns the node's config, or a placeholder for a running controller that Sluice cannot ask.
+   */
   private Observed<CurrentConfig> currentConfig(NodeProbeResults results, Set<NodeRole> roles) {
-    if (!roles.contains(NodeRole.BROKER)
-        && context.adminClients().forNode(results.node()).isEmpty()
-        && results.platform() instanceof Known<PlatformStatus>(PlatformStatus process, Instant at)
+    boolean inaccessibleController =
+        !roles.contains(NodeRole.BROKER)
+            && context.adminClients().forNode(results.node()).isEmpty();
+    if (inaccessibleController
+        && results.platform() instanceof Known<PlatformStatus>(var process, Instant observedAt)
         && process.isRunning()) {
-      return Observed.known(CurrentConfig.UNDESCRIBED_CONTROLLER, at);
+      return Observed.known(CurrentConfig.UNDESCRIBED_CONTROLLER, observedAt);
     }
     return describedConfig(results, roles);
   }
 
   private static Observed<CurrentConfig> describedConfig(
       NodeProbeResults results, Set<NodeRole> roles) {
+    boolean isBroker = roles.contains(NodeRole.BROKER);
+    boolean isController = roles.contains(NodeRole.CONTROLLER);
     return NodeListenerProbe.configOf(results.listener())
-        .map(
-            entries ->
-                CurrentConfig.of(
-                    entries, roles.contains(NodeRole.BROKER), roles.contains(NodeRole.CONTROLLER)));
+        .map(entries -> CurrentConfig.of(entries, isBroker, isController));
   }
 
   @Override

@@ -73,11 +73,11 @@ public final class ClusterRollActionExecutor implements RollActionExecutor {
   }
 
   @Override
-  public Optional<String> update(int nodeId, List<ConfigOperation> operations)
+  public UpdateResult update(int nodeId, List<ConfigOperation> operations)
       throws InterruptedException {
     Optional<Admin> admin = adminClients.forNode(node(nodeId));
     if (admin.isEmpty()) {
-      return Optional.of(AdminClients.NO_CONTROLLER_CLIENT);
+      return new UpdateResult.Failed(AdminClients.NO_CONTROLLER_CLIENT);
     }
     try {
       return new DynamicConfigUpdater(admin.get(), nodeId, reconfigurationTimeout, keyCatalog)
@@ -85,29 +85,23 @@ public final class ClusterRollActionExecutor implements RollActionExecutor {
     } catch (ExecutionException e) {
       missingAcls.onClusterRequestFailed(
           MissingAclCollector.ALTER_CONFIGS, node(nodeId).requestRole(), e);
-      return Optional.of(ParallelProbeRunner.errorMessage(e));
+      return new UpdateResult.Failed(ParallelProbeRunner.errorMessage(e));
     } catch (TimeoutException | KafkaException e) {
-      return Optional.of(ParallelProbeRunner.errorMessage(e));
+      return new UpdateResult.Failed(ParallelProbeRunner.errorMessage(e));
     }
   }
 
   @Override
-  public void electPreferredLeaders(List<TopicPartition> nonPreferredLeaders)
-      throws InterruptedException {
-    for (int from = 0; from < nonPreferredLeaders.size(); from += ELECTION_BATCH_SIZE) {
-      Set<TopicPartition> partitions =
-          Set.copyOf(
-              nonPreferredLeaders.subList(
-                  from, Math.min(from + ELECTION_BATCH_SIZE, nonPreferredLeaders.size())));
-      var options = new ElectLeadersOptions().timeoutMs((int) ELECTION_TIMEOUT.toMillis());
+  public void electPreferredLeaders(List<TopicPartition> partitions) throws InterruptedException {
+    var options = new ElectLeadersOptions().timeoutMs((int) ELECTION_TIMEOUT.toMillis());
+    for (int from = 0; from < partitions.size(); from += ELECTION_BATCH_SIZE) {
+      int to = Math.min(from + ELECTION_BATCH_SIZE, partitions.size());
+      Set<TopicPartition> batch = Set.copyOf(partitions.subList(from, to));
       try {
-        AdminClients.get(
-            adminClients
-                .brokers()
-                .electLeaders(ElectionType.PREFERRED, partitions, options)
-                .partitions(),
-            ELECTION_TIMEOUT);
+        var response = adminClients.brokers().electLeaders(ElectionType.PREFERRED, batch, options);
+        AdminClients.get(response.partitions(), ELECTION_TIMEOUT);
       } catch (ExecutionException | TimeoutException e) {
+        LOG.debug("The preferred leader election for {} partitions failed", batch.size(), e);
         // The next observation retries, and automatic leader rebalancing eventually does the same.
         if (e.getCause() instanceof ClusterAuthorizationException && !electionDenied) {
           electionDenied = true;

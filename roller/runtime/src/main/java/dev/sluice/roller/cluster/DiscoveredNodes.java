@@ -66,10 +66,11 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
       Optional<RollNode> configuredNode = find(configured, id);
       Optional<RollNode> savedNode = find(saved, id);
       Set<NodeRole> roles = roles(id, configuredNode, savedNode, topology);
-      Optional<String> doubt =
-          configuredNode.isEmpty() && savedNode.isEmpty() && !roles.contains(NodeRole.BROKER)
-              ? whyMayBeBroker(id, topology)
-              : Optional.empty();
+      boolean firstSeen = configuredNode.isEmpty() && savedNode.isEmpty();
+      Optional<String> doubt = Optional.empty();
+      if (firstSeen && !roles.contains(NodeRole.BROKER)) {
+        doubt = whyMayBeBroker(id, topology);
+      }
       if (doubt.isPresent()) {
         unmanaged.put(
             id,
@@ -107,11 +108,14 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
     return roles;
   }
 
-  /** A combined node that passed for a dedicated controller would skip the partition checks. */
+  /**
+   * Returns why a node that Kafka reports only as a controller might also be a broker, if it might.
+   * Mistaking it for a dedicated controller would skip the partition checks.
+   */
   private static Optional<String> whyMayBeBroker(int id, ClusterTopology topology) {
-    if (!topology.includesFenced()
-        && topology.laggingVoterIds().contains(id)
-        && topology.voterIds().stream().anyMatch(topology::isBroker)) {
+    boolean mayBeDown = topology.laggingVoterIds().contains(id);
+    boolean clusterHasCombinedNodes = topology.voterIds().stream().anyMatch(topology::isBroker);
+    if (mayBeDown && clusterHasCombinedNodes && !topology.includesFenced()) {
       return Optional.of("it is down, and Kafka omits such brokers before 4.0");
     }
     return topology.brokerListError();
@@ -125,24 +129,29 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
       ClusterTopology topology) {
     Optional<Node> broker =
         Optional.ofNullable(topology.brokers().get(id)).filter(node -> !node.isEmpty());
+    Optional<String> address = configured.flatMap(RollNode::address);
+    if (address.isEmpty() && broker.isPresent()) {
+      address = Optional.of(Utils.formatAddress(broker.get().host(), broker.get().port()));
+    }
+    Optional<String> rack =
+        broker.isPresent() ? broker.map(Node::rack) : saved.flatMap(RollNode::rack);
+
+    // The candidates for the host, best first.
+    List<String> hosts = new ArrayList<>();
+    configured.flatMap(RollNode::host).ifPresent(hosts::add);
     Optional<String> savedHost = saved.flatMap(RollNode::host);
-    Optional<String> controllerHost =
-        roles.contains(NodeRole.CONTROLLER)
-            ? Optional.ofNullable(topology.controllerHosts().get(id))
-            : Optional.empty();
-    // A combined node keeps the host of its client listener while it is down.
-    Optional<String> host =
-        roles.contains(NodeRole.BROKER)
-            ? broker.map(Node::host).or(() -> savedHost).or(() -> controllerHost)
-            : controllerHost.or(() -> savedHost);
-    return new RollNode(
-        id,
-        roles,
-        configured
-            .flatMap(RollNode::address)
-            .or(() -> broker.map(node -> Utils.formatAddress(node.host(), node.port()))),
-        configured.flatMap(RollNode::host).or(() -> host).filter(DiscoveredNodes::isSafeHost),
-        broker.isPresent() ? broker.map(Node::rack) : saved.flatMap(RollNode::rack));
+    if (roles.contains(NodeRole.BROKER)) {
+      broker.map(Node::host).ifPresent(hosts::add);
+      // A combined node keeps the host of its client listener while it is down.
+      savedHost.ifPresent(hosts::add);
+    }
+    String controllerHost = topology.controllerHosts().get(id);
+    if (roles.contains(NodeRole.CONTROLLER) && controllerHost != null) {
+      hosts.add(controllerHost);
+    }
+    savedHost.ifPresent(hosts::add);
+    Optional<String> host = hosts.stream().findFirst().filter(DiscoveredNodes::isSafeHost);
+    return new RollNode(id, roles, address, host, rack);
   }
 
   static boolean isSafeHost(String host) {

@@ -4,13 +4,14 @@ import dev.sluice.planner.config.ConfigKeyCatalog;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.CurrentConfigEntry;
+import dev.sluice.roller.RollActionExecutor.UpdateResult;
 import dev.sluice.roller.cluster.client.AdminClients;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
@@ -40,14 +41,10 @@ final class DynamicConfigUpdater {
     this.timeout = timeout;
   }
 
-  /**
-   * Applies the operations and waits for them to take effect.
-   *
-   * @return a message naming the keys that did not take effect in time, or empty on success
-   */
-  Optional<String> apply(List<ConfigOperation> operations)
+  /** Applies the operations and waits for them to take effect. */
+  UpdateResult apply(List<ConfigOperation> operations)
       throws ExecutionException, InterruptedException, TimeoutException {
-    Map<ConfigResource, java.util.Collection<AlterConfigOp>> changes = new HashMap<>();
+    Map<ConfigResource, Collection<AlterConfigOp>> changes = new HashMap<>();
     for (ConfigOperation operation : operations) {
       changes
           .computeIfAbsent(resource(operation), _ -> new ArrayList<>())
@@ -58,7 +55,7 @@ final class DynamicConfigUpdater {
     return awaitApplied(operations);
   }
 
-  private Optional<String> awaitApplied(List<ConfigOperation> operations)
+  private UpdateResult awaitApplied(List<ConfigOperation> operations)
       throws ExecutionException, InterruptedException, TimeoutException {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     while (true) {
@@ -69,10 +66,10 @@ final class DynamicConfigUpdater {
               .map(ConfigOperation::key)
               .toList();
       if (pendingKeys.isEmpty()) {
-        return Optional.empty();
+        return new UpdateResult.Applied();
       }
       if (System.nanoTime() > deadlineNanos) {
-        return Optional.of(
+        return new UpdateResult.Failed(
             "Kafka accepted the config update, but it did not take effect: "
                 + String.join(", ", pendingKeys));
       }
@@ -82,20 +79,23 @@ final class DynamicConfigUpdater {
 
   private boolean isApplied(ConfigOperation operation, Map<String, CurrentConfigEntry> current) {
     CurrentConfigEntry entry = current.get(operation.key());
+    if (entry == null) {
+      return operation instanceof ConfigOperation.Delete;
+    }
     return switch (operation) {
+      // Kafka does not report the value of a secret, only where the value comes from.
       case ConfigOperation.Set(_, _, _, boolean secret) when secret ->
-          entry != null && entry.source() != CurrentConfigEntry.Source.DEFAULT;
+          entry.source() != CurrentConfigEntry.Source.DEFAULT;
       case ConfigOperation.Set(String key, _, String value, _) ->
-          entry != null
-              && entry.value() != null
-              && keyCatalog.isEquivalent(key, value, entry.value());
-      case ConfigOperation.Delete(_, ConfigUpdateMode scope) ->
-          entry == null
-              || entry.source()
-                  != (scope == ConfigUpdateMode.PER_BROKER
-                      ? CurrentConfigEntry.Source.DYNAMIC_BROKER
-                      : CurrentConfigEntry.Source.DYNAMIC_CLUSTER);
+          entry.value() != null && keyCatalog.isEquivalent(key, value, entry.value());
+      case ConfigOperation.Delete(_, ConfigUpdateMode scope) -> entry.source() != sourceOf(scope);
     };
+  }
+
+  private static CurrentConfigEntry.Source sourceOf(ConfigUpdateMode scope) {
+    return scope == ConfigUpdateMode.PER_BROKER
+        ? CurrentConfigEntry.Source.DYNAMIC_BROKER
+        : CurrentConfigEntry.Source.DYNAMIC_CLUSTER;
   }
 
   private ConfigResource resource(ConfigOperation operation) {

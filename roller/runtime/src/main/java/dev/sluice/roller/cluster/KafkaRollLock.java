@@ -13,42 +13,57 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Excludes the rollers on all machines, with an entry in the Kafka cluster's metadata.
+ * Keeps two rollers from changing a cluster at once, even if they run on different machines.
  *
- * <p>Every second, a roller rewrites its entry and reads until it sees that write. The metadata log
- * is totally ordered, so the same response has every entry that was written earlier. A rival is an
- * entry that has not expired by the active controller's clock, or that has changed since the last
- * renewal.
+ * <p>Each roller stores an <em>entry</em> in the cluster's metadata, with its name and an expiry
+ * time. Kafka offers no compare-and-set for these entries, so the lock works as follows:
  *
- * <p>One renewal without a rival proves little, because a tool may have deleted the holder's entry,
- * or the controller's clock may have jumped past its expiry. A roller therefore holds the lock only
- * after an unbroken series of renewals has lasted for {@link #VALIDITY}, in which time a holder has
- * either shown itself or stopped trusting its lock. A rival, a missing entry or a gap of that
- * length breaks the series.
+ * <ol>
+ *   <li>Every second, the roller <em>renews</em> its entry: it writes a new expiry, and reads all
+ *       entries until it sees that write. The metadata log is totally ordered, so that response
+ *       also has every entry that was written earlier.
+ *   <li>Another roller is a <em>rival</em> if its entry has not expired by the active controller's
+ *       clock, or has changed since the last renewal.
+ *   <li>The roller holds the lock once it has renewed for {@link #VALIDITY} without a rival. A
+ *       rival, a lost entry or a pause of that length ends this <em>streak</em> of renewals, and
+ *       the wait starts over.
+ * </ol>
  *
- * <p>A renewal would hide a deletion just before it, so a roller also writes a marker, once.
+ * <p>A single renewal would not be enough, because a tool may have deleted the holder's entry, or
+ * the controller's clock may have jumped past its expiry. During the wait, such a holder either
+ * writes its entry again or stops acting.
  *
- * <p>A roller that has never held the lock withdraws when it sees a rival. One that has held it may
- * be in the middle of a restart, so it keeps its entry until it is closed.
+ * <p>A renewal recreates an entry that was deleted a moment earlier, which would hide the deletion.
+ * Each roller therefore writes a second entry that it does not renew, the <em>marker</em>. A
+ * missing marker reveals the deletion.
  *
- * <p>Not thread-safe, except for {@link #failure}.
+ * <p>A roller that has never held the lock removes its entry when it sees a rival. A roller that
+ * has held the lock may be in the middle of a restart, so it keeps its entry until it is closed.
+ *
+ * <p>Not thread-safe, except for {@link #whyNotHeld}.
  */
 final class KafkaRollLock implements AutoCloseable {
   /** How long a renewal entitles a roller to act, and therefore how long a new owner must wait. */
   static final Duration VALIDITY = Duration.ofSeconds(5);
 
-  /** How long the entry of a holder that was killed protects the command that it left running. */
+  /**
+   * How long a holder's entry lasts. If the holder is killed, its restart command may still be
+   * running, and the entry keeps other rollers out meanwhile.
+   */
   static final Duration LEASE = Duration.ofMinutes(2);
 
   static final Duration RENEW_INTERVAL = Duration.ofSeconds(1);
 
-  /** A roller that has never held the lock leaves no command running. */
+  /** How long the entry lasts before the lock is held. It is short because no command runs yet. */
   private static final Duration CONTENDER_LEASE = Duration.ofSeconds(15);
 
-  /** A rival that stays for this long is no contender, which would have withdrawn. */
+  /** A rival that stays for this long must have held the lock, or it would have withdrawn. */
   private static final Duration MAX_CONTENTION = Duration.ofSeconds(10);
 
-  /** After this long, the roll begins without the lock, and reports what it is blocked by. */
+  /**
+   * After this long, the roll loop starts without the lock. It then changes nothing, and reports
+   * why it waits.
+   */
   private static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(30);
 
   /**
@@ -57,11 +72,16 @@ final class KafkaRollLock implements AutoCloseable {
    */
   private static final Duration RETENTION = Duration.ofDays(1);
 
-  /** A marker expired this long ago, so that no roller takes it for a claim. */
+  /** A marker's expiry lies this far in the past, so that it does not count as a live entry. */
   private static final Duration MARKER_AGE = Duration.ofHours(12);
 
   private static final int MAX_READS = 50;
   private static final Duration READ_INTERVAL = Duration.ofMillis(100);
+
+  /**
+   * How often a new roller backs off from a rival that started at the same time, before it gives
+   * up.
+   */
   private static final int MAX_TIES = 3;
 
   /** The lock entries in the cluster. */
@@ -88,16 +108,22 @@ final class KafkaRollLock implements AutoCloseable {
   private final Sleeper sleeper;
   private final Consumer<String> notices;
   private volatile OptionalLong heldUntilNanos = OptionalLong.empty();
-  private volatile IOException lastFailure = new IOException("it has not been requested yet");
-  private Optional<Thread> renewer = Optional.empty();
-  private volatile boolean written;
-  private boolean kept;
 
-  /** The entries as of the last renewal. */
+  /** The explanation that {@link #whyNotHeld} gives whenever the lock is not held. */
+  private volatile IOException lastFailure = new IOException("it has not been requested yet");
+
+  private Optional<Thread> renewer = Optional.empty();
+  private volatile boolean hasWrittenEntries;
+  private boolean keepEntryOnClose;
+
+  /**
+   * The expiry of each entry at the last renewal, by name. This roller's own entries are removed
+   * from the map when they are lost or withdrawn.
+   */
   private Map<String, Long> lastSeen = new TreeMap<>();
 
   private long lastWriteNanos;
-  private OptionalLong seriesStartNanos = OptionalLong.empty();
+  private OptionalLong streakStartNanos = OptionalLong.empty();
   private OptionalLong rivalSinceNanos = OptionalLong.empty();
   private boolean hasHeld;
 
@@ -126,10 +152,11 @@ final class KafkaRollLock implements AutoCloseable {
   }
 
   /**
-   * Tries to take the lock, and keeps taking or renewing it in the background. An unavailable lock
-   * is no error; see {@link #failure}.
+   * Tries to take the lock, and keeps taking or renewing it in the background. If Kafka is
+   * unavailable, this returns without the lock; see {@link #whyNotHeld}.
    *
    * @param onLost called on another thread if another roller takes the lock later
+   * @throws LockHeldException if another roller holds the lock now
    */
   void start(Consumer<String> onLost) throws LockHeldException, InterruptedException {
     acquire();
@@ -147,17 +174,23 @@ final class KafkaRollLock implements AutoCloseable {
     notices.accept(
         "Taking the lock: waiting %ds for any other roller to show itself"
             .formatted(VALIDITY.toSeconds()));
-    do {
+    while (true) {
       sleeper.sleep(RENEW_INTERVAL);
-    } while (tryRenew() && failure().isPresent() && !hasElapsed(startNanos, ACQUIRE_TIMEOUT));
+      boolean kafkaResponded = tryRenew();
+      if (!kafkaResponded || isHeld() || hasElapsed(startNanos, ACQUIRE_TIMEOUT)) {
+        return;
+      }
+    }
   }
 
   /** Returns why this roller must not act now, or empty if it holds the lock. */
-  Optional<IOException> failure() {
+  Optional<IOException> whyNotHeld() {
+    return isHeld() ? Optional.empty() : Optional.of(lastFailure);
+  }
+
+  private boolean isHeld() {
     OptionalLong heldUntil = heldUntilNanos;
-    return heldUntil.isPresent() && nanoTime.getAsLong() - heldUntil.getAsLong() < 0
-        ? Optional.empty()
-        : Optional.of(lastFailure);
+    return heldUntil.isPresent() && nanoTime.getAsLong() - heldUntil.getAsLong() < 0;
   }
 
   private void keepRenewing(Consumer<String> onLost) {
@@ -168,6 +201,7 @@ final class KafkaRollLock implements AutoCloseable {
           boolean _ = tryRenew();
         } catch (LockHeldException e) {
           onLost.accept("lost the lock. " + e.getMessage());
+          // A former holder goes on renewing, because it may still be restarting a node.
           if (!hasHeld) {
             return;
           }
@@ -178,13 +212,16 @@ final class KafkaRollLock implements AutoCloseable {
     }
   }
 
-  /** Renews the entry once, and returns whether Kafka allowed that. */
+  /**
+   * Renews the entry once. Returns false if a request to Kafka failed. True does not mean that the
+   * lock is held.
+   */
   boolean tryRenew() throws LockHeldException, InterruptedException {
     try {
       renew();
       return true;
     } catch (LockHeldException e) {
-      breakSeries(e);
+      endStreak(e);
       throw e;
     } catch (IOException e) {
       lastFailure = e;
@@ -192,44 +229,70 @@ final class KafkaRollLock implements AutoCloseable {
     }
   }
 
+  /** Writes this roller's entry with a new expiry, and then looks for a rival. */
   private void renew() throws IOException, InterruptedException {
     long now = entries.now();
-    Map<String, Long> before = entries.read();
-    checkOwnEntry(before, now);
-    if (!hasHeld) {
-      Optional<String> holder = findRival(before, before, now);
-      if (holder.isPresent() && !lastSeen.containsKey(owner)) {
-        throw heldBy(holder.get());
-      }
+    Map<String, Long> beforeWrite = entries.read();
+    detectLostEntry(beforeWrite, now);
+    boolean isNewcomer = !hasHeld && !lastSeen.containsKey(owner);
+    if (isNewcomer) {
+      // Give up before writing, because a new entry would end the holder's streak.
+      failIfOtherEntryIsLive(beforeWrite, now);
     }
     if (!lastSeen.containsKey(marker)) {
-      written = true;
+      hasWrittenEntries = true;
       entries.write(marker, OptionalLong.of(now - MARKER_AGE.toMillis()));
     }
+
     long writeNanos = nanoTime.getAsLong();
-    boolean waited = seriesStartNanos.stream().anyMatch(start -> hasElapsed(start, VALIDITY));
-    long expiry = now + (hasHeld || waited ? LEASE : CONTENDER_LEASE).toMillis();
-    // Only a new value tells a fresh read from a stale one, and a live roller from a dead one.
-    Map<String, Long> after =
-        writeAndAwait(expiry == lastSeen.getOrDefault(owner, 0L) ? expiry + 1 : expiry);
-    Optional<String> rival = findRival(after, lastSeen.isEmpty() ? before : lastSeen, now);
-    if (!after.containsKey(marker)) {
+    Map<String, Long> afterWrite = writeAndAwait(nextExpiry(now));
+    Map<String, Long> earlier = lastSeen.isEmpty() ? beforeWrite : lastSeen;
+    Optional<String> rival = findRival(afterWrite, earlier, now);
+    if (!afterWrite.containsKey(marker)) {
       onDeleted();
     }
-    lastSeen = new TreeMap<>(after);
+    lastSeen = new TreeMap<>(afterWrite);
+
     if (rival.isPresent()) {
       onRival(rival.get());
-      return;
+    } else {
+      extendStreak(writeNanos);
+      removeAbandonedEntries(afterWrite, now);
     }
-    extendSeries(writeNanos);
-    for (var entry : after.entrySet()) {
-      if (!isOwn(entry.getKey()) && entry.getValue() <= now - RETENTION.toMillis()) {
+  }
+
+  private void failIfOtherEntryIsLive(Map<String, Long> expiries, long now)
+      throws LockHeldException {
+    // Comparing the entries with themselves finds only those that have not expired.
+    Optional<String> holder = findRival(expiries, expiries, now);
+    if (holder.isPresent()) {
+      throw heldBy(holder.get());
+    }
+  }
+
+  private long nextExpiry(long now) {
+    boolean aboutToHold =
+        streakStartNanos.isPresent() && hasElapsed(streakStartNanos.getAsLong(), VALIDITY);
+    Duration lease = hasHeld || aboutToHold ? LEASE : CONTENDER_LEASE;
+    long expiry = now + lease.toMillis();
+    // The value must change even if the cluster's clock has not. Otherwise, this roller could not
+    // recognize its own write, and other rollers could not see that it is alive.
+    long previousExpiry = lastSeen.getOrDefault(owner, 0L);
+    return expiry == previousExpiry ? expiry + 1 : expiry;
+  }
+
+  private void removeAbandonedEntries(Map<String, Long> expiries, long now)
+      throws IOException, InterruptedException {
+    for (var entry : expiries.entrySet()) {
+      boolean expiredLongAgo = entry.getValue() <= now - RETENTION.toMillis();
+      if (expiredLongAgo && !isOwn(entry.getKey())) {
         entries.write(entry.getKey(), OptionalLong.empty());
       }
     }
   }
 
-  private void checkOwnEntry(Map<String, Long> current, long now) {
+  /** Ends the streak if this roller's entry was deleted or has expired since the last renewal. */
+  private void detectLostEntry(Map<String, Long> current, long now) {
     Long expiry = lastSeen.get(owner);
     if (expiry == null) {
       return;
@@ -253,71 +316,93 @@ final class KafkaRollLock implements AutoCloseable {
   private void onLapsed(String reason) {
     lapsed = true;
     lastSeen.remove(owner);
-    breakSeries(new IOException(reason));
+    endStreak(new IOException(reason));
   }
 
   private boolean isOwn(String name) {
     return name.equals(owner) || name.equals(marker);
   }
 
-  private void extendSeries(long writeNanos) {
+  /**
+   * Counts a renewal that found no rival, and holds the lock if the streak is long enough.
+   *
+   * @param writeNanos when the renewal's write was sent
+   */
+  private void extendStreak(long writeNanos) {
     rivalSinceNanos = OptionalLong.empty();
-    if (seriesStartNanos.isEmpty() || hasElapsed(lastWriteNanos, VALIDITY)) {
-      breakSeries(
+    boolean startsNewStreak = streakStartNanos.isEmpty() || hasElapsed(lastWriteNanos, VALIDITY);
+    if (startsNewStreak) {
+      endStreak(
           new IOException(
               "it must be renewed for %ds without a gap, so that any other roller can show itself"
                   .formatted(VALIDITY.toSeconds())));
-      seriesStartNanos = OptionalLong.of(nanoTime.getAsLong());
-    } else if (writeNanos - seriesStartNanos.getAsLong() >= VALIDITY.toNanos()) {
+      streakStartNanos = OptionalLong.of(nanoTime.getAsLong());
+    } else if (writeNanos - streakStartNanos.getAsLong() >= VALIDITY.toNanos()) {
       hasHeld = true;
       lapsed = false;
       heldUntilNanos = OptionalLong.of(writeNanos + VALIDITY.toNanos());
+      // This reason is reported only if heldUntilNanos passes without another renewal.
       lastFailure = new IOException("it has not been renewed in time");
     }
     lastWriteNanos = writeNanos;
   }
 
-  private void breakSeries(IOException reason) {
+  /** Stops holding the lock until a new streak of renewals has lasted for {@link #VALIDITY}. */
+  private void endStreak(IOException reason) {
     lastFailure = reason;
     heldUntilNanos = OptionalLong.empty();
-    seriesStartNanos = OptionalLong.empty();
+    streakStartNanos = OptionalLong.empty();
   }
 
   private void onRival(String rival) throws IOException, InterruptedException {
-    breakSeries(new IOException("another roller also claims it (" + rival + ")"));
+    endStreak(new IOException("another roller also claims it (" + rival + ")"));
     if (hasHeld) {
-      long sinceNanos = rivalSinceNanos.orElseGet(nanoTime);
-      rivalSinceNanos = OptionalLong.of(sinceNanos);
-      if (lapsed && hasElapsed(sinceNanos, MAX_CONTENTION)) {
-        throw heldBy(rival);
-      }
-      return;
+      waitForRivalToWithdraw(rival);
+    } else {
+      withdrawAndBackOff(rival);
     }
+  }
+
+  /**
+   * Keeps this roller's entry, without blocking. The lock is lost only if the entry had lapsed, so
+   * that the rival could take over, and the rival then stays.
+   */
+  private void waitForRivalToWithdraw(String rival) throws LockHeldException {
+    if (rivalSinceNanos.isEmpty()) {
+      rivalSinceNanos = OptionalLong.of(nanoTime.getAsLong());
+    }
+    if (lapsed && hasElapsed(rivalSinceNanos.getAsLong(), MAX_CONTENTION)) {
+      throw heldBy(rival);
+    }
+  }
+
+  private void withdrawAndBackOff(String rival) throws IOException, InterruptedException {
     lastSeen.remove(owner);
     entries.write(owner, OptionalLong.empty());
     ties++;
     if (ties > MAX_TIES) {
       throw heldBy(rival);
     }
-    // Both rollers may have withdrawn.
-    sleeper.sleep(
-        Duration.ofMillis(ThreadLocalRandom.current().nextLong(2 * RENEW_INTERVAL.toMillis())));
+    // The rival may have withdrawn too. A random delay lets one of the two rollers go first.
+    long backoffMs = ThreadLocalRandom.current().nextLong(2 * RENEW_INTERVAL.toMillis());
+    sleeper.sleep(Duration.ofMillis(backoffMs));
   }
 
+  /**
+   * Describes another roller whose entry has not expired or differs from {@code earlier}, if any.
+   */
   private Optional<String> findRival(
       Map<String, Long> expiries, Map<String, Long> earlier, long now) {
-    return expiries.entrySet().stream()
-        .filter(entry -> !isOwn(entry.getKey()))
-        .filter(
-            entry ->
-                entry.getValue() > now || !entry.getValue().equals(earlier.get(entry.getKey())))
-        .findFirst()
-        .map(
-            entry ->
-                entry.getKey()
-                    + ", until "
-                    + Instant.ofEpochSecond(entry.getValue() / 1_000)
-                    + " unless it renews it");
+    for (var entry : expiries.entrySet()) {
+      String name = entry.getKey();
+      Long expiry = entry.getValue();
+      boolean renewed = !expiry.equals(earlier.get(name));
+      if (!isOwn(name) && (expiry > now || renewed)) {
+        Instant until = Instant.ofEpochSecond(expiry / 1_000);
+        return Optional.of(name + ", until " + until + " unless it renews it");
+      }
+    }
+    return Optional.empty();
   }
 
   private static LockHeldException heldBy(String rival) {
@@ -329,8 +414,9 @@ final class KafkaRollLock implements AutoCloseable {
     return nanoTime.getAsLong() - sinceNanos >= duration.toNanos();
   }
 
+  /** Writes this roller's entry, and returns all entries once a broker reports that write. */
   private Map<String, Long> writeAndAwait(long expiry) throws IOException, InterruptedException {
-    written = true;
+    hasWrittenEntries = true;
     entries.write(owner, OptionalLong.of(expiry));
     for (int i = 0; i < MAX_READS; i++) {
       Map<String, Long> expiries = entries.read();
@@ -344,7 +430,7 @@ final class KafkaRollLock implements AutoCloseable {
 
   /** Makes {@link #close} leave the entry to expire, because a command outlives this roller. */
   void keepUntilExpiry() {
-    kept = true;
+    keepEntryOnClose = true;
   }
 
   /** Releases the lock. If that fails, it expires. */
@@ -356,14 +442,14 @@ final class KafkaRollLock implements AutoCloseable {
         renewer.get().join();
       }
       heldUntilNanos = OptionalLong.empty();
-      if (written) {
-        if (!kept) {
+      if (hasWrittenEntries) {
+        if (!keepEntryOnClose) {
           entries.write(owner, OptionalLong.empty());
         }
         entries.write(marker, OptionalLong.empty());
       }
     } catch (IOException _) {
-      // The same state directory can take it again at once.
+      // The entry will expire. A roller with the same owner name need not wait for that.
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

@@ -62,7 +62,7 @@ public final class KafkaRollLockInspector {
             .formatted(WATCH_TIME.toSeconds(), String.join(" or ", owners)));
     for (long i = 0; i < WATCH_TIME.dividedBy(KafkaRollLock.RENEW_INTERVAL); i++) {
       sleeper.sleep(KafkaRollLock.RENEW_INTERVAL);
-      // Brokers answer reads without a quorum, when even a live roller cannot renew.
+      // This call fails without a quorum. A live roller could not renew then, and would look dead.
       long _ = entries.now();
       for (var entry : entries.read().entrySet()) {
         if (!entry.getValue().equals(initial.get(entry.getKey()))) {

@@ -49,14 +49,10 @@ public final class MetadataVersionProbe {
       throws IOException, InterruptedException {
     Map<Integer, KafkaFuture<FeatureMetadata>> responses = new TreeMap<>();
     try {
-      liveBrokers(clients)
-          .forEach(broker -> responses.put(broker.id(), describe(clients.brokers(), broker.id())));
-      CompletableFuture.anyOf(
-              responses.values().stream()
-                  .map(response -> response.toCompletionStage().toCompletableFuture())
-                  .toArray(CompletableFuture<?>[]::new))
-          .handle((_, _) -> true)
-          .get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      for (Node broker : liveBrokers(clients)) {
+        responses.put(broker.id(), describe(clients.brokers(), broker.id()));
+      }
+      awaitFirst(responses.values());
     } catch (ExecutionException | TimeoutException _) {
       return; // The first observation reports the cause.
     }
@@ -75,6 +71,16 @@ public final class MetadataVersionProbe {
         // The first observation reports this broker.
       }
     }
+  }
+
+  /** Waits until any of the requests has succeeded or failed. */
+  private static void awaitFirst(Collection<KafkaFuture<FeatureMetadata>> responses)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    var first = new CompletableFuture<Boolean>();
+    for (var response : responses) {
+      var _ = response.whenComplete((_, _) -> first.complete(true));
+    }
+    first.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /** Returns a message if {@code metadata.version} can be upgraded, or if the check failed. */

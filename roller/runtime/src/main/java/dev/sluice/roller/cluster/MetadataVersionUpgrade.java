@@ -22,11 +22,12 @@ record MetadataVersionUpgrade(
       List<NodeLevels> nodes, SortedSet<Integer> uncheckedNodes) {
     int current = nodes.stream().mapToInt(NodeLevels::finalized).max().orElse(0);
     int target = nodes.stream().mapToInt(NodeLevels::supported).min().orElse(0);
-    return target > current
-        ? Optional.of(
-            new MetadataVersionUpgrade(
-                new MetadataVersion(current), new MetadataVersion(target), uncheckedNodes))
-        : Optional.empty();
+    if (target <= current) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new MetadataVersionUpgrade(
+            new MetadataVersion(current), new MetadataVersion(target), uncheckedNodes));
   }
 
   String message(String bootstrapServer) {

@@ -21,8 +21,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +61,7 @@ final class NodeConfigComparer {
     this.clock = clock;
   }
 
+  /** Compares the config that a node reports with the node's desired config. */
   Observed<ConfigDiff> compare(
       RollNode node,
       Observed<CurrentConfig> current,
@@ -69,24 +70,24 @@ final class NodeConfigComparer {
       ConfigApprovals approvals) {
     Set<ManagedConfig> managed = history.managedConfigs().forNode(node.id());
     try {
-      Optional<DesiredConfig> desired = source.load(node);
-      if (desired.isEmpty()) {
+      DesiredConfig desired = source.load(node).orElse(null);
+      if (desired == null) {
         return Observed.known(ConfigDiff.notCompared(managed), clock.instant());
       }
-      Optional<ConfigFileChanges> exact =
-          source
-              .loadedValues(node)
-              .map(loaded -> ConfigFileChanges.between(loaded, desired.get().values()));
-      return current.map(
-          config ->
-              ConfigDiff.between(
-                  desired.get(),
-                  config,
-                  catalog.adaptTo(config),
-                  managed,
-                  approvals,
-                  exact.orElseGet(
-                      () -> detectChanges(node.id(), desired.get(), config, platform, history))));
+      Optional<Map<String, String>> loadedAtStartup = source.loadedValues(node);
+      if (current instanceof Observed.Missing<CurrentConfig>(String reason)) {
+        return Observed.missing(reason);
+      }
+      CurrentConfig config = current.toOptional().orElseThrow();
+      ConfigFileChanges fileChanges;
+      if (loadedAtStartup.isPresent()) {
+        fileChanges = ConfigFileChanges.between(loadedAtStartup.get(), desired.values());
+      } else {
+        fileChanges = detectChanges(node.id(), desired, config, platform, history);
+      }
+      ConfigKeyCatalog keys = catalog.adaptTo(config);
+      ConfigDiff diff = ConfigDiff.between(desired, config, keys, managed, approvals, fileChanges);
+      return current.map(_ -> diff); // The diff is as old as the node's response.
     } catch (IOException e) {
       return Observed.missing(
           "cannot read the desired configuration: " + ParallelProbeRunner.errorMessage(e));
@@ -94,28 +95,30 @@ final class NodeConfigComparer {
   }
 
   /**
-   * Returns what a restart would load that matters for its safety.
+   * Returns the facts about the desired config that decide whether the node can safely restart with
+   * it.
    *
    * @param peers if the node's own config cannot be read, the configs of the nodes with the same
    *     roles
    */
   StartupConfig startupConfig(RollNode node, Observed<ConfigDiff> diff, List<CurrentConfig> peers) {
-    // A voter list that changes to something unreadable counts as one without voters.
+    DesiredConfig desired = desired(node).orElse(null);
+    if (desired == null) {
+      return StartupConfig.UNCHANGED;
+    }
     boolean votersChange =
-        diff.toOptional()
-            .filter(known -> known.restartKeys().contains(DesiredConfig.VOTERS_KEY))
-            .isPresent();
-    return desired(node)
-        .map(
-            desired ->
-                new StartupConfig(
-                    votersChange && desired.voterIds().isEmpty()
-                        ? Optional.of(Set.of())
-                        : desired.voterIds(),
-                    ConfigDiff.destructiveOnPeers(desired, peers, catalog),
-                    desired.findTypeErrors(catalog),
-                    digest(desired)))
-        .orElse(StartupConfig.UNCHANGED);
+        diff instanceof Observed.Known<ConfigDiff>(var known, _)
+            && known.restartKeys().contains(DesiredConfig.VOTERS_KEY);
+    var voterIds = desired.voterIds();
+    if (votersChange && voterIds.isEmpty()) {
+      // The new voter list cannot be parsed, so assume the worst: that it names no voter.
+      voterIds = Optional.of(Set.of());
+    }
+    return new StartupConfig(
+        voterIds,
+        ConfigDiff.destructiveOnPeers(desired, peers, catalog),
+        desired.findTypeErrors(catalog),
+        digest(desired));
   }
 
   /** Returns the desired config if there is one. {@link #compare} reports an unreadable file. */
@@ -127,41 +130,51 @@ final class NodeConfigComparer {
     }
   }
 
+  /**
+   * Finds the edits to the desired file since the process started. Kafka does not report some
+   * values, such as passwords, so this relies on saved hashes and on the file's modification time.
+   */
   private ConfigFileChanges detectChanges(
       int nodeId,
       DesiredConfig desired,
       CurrentConfig current,
       Observed<PlatformStatus> platform,
       RollHistory history) {
-    if (!(platform instanceof Observed.Known<PlatformStatus>(PlatformStatus process, _))
-        || !process.isRunning()
-        || process.since().equals(PlatformStatus.UNKNOWN_SINCE)) {
+    if (!(platform instanceof Observed.Known<PlatformStatus>(var process, _))) {
+      return new ConfigFileChanges.Undetermined();
+    }
+    if (!process.isRunning() || process.since().equals(PlatformStatus.UNKNOWN_SINCE)) {
       return new ConfigFileChanges.Undetermined();
     }
     var saved = Optional.ofNullable(history.managedConfigs().fingerprints().get(nodeId));
-    // A saved hash is comparable only with a hash of the same keys, so its group is kept.
-    Map<String, String> savedGroups =
-        saved
-            .filter(fingerprint -> fingerprint.processStartedAt().equals(process.since()))
-            .map(NodeConfigFingerprint::digests)
-            .orElse(Map.of());
-    Map<String, String> digests =
-        digests(
-            desired.valuesToFingerprint(current),
-            key -> savedGroups.getOrDefault(key, groupOf(key, desired, current)));
-    // On a node whose clock is ahead, an old process would seem to have loaded a newer file.
-    Duration nodeClockLead =
-        Collections.max(
-            List.of(Duration.ZERO, Duration.between(process.localSince(), process.since())));
+    boolean savedForThisProcess =
+        saved.isPresent() && saved.get().processStartedAt().equals(process.since());
+    Map<String, String> savedDigests = savedForThisProcess ? saved.get().digests() : Map.of();
+    // Secrets that were hashed together must be hashed together again, or the hashes would differ.
+    // They share a saved hash, which therefore serves as the name of their group.
+    UnaryOperator<String> groupOfSecret =
+        key -> savedDigests.getOrDefault(key, groupOf(key, desired, current));
+    Map<String, String> digests = digests(desired.valuesToFingerprint(current), groupOfSecret);
     return ConfigFileChanges.detect(
         new NodeConfigFingerprint(process.since(), digests),
         saved,
-        // No restart could catch up with a time in the future.
-        desired
-            .modifiedAt()
-            .filter(time -> !time.isAfter(clock.instant()))
-            .map(time -> time.plus(nodeClockLead)),
+        modifiedAtByNodeClock(desired, process),
         history.restartedAt(nodeId, process.since()));
+  }
+
+  /** Returns when the desired file changed, for comparison with the process's start time. */
+  private Optional<Instant> modifiedAtByNodeClock(DesiredConfig desired, PlatformStatus process) {
+    Optional<Instant> modifiedAt = desired.modifiedAt();
+    // A time in the future is ignored, because even a restarted process would seem outdated.
+    if (modifiedAt.isEmpty() || modifiedAt.get().isAfter(clock.instant())) {
+      return Optional.empty();
+    }
+    // On a node whose clock is ahead, an old process would seem to have loaded a newer file.
+    Duration nodeClockLead = Duration.between(process.localSince(), process.since());
+    if (nodeClockLead.isPositive()) {
+      return Optional.of(modifiedAt.get().plus(nodeClockLead));
+    }
+    return modifiedAt;
   }
 
   /**
@@ -181,7 +194,10 @@ final class NodeConfigComparer {
     return overridden ? "overridden" : "loaded";
   }
 
-  /** Hashes the secrets slowly first, so that the result helps no guess at a secret. */
+  /**
+   * Returns one hash of the whole config. The secrets go through the slow hash first, so that the
+   * result offers no fast way to test a guessed password.
+   */
   private String digest(DesiredConfig desired) {
     Map<String, String> digests = digests(desired.values(), _ -> "all");
     return pbkdf2(clusterId + String.join("", digests.values()), clusterId, 1);

@@ -113,13 +113,16 @@ public final class NodeDiscovery {
             if (voterIds.isEmpty() || !controllerHosts.keySet().containsAll(voterIds)) {
               addStaticVoters(registered);
             }
-            yield topology(
-                registered,
-                registered.includesFenced() ? Optional.empty() : addReplicas(registered));
+            Optional<String> brokerListError = Optional.empty();
+            if (!registered.includesFenced()) {
+              // Before Kafka 4.0, a broker that is down shows only in the replica assignments.
+              brokerListError = addReplicasOrExplain(registered);
+            }
+            yield topology(registered, brokerListError);
           }
         };
     DiscoveredNodes result = DiscoveredNodes.merge(configured, saved, topology);
-    // The planner reports all missing ACLs at once.
+    // If an ACL is missing, let the planner fail instead, because it lists all missing ACLs.
     if (missingAcls.drain().isEmpty()) {
       requireRole(result, NodeRole.BROKER, brokers);
       if (voterIds.isEmpty()) {
@@ -129,6 +132,10 @@ public final class NodeDiscovery {
     return result;
   }
 
+  /**
+   * Fails if the request for the nodes with this role has failed, and no such node is known
+   * otherwise.
+   */
   private void requireRole(DiscoveredNodes result, NodeRole role, Observed<?> response)
       throws IOException {
     if (response instanceof Missing<?>(String reason)
@@ -194,42 +201,43 @@ public final class NodeDiscovery {
   }
 
   private void addQuorum(QuorumInfo quorum) {
-    long oldestMs =
-        quorum.voters().stream()
-                .mapToLong(voter -> voter.lastFetchTimestamp().orElse(0))
-                .max()
-                .orElse(0)
-            - MAX_FETCH_AGE_MS;
+    long latestFetchMs =
+        quorum.voters().stream().mapToLong(NodeDiscovery::lastFetchMs).max().orElse(0);
+    long cutoffMs = latestFetchMs - MAX_FETCH_AGE_MS;
     for (var voter : quorum.voters()) {
       voterIds.add(voter.replicaId());
-      if (voter.lastFetchTimestamp().orElse(0) < oldestMs) {
+      if (lastFetchMs(voter) < cutoffMs) {
         laggingVoterIds.add(voter.replicaId());
       }
     }
-    quorum.observers().stream()
-        .filter(
-            observer ->
-                observer.replicaId() >= 0 && observer.lastFetchTimestamp().orElse(0) >= oldestMs)
-        .forEach(observer -> observerIds.add(observer.replicaId()));
-    quorum
-        .nodes()
-        .forEach(
-            (id, node) ->
-                node.endpoints().forEach(endpoint -> addControllerHost(id, endpoint.host())));
+    for (var observer : quorum.observers()) {
+      if (observer.replicaId() >= 0 && lastFetchMs(observer) >= cutoffMs) {
+        observerIds.add(observer.replicaId());
+      }
+    }
+    for (var node : quorum.nodes().entrySet()) {
+      for (var endpoint : node.getValue().endpoints()) {
+        addControllerHost(node.getKey(), endpoint.host());
+      }
+    }
   }
 
-  /** DescribeQuorum has no endpoints before Kafka 3.9, and fails if the quorum has no leader. */
+  private static long lastFetchMs(QuorumInfo.ReplicaState replica) {
+    return replica.lastFetchTimestamp().orElse(0);
+  }
+
+  /**
+   * Reads the voters from a broker's {@code controller.quorum.voters}. DescribeQuorum is not
+   * enough, because it has no endpoints before Kafka 3.9, and fails if the quorum has no leader.
+   */
   private void addStaticVoters(Brokers brokers) throws InterruptedException {
-    for (Node broker :
-        brokers.byId().values().stream()
-            .filter(node -> !node.isFenced())
-            .limit(MAX_CONFIG_ATTEMPTS)
-            .toList()) {
+    List<Node> unfenced =
+        brokers.byId().values().stream().filter(node -> !node.isFenced()).toList();
+    Duration attemptTimeout = timeout.dividedBy(MAX_CONFIG_ATTEMPTS);
+    for (Node broker : unfenced.subList(0, Math.min(unfenced.size(), MAX_CONFIG_ATTEMPTS))) {
       try {
-        var entry =
-            NodeConfigProbe.describe(
-                    adminClients.brokers(), broker.id(), timeout.dividedBy(MAX_CONFIG_ATTEMPTS))
-                .get(DesiredConfig.VOTERS_KEY);
+        var config = NodeConfigProbe.describe(adminClients.brokers(), broker.id(), attemptTimeout);
+        var entry = config.get(DesiredConfig.VOTERS_KEY);
         Map<Integer, String> hosts =
             parseVoters(entry == null ? "" : Objects.toString(entry.value(), ""));
         hosts.forEach(this::addControllerHost);
@@ -261,8 +269,8 @@ public final class NodeDiscovery {
     }
   }
 
-  /** Returns the reason if some replica assignments cannot be read. */
-  private Optional<String> addReplicas(Brokers brokers) throws InterruptedException {
+  /** Adds the brokers that host replicas. Returns why some may be missing, or empty if none is. */
+  private Optional<String> addReplicasOrExplain(Brokers brokers) throws InterruptedException {
     try {
       PartitionTable table =
           PartitionProbe.describe(

@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -67,8 +68,11 @@ final class NodeListenerProbe {
 
     /** Returns whether the node explicitly reported that it knows of no active controller. */
     boolean reportsNoActiveController() {
-      return handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo, _)
-          && clusterInfo.filter(info -> info.activeController().orElse(0) < 0).isPresent();
+      if (!(handshake instanceof Responded(var clusterInfo, _)) || clusterInfo.isEmpty()) {
+        return false;
+      }
+      OptionalInt controllerId = clusterInfo.get().activeController();
+      return controllerId.isPresent() && controllerId.getAsInt() < 0;
     }
   }
 
@@ -124,9 +128,11 @@ final class NodeListenerProbe {
   }
 
   static ServerInfo serverOf(Observed<Result> observed) {
-    return observed instanceof Known<Result>(Result(Responded(_, ServerInfo server), _), _)
-        ? server
-        : ServerInfo.UNKNOWN;
+    if (observed instanceof Known<Result>(Result result, _)
+        && result.handshake() instanceof Responded responded) {
+      return responded.server();
+    }
+    return ServerInfo.UNKNOWN;
   }
 
   static Observed<Map<String, CurrentConfigEntry>> configOf(Observed<Result> observed) {
@@ -146,7 +152,7 @@ final class NodeListenerProbe {
       Observed<PlatformStatus> platform,
       Duration startupTimeout) {
     if (!(observed instanceof Known<Result>(Result result, Instant observedAt))) {
-      return observed.map(_ -> false);
+      return observed.map(_ -> false); // The result stays missing, with the same reason.
     }
     if (result.handshake() instanceof Responded) {
       unresponsiveSince.remove(node.id());
@@ -157,15 +163,13 @@ final class NodeListenerProbe {
         platform instanceof Known<PlatformStatus>(PlatformStatus process, _)
             && process.localSince().plus(startupTimeout).isAfter(observedAt);
     Duration unresponsiveFor = Duration.between(since, observedAt);
-    return starting || unresponsiveFor.compareTo(UNRESPONSIVE_THRESHOLD) >= 0
-        ? Observed.known(false, observedAt)
-        : Observed.missing(
-            (result.handshake() instanceof ApiVersionsProbe.Result.Refused
-                    ? "connection refused"
-                    : "no response")
-                + (unresponsiveFor.toSeconds() == 0
-                    ? ""
-                    : " for " + unresponsiveFor.toSeconds() + "s"));
+    if (starting || unresponsiveFor.compareTo(UNRESPONSIVE_THRESHOLD) >= 0) {
+      return Observed.known(false, observedAt);
+    }
+    boolean refused = result.handshake() instanceof ApiVersionsProbe.Result.Refused;
+    String problem = refused ? "connection refused" : "no response";
+    long seconds = unresponsiveFor.toSeconds();
+    return Observed.missing(seconds == 0 ? problem : problem + " for " + seconds + "s");
   }
 
   /** Records addresses from cluster metadata for nodes that have none yet or have moved. */
@@ -173,17 +177,17 @@ final class NodeListenerProbe {
       Observed<Map<Integer, Node>> brokers, Observed<Map<Integer, Node>> controllers) {
     for (RollNode node : context.nodes()) {
       // A combined node is probed with the broker settings, so its controller address is unusable.
-      if ((node.isBroker() ? brokers : controllers)
-          instanceof Known<Map<Integer, Node>>(Map<Integer, Node> nodes, _)) {
-        Node registered = nodes.get(node.id());
-        if (registered != null && !registered.isEmpty()) {
-          String address = registered.host() + ":" + registered.port();
-          String previous = advertisedAddresses.put(node.id(), address);
-          // Follow a change of advertised.listeners, unless the node has another address
-          // configured.
-          addresses.merge(
-              node.id(), address, (current, _) -> current.equals(previous) ? address : current);
-        }
+      Observed<Map<Integer, Node>> members = node.isBroker() ? brokers : controllers;
+      Node registered = members.toOptional().orElse(Map.of()).get(node.id());
+      if (registered == null || registered.isEmpty()) {
+        continue;
+      }
+      String advertised = registered.host() + ":" + registered.port();
+      String previouslyAdvertised = advertisedAddresses.put(node.id(), advertised);
+      String inUse = addresses.get(node.id());
+      // Follow a change of advertised.listeners, unless another address is configured.
+      if (inUse == null || inUse.equals(previouslyAdvertised)) {
+        addresses.put(node.id(), advertised);
       }
     }
   }

@@ -31,8 +31,9 @@ record PendingNodeProbes(
 
   private Observed<PlatformStatus> awaitProcessStatus() throws InterruptedException {
     Observed<PlatformStatus> status = platform.await();
-    return status instanceof Observed.Missing<PlatformStatus>(String reason)
-        ? Observed.missing("cannot read the process status: " + reason)
-        : status;
+    if (status instanceof Observed.Missing<PlatformStatus>(String reason)) {
+      return Observed.missing("cannot read the process status: " + reason);
+    }
+    return status;
   }
 }

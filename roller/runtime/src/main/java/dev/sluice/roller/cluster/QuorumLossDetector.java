@@ -3,12 +3,12 @@ package dev.sluice.roller.cluster;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;
-import dev.sluice.planner.observe.Observed.Missing;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.QuorumStatus.Replica;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -60,37 +60,35 @@ final class QuorumLossDetector {
     }
     Instant since = leaderlessSince.orElse(earliestReport.get());
     leaderlessSince = Optional.of(since);
-    return Duration.between(since, now).compareTo(ELECTION_GRACE_PERIOD) < 0
-        ? Observed.missing("no controller reports a leader; an election may be in progress")
-        : Observed.known(
-            new QuorumStatus(OptionalInt.empty(), voters(controllers), List.of(), FETCH_TIMEOUT),
-            earliestReport.get());
+    if (Duration.between(since, now).compareTo(ELECTION_GRACE_PERIOD) < 0) {
+      return Observed.missing("no controller reports a leader; an election may be in progress");
+    }
+    var leaderless =
+        new QuorumStatus(OptionalInt.empty(), voters(controllers), List.of(), FETCH_TIMEOUT);
+    return Observed.known(leaderless, earliestReport.get());
   }
 
   /**
    * Returns the last known voters, or the configured controllers if the quorum was never described.
    */
   private List<Replica> voters(List<NodeProbeResults> controllers) {
-    return lastKnownVoters.isEmpty()
-        ? controllers.stream()
-            .map(
-                node ->
-                    new Replica(
-                        node.node().id(),
-                        QuorumStatus.NO_DIRECTORY_ID,
-                        QuorumStatus.UNKNOWN_TIMESTAMP))
-            .toList()
-        : lastKnownVoters;
+    if (!lastKnownVoters.isEmpty()) {
+      return lastKnownVoters;
+    }
+    List<Replica> voters = new ArrayList<>();
+    for (NodeProbeResults controller : controllers) {
+      int id = controller.node().id();
+      voters.add(new Replica(id, QuorumStatus.NO_DIRECTORY_ID, QuorumStatus.UNKNOWN_TIMESTAMP));
+    }
+    return voters;
   }
 
   private static Optional<Instant> noLeaderReportedAt(NodeProbeResults controller) {
-    return switch (controller.listener()) {
-      case Known<NodeListenerProbe.Result>(NodeListenerProbe.Result result, Instant observedAt)
-          when result.reportsNoActiveController() ->
-          Optional.of(observedAt);
-      case Known<NodeListenerProbe.Result> _, Missing<NodeListenerProbe.Result> _ ->
-          Optional.empty();
-    };
+    if (controller.listener() instanceof Known<NodeListenerProbe.Result>(var result, var observedAt)
+        && result.reportsNoActiveController()) {
+      return Optional.of(observedAt);
+    }
+    return Optional.empty();
   }
 
   private static boolean isDown(NodeProbeResults controller) {

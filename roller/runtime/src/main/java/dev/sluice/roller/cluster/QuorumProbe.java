@@ -45,26 +45,27 @@ final class QuorumProbe {
   }
 
   private static List<Replica> replicas(List<QuorumInfo.ReplicaState> states) {
-    return states.stream()
-        .map(
-            state ->
-                new Replica(
-                    state.replicaId(),
-                    new UUID(
-                        state.replicaDirectoryId().getMostSignificantBits(),
-                        state.replicaDirectoryId().getLeastSignificantBits()),
-                    state.lastCaughtUpTimestamp().orElse(QuorumStatus.UNKNOWN_TIMESTAMP)))
-        .toList();
+    return states.stream().map(QuorumProbe::toReplica).toList();
   }
 
+  private static Replica toReplica(QuorumInfo.ReplicaState state) {
+    var id = state.replicaDirectoryId();
+    var directoryId = new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
+    long lastCaughtUpMs = state.lastCaughtUpTimestamp().orElse(QuorumStatus.UNKNOWN_TIMESTAMP);
+    return new Replica(state.replicaId(), directoryId, lastCaughtUpMs);
+  }
+
+  /** Returns the leader's {@code controller.quorum.fetch.timeout.ms}, or Kafka's default. */
   private static Duration fetchTimeout(AdminClients adminClients, int leaderId, Duration timeout)
       throws InterruptedException {
     try {
-      // The broker client would wait for a dedicated controller to register as a broker.
-      if (adminClients.controllers().isEmpty()
-          && AdminClients.get(adminClients.brokers().describeCluster().nodes(), timeout).stream()
-              .noneMatch(broker -> broker.id() == leaderId)) {
-        return DEFAULT_FETCH_TIMEOUT;
+      if (adminClients.controllers().isEmpty()) {
+        var brokers = AdminClients.get(adminClients.brokers().describeCluster().nodes(), timeout);
+        boolean leaderIsBroker = brokers.stream().anyMatch(broker -> broker.id() == leaderId);
+        if (!leaderIsBroker) {
+          // The broker client cannot reach a dedicated controller, and would only time out.
+          return DEFAULT_FETCH_TIMEOUT;
+        }
       }
       CurrentConfigEntry entry =
           NodeConfigProbe.describe(adminClients.quorum(), leaderId, timeout)

@@ -40,6 +40,7 @@ record QuotaLockEntries(AdminClients clients, Duration timeout) implements Kafka
   public long now() throws IOException, InterruptedException {
     var options = new DescribeMetadataQuorumOptions().timeoutMs((int) timeout.toMillis());
     QuorumInfo quorum = get(clients.brokers().describeMetadataQuorum(options).quorumInfo());
+    // The leader reports its current time as the moment at which it was last caught up.
     return quorum.voters().stream()
         .flatMapToLong(voter -> voter.lastCaughtUpTimestamp().stream())
         .max()
@@ -55,12 +56,12 @@ record QuotaLockEntries(AdminClients clients, Duration timeout) implements Kafka
                 ClientQuotaFilterComponent.ofEntityType(ClientQuotaEntity.CLIENT_ID)));
     var options = new DescribeClientQuotasOptions().timeoutMs((int) timeout.toMillis());
     Map<String, Long> expiries = new TreeMap<>();
-    get(clients.brokers().describeClientQuotas(filter, options).entities())
-        .forEach(
-            (entity, quotas) ->
-                expiries.put(
-                    String.valueOf(entity.entries().get(ClientQuotaEntity.CLIENT_ID)),
-                    quotas.getOrDefault(QUOTA, 0.0).longValue()));
+    var quotasByEntity = get(clients.brokers().describeClientQuotas(filter, options).entities());
+    for (var entry : quotasByEntity.entrySet()) {
+      String owner = String.valueOf(entry.getKey().entries().get(ClientQuotaEntity.CLIENT_ID));
+      long expiry = entry.getValue().getOrDefault(QUOTA, 0.0).longValue();
+      expiries.put(owner, expiry);
+    }
     return expiries;
   }
 
@@ -73,12 +74,8 @@ record QuotaLockEntries(AdminClients clients, Duration timeout) implements Kafka
         new ClientQuotaAlteration.Op(
             QUOTA, expiry.isPresent() ? Double.valueOf((double) expiry.getAsLong()) : null);
     var options = new AlterClientQuotasOptions().timeoutMs((int) timeout.toMillis());
-    get(
-        clients
-            .brokers()
-            .alterClientQuotas(
-                List.of(new ClientQuotaAlteration(entity, List.of(operation))), options)
-            .all());
+    var alteration = new ClientQuotaAlteration(entity, List.of(operation));
+    get(clients.brokers().alterClientQuotas(List.of(alteration), options).all());
   }
 
   private <T> T get(KafkaFuture<T> future) throws IOException, InterruptedException {

@@ -2,8 +2,10 @@ package dev.sluice.roller.cluster;
 
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.JournalReplay;
+import dev.sluice.planner.journal.RollDirection;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.journal.UnfinishedRoll;
@@ -12,6 +14,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
@@ -32,18 +35,23 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 /**
- * Plans and runs rolls of one Kafka cluster, including locking and resuming from the journal.
+ * Plans and runs rolls of one Kafka cluster.
+ *
+ * <p>A run takes two locks. The lock of the {@link RollStore} protects the journal, and the {@link
+ * KafkaRollLock} excludes rollers that use another journal. The run then resumes the journal's
+ * unfinished roll or begins a new roll, and hands over to the {@link RollLoop}.
  *
  * <p>Not thread-safe.
  */
@@ -106,14 +114,16 @@ public final class RollRunner {
 
   /** Checks that the platform can manage the selected nodes. */
   public void verifyPlatform(RollOptions options) throws IOException, InterruptedException {
-    var request = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
-    var skippedIds = new TreeSet<>(effectivePolicy(request, options).skippedNodes());
-    // The host of a node in maintenance may be rebooting.
-    store.readUnfinishedRoll().stream()
-        .filter(roll -> options.resumes(roll.request()))
-        .flatMap(roll -> roll.history().inMaintenance().entrySet().stream())
-        .filter(node -> node.getValue().expectsDowntime())
-        .forEach(node -> skippedIds.add(node.getKey()));
+    var skippedIds = new TreeSet<>(effectivePolicy(newRequest(options), options).skippedNodes());
+    Optional<UnfinishedRoll> resumed = rollToResume(store.readUnfinishedRoll(), options);
+    if (resumed.isPresent()) {
+      for (var node : resumed.get().history().inMaintenance().entrySet()) {
+        // The host may be rebooting as part of the maintenance, so it need not be reachable.
+        if (node.getValue().expectsDowntime()) {
+          skippedIds.add(node.getKey());
+        }
+      }
+    }
     context.platform().verify(context.nodes(), skippedIds);
   }
 
@@ -121,15 +131,11 @@ public final class RollRunner {
   public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
     checkNodeIds(options);
     context.recoveryProbe().checkCredentials(context.nodes());
-    var journal = store.readReplay();
-    var request =
-        journal
-            .unfinishedRoll()
-            .filter(roll -> options.resumes(roll.request()))
-            .map(UnfinishedRoll::request)
-            .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
+    JournalReplay journal = store.readReplay();
+    Optional<UnfinishedRoll> resumed = rollToResume(journal.unfinishedRoll(), options);
+    RollRequest request = resumed.isPresent() ? resumed.get().request() : newRequest(options);
     try (var cluster = new ClusterObserver(context.withRequest(request), clock);
-        var observer = withChecks(cluster, false)) {
+        var observer = withChecks(cluster, /* changesNodes= */ false)) {
       var policy = effectivePolicy(request, options);
       var history =
           initialHistory(journal, options, basePolicy)
@@ -160,11 +166,11 @@ public final class RollRunner {
     long startNanos = System.nanoTime();
     try (var observer = new ClusterObserver(context, clock)) {
       while (true) {
-        var result =
-            Planner.checkStop(
-                nodeIds, observer.observe(RollHistory.EMPTY, basePolicy).snapshot(), basePolicy);
-        var remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
-        if (result.isSafe() || result.permanentError().isPresent() || !remaining.isPositive()) {
+        ClusterSnapshot snapshot = observer.observe(RollHistory.EMPTY, basePolicy).snapshot();
+        StopCheckResult result = Planner.checkStop(nodeIds, snapshot, basePolicy);
+        Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
+        boolean waitingMayHelp = !result.isSafe() && result.permanentError().isEmpty();
+        if (!waitingMayHelp || !remaining.isPositive()) {
           return result;
         }
         onWait.accept(result);
@@ -231,14 +237,8 @@ public final class RollRunner {
     var cancellation = new RollCancellation();
     try (var _ = store.lock(cancellation::cancel);
         var journal = store.openJournal()) {
-      return runLocked(
-          options,
-          listener,
-          notices,
-          startCallback,
-          journal,
-          cancellation,
-          context.platform().remedies());
+      RemedyFormat remedies = context.platform().remedies();
+      return runLocked(options, listener, notices, startCallback, journal, cancellation, remedies);
     }
   }
 
@@ -252,28 +252,14 @@ public final class RollRunner {
       RollCancellation cancellation,
       RemedyFormat remedies)
       throws IOException, InterruptedException {
-    var known =
-        journal.unfinishedRoll().map(roll -> roll.history().waivable().keySet()).orElse(Set.of());
-    options.resolution().waivers().stream()
-        .filter(id -> !known.contains(id))
-        .sorted()
-        .forEach(
-            id ->
-                notices.accept(
-                    "No unresolved failure has the ID %s, so that waiver has no effect."
-                        .formatted(id)));
-    var config = loopConfig.withDeadline(options.until()).withRemedies(remedies);
+    reportUnknownWaivers(options, journal, notices);
+    RollLoopConfig config = loopConfig.withDeadline(options.until()).withRemedies(remedies);
     if (options.noLock()) {
+      Supplier<Optional<IOException>> noLockFailure = Optional::empty;
       return runLoop(
-          options, listener, startCallback, journal, cancellation, config, Optional::empty);
+          options, listener, startCallback, journal, cancellation, config, noLockFailure);
     }
-    try (var lock =
-        new KafkaRollLock(
-            new QuotaLockEntries(context.adminClients(), context.timeout()),
-            store.kafkaLockOwner(),
-            System::nanoTime,
-            Thread::sleep,
-            notices)) {
+    try (KafkaRollLock lock = newKafkaLock(notices)) {
       // Losing the lock in Kafka stops only this roll. Cancelling the caller's handle would also
       // stop every later roll of 'serve'.
       var lockLoss = new RollCancellation();
@@ -284,17 +270,50 @@ public final class RollRunner {
             startCallback.onStart(request, resumed, loop);
           };
       try {
-        return runLoop(options, listener, onStart, journal, cancellation, config, lock::failure);
+        return runLoop(options, listener, onStart, journal, cancellation, config, lock::whyNotHeld);
       } finally {
-        if (journal.unfinishedRoll().stream()
-            .flatMap(roll -> roll.history().inMaintenance().values().stream())
-            .anyMatch(state -> state.steps().isRunning())) {
+        if (hasRunningStep(journal)) {
+          // The step's command outlives this run, so other rollers must stay out for now.
           lock.keepUntilExpiry();
         }
       }
     }
   }
 
+  private KafkaRollLock newKafkaLock(Consumer<String> notices) throws IOException {
+    var entries = new QuotaLockEntries(context.adminClients(), context.timeout());
+    return new KafkaRollLock(
+        entries, store.kafkaLockOwner(), System::nanoTime, Thread::sleep, notices);
+  }
+
+  /** Tells the operator about each {@code --waive} ID that matches no failure in the journal. */
+  private static void reportUnknownWaivers(
+      RollOptions options, RollJournal journal, Consumer<String> notices) {
+    Set<String> unknownIds = new TreeSet<>(options.resolution().waivers());
+    Optional<UnfinishedRoll> roll = journal.unfinishedRoll();
+    if (roll.isPresent()) {
+      unknownIds.removeAll(roll.get().history().waivable().keySet());
+    }
+    for (String id : unknownIds) {
+      notices.accept(
+          "No unresolved failure has the ID %s, so that waiver has no effect.".formatted(id));
+    }
+  }
+
+  private static boolean hasRunningStep(RollJournal journal) {
+    Optional<UnfinishedRoll> roll = journal.unfinishedRoll();
+    if (roll.isEmpty()) {
+      return false;
+    }
+    Collection<NodeChange> changes = roll.get().history().inMaintenance().values();
+    return changes.stream().anyMatch(change -> change.steps().isRunning());
+  }
+
+  /**
+   * Resumes the unfinished roll or journals a new roll, and runs it to its outcome.
+   *
+   * @param lockFailure supplies the reason while this roller does not hold the lock in Kafka
+   */
   private RollOutcome runLoop(
       RollOptions options,
       RollListener listener,
@@ -304,36 +323,39 @@ public final class RollRunner {
       RollLoopConfig config,
       Supplier<Optional<IOException>> lockFailure)
       throws IOException, InterruptedException {
-    var newRequest = new RollRequest(clock.instant(), options.reason(), options.nodeIds());
-    var unfinished = journal.unfinishedRoll();
-    var resumable = unfinished.filter(roll -> options.resumes(roll.request()));
-    var request = resumable.map(UnfinishedRoll::request).orElse(newRequest);
-    var history = initialHistory(journal.replay(), options, basePolicy);
-    var refusal = unfinished.flatMap(roll -> findRefusal(roll, options));
+    Optional<UnfinishedRoll> unfinished = journal.unfinishedRoll();
+    Optional<UnfinishedRoll> resumed = rollToResume(unfinished, options);
+    RollRequest request = resumed.isPresent() ? resumed.get().request() : newRequest(options);
+    RollHistory history = initialHistory(journal.replay(), options, basePolicy);
+    Optional<String> refusal = unfinished.flatMap(roll -> findRefusal(roll, options));
     if (refusal.isPresent()) {
       throw new IOException(refusal.get());
     }
-    var listeners = new ArrayList<>(platformListeners);
-    listeners.add(listener);
+
     try (var cluster = new ClusterObserver(context.withRequest(request), clock);
-        var observer = withChecks(cluster, true)) {
-      var executor =
-          new ClusterRollActionExecutor(
-              context.adminClients(), context.platform(), context.nodes(), ALTER_CONFIGS_TIMEOUT);
-      var loop =
-          new RollLoop(
-              withLock(observer, lockFailure),
-              executor,
-              journal,
-              new CompositeRollListener(listeners),
-              config);
+        var checks = withChecks(cluster, /* changesNodes= */ true)) {
+      var observer = new LockCheckingObserver(checks, lockFailure);
+      RollLoop loop = newLoop(observer, journal, listener, config);
       cancellation.register(loop);
-      startCallback.onStart(request, resumable.isPresent(), loop);
-      if (resumable.isEmpty()) {
+      startCallback.onStart(request, resumed.isPresent(), loop);
+      if (resumed.isEmpty()) {
         journal.append(JournalEntry.Request.of(request, history));
       }
       return loop.run(history, effectivePolicy(request, options));
     }
+  }
+
+  private RollLoop newLoop(
+      ClusterStateSource observer,
+      RollJournal journal,
+      RollListener listener,
+      RollLoopConfig config) {
+    var executor =
+        new ClusterRollActionExecutor(
+            context.adminClients(), context.platform(), context.nodes(), ALTER_CONFIGS_TIMEOUT);
+    List<RollListener> listeners = new ArrayList<>(platformListeners);
+    listeners.add(listener);
+    return new RollLoop(observer, executor, journal, new CompositeRollListener(listeners), config);
   }
 
   private CheckObserver withChecks(ClusterObserver cluster, boolean changesNodes)
@@ -349,47 +371,65 @@ public final class RollRunner {
     return new CheckObserver(cluster, target, context.verify(), changesNodes, clock);
   }
 
-  /** Returns the history that a roll with these options continues or inherits. */
+  private RollRequest newRequest(RollOptions options) {
+    return new RollRequest(clock.instant(), options.reason(), options.nodeIds());
+  }
+
+  /**
+   * Returns the unfinished roll if these options continue it, or empty if they begin a new roll.
+   */
+  private static Optional<UnfinishedRoll> rollToResume(
+      Optional<UnfinishedRoll> unfinished, RollOptions options) {
+    return unfinished.filter(roll -> options.resumes(roll.request()));
+  }
+
+  /**
+   * Returns the history that a run starts with. Even a new roll inherits the changes that an
+   * earlier roll made but never accepted.
+   */
   public static RollHistory initialHistory(
       JournalReplay journal, RollOptions options, RollPolicy policy) {
-    boolean resumes =
-        journal.unfinishedRoll().filter(roll -> options.resumes(roll.request())).isPresent();
+    boolean resumes = rollToResume(journal.unfinishedRoll(), options).isPresent();
     return journal.historyFor(resumes, options.resolution(), policy.skippedNodes());
   }
 
-  /** An observation justifies an action only if no other roller could act while it was made. */
-  private static ClusterStateSource withLock(
-      ClusterStateSource observer, Supplier<Optional<IOException>> lockFailure) {
-    return new ClusterStateSource() {
-      @Override
-      public void prepare(RollDecision.Execute batch, RollHistory history)
-          throws InterruptedException {
-        observer.prepare(batch, history);
-      }
+  /**
+   * Adds an obstacle to an observation unless the lock in Kafka was held both before and after it.
+   * Without the lock, another roller may have stopped a node that the observation shows as ready.
+   */
+  private record LockCheckingObserver(
+      ClusterStateSource delegate, Supplier<Optional<IOException>> lockFailure)
+      implements ClusterStateSource {
 
-      @Override
-      public Observation observe(RollHistory history, RollPolicy policy)
-          throws InterruptedException {
-        var failureBefore = lockFailure.get();
-        var observation = observer.observe(history, policy);
-        var snapshot = observation.snapshot();
-        return lockFailure
-            .get()
-            .or(() -> failureBefore)
-            .map(
-                failure ->
-                    snapshot
-                        .obstacles()
-                        .withLockFailure(String.valueOf(failure.getMessage()))
-                        .plusErrors(
-                            failure.getCause() instanceof ClusterAuthorizationException
-                                ? List.of(QuotaLockEntries.ACLS)
-                                : List.of(),
-                            List.of()))
-            .map(obstacles -> observation.withSnapshot(snapshot.withObstacles(obstacles)))
-            .orElse(observation);
+    @Override
+    public void prepare(RollDecision.Execute batch, RollHistory history)
+        throws InterruptedException {
+      delegate.prepare(batch, history);
+    }
+
+    @Override
+    public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
+      Optional<IOException> failureBefore = lockFailure.get();
+      Observation observation = delegate.observe(history, policy);
+      Optional<IOException> failureAfter = lockFailure.get();
+      if (failureAfter.isPresent()) {
+        return withLockFailure(observation, failureAfter.get());
       }
-    };
+      if (failureBefore.isPresent()) {
+        return withLockFailure(observation, failureBefore.get());
+      }
+      return observation;
+    }
+
+    private static Observation withLockFailure(Observation observation, IOException failure) {
+      ClusterSnapshot snapshot = observation.snapshot();
+      Obstacles obstacles =
+          snapshot.obstacles().withLockFailure(String.valueOf(failure.getMessage()));
+      if (failure.getCause() instanceof ClusterAuthorizationException) {
+        obstacles = obstacles.plusErrors(List.of(QuotaLockEntries.ACLS), List.of());
+      }
+      return observation.withSnapshot(snapshot.withObstacles(obstacles));
+    }
   }
 
   /** Rediscovers the nodes, which may have been added or removed. */
@@ -412,15 +452,17 @@ public final class RollRunner {
             .withManagedConfigs(journal.managedConfigs());
     Observation observation;
     try (var cluster = new ClusterObserver(context, clock);
-        var checked = withChecks(cluster, false)) {
-      observation =
-          journal.unfinishedRoll().isEmpty()
-              ? cluster.observeWhileIdle(history, basePolicy)
-              : checked.observe(history, basePolicy);
+        var checks = withChecks(cluster, /* changesNodes= */ false)) {
+      if (journal.unfinishedRoll().isPresent()) {
+        observation = checks.observe(history, basePolicy);
+      } else {
+        // No node awaits verification, so a cheaper observation is enough.
+        observation = cluster.observeWhileIdle(history, basePolicy);
+      }
     }
-    var tracked = Planner.track(observation.snapshot(), history, basePolicy);
-    var decision = Planner.decide(observation.snapshot(), tracked, basePolicy);
-    var snapshot = observation.snapshot();
+    ClusterSnapshot snapshot = observation.snapshot();
+    RollHistory tracked = Planner.track(snapshot, history, basePolicy);
+    RollDecision decision = Planner.decide(snapshot, tracked, basePolicy);
     listener.onPlan(() -> Planner.plan(snapshot, tracked, basePolicy));
     listener.onDecision(observation, decision);
     return decision;
@@ -431,42 +473,75 @@ public final class RollRunner {
   }
 
   /**
-   * Explains why {@link #run} refuses to resume an old roll, or to abandon a node's maintenance.
+   * Returns why the unfinished roll keeps a run with these options from starting, or empty if the
+   * run may start.
    */
   public Optional<String> findRefusal(UnfinishedRoll roll, RollOptions options) {
-    if (options.resume() == RollOptions.Resume.IF_RECENT
-        && options.resumes(roll.request())
-        && options.reason().isPresent()
-        && roll.updatedAt().plus(MAX_RESUME_AGE).isBefore(clock.instant())) {
+    boolean resumes = options.resumes(roll.request());
+    if (resumes && needsExplicitResume(roll, options)) {
       return Optional.of(
           "A roll with the same options has been unfinished since %s. Pass --resume to restart only its remaining nodes, or --no-resume to start a new roll."
               .formatted(roll.updatedAt().truncatedTo(ChronoUnit.SECONDS)));
     }
-
-    var includedIds =
-        context.nodes().stream()
-            .map(RollNode::id)
-            .filter(id -> !basePolicy.skippedNodes().contains(id))
-            .collect(Collectors.toSet());
-    var direction = roll.history().direction();
-    var arguments = roll.request().toCommandLine();
-    var advice =
-        (roll.canBeAbandoned() ? "To abandon the earlier roll, pass --no-resume. " : "")
-            + "To resume the earlier roll, use its configuration and hooks, and "
-            + (arguments.isEmpty()
-                ? "omit --reason, --node and --no-resume."
-                : "replace any --reason, --node and --no-resume with: " + arguments);
-    if (!direction.isForward() && !options.resumes(roll.request()) && !options.noResume()) {
+    RollDirection direction = roll.history().direction();
+    boolean abandonsRollback = !direction.isForward() && !resumes;
+    if (abandonsRollback && !options.noResume()) {
+      String nodes = PlannerMessageFormat.nodes(direction.rollbackCauses().keySet());
       return Optional.of(
           "The rollback of %s is unfinished, so a new roll cannot start. %s"
-              .formatted(PlannerMessageFormat.nodes(direction.rollbackCauses().keySet()), advice));
+              .formatted(nodes, resumeAdvice(roll)));
     }
-    Optional<String> found =
-        options.resumes(roll.request())
-            ? roll.findConflictWithRun(maintenanceSteps(), includedIds)
-            : roll.findConflictWithNewRoll(options.noResume() ? roll.preparedNodes() : Set.of())
-                .or(() -> roll.replaced().findConflictWithRun(maintenanceSteps(), includedIds));
-    return found.map(conflict -> conflict + ". " + advice);
+    return findMaintenanceConflict(roll, options)
+        .map(conflict -> conflict + ". " + resumeAdvice(roll));
+  }
+
+  /**
+   * Returns whether the operator may mean a new roll. Resuming last month's "OS patch", for
+   * example, would skip the nodes that were restarted then.
+   */
+  private boolean needsExplicitResume(UnfinishedRoll roll, RollOptions options) {
+    boolean isOld = roll.updatedAt().plus(MAX_RESUME_AGE).isBefore(clock.instant());
+    return isOld
+        && options.reason().isPresent()
+        && options.resume() == RollOptions.Resume.IF_RECENT;
+  }
+
+  /** Describes a node whose remaining hooks or commands this run would never execute, if any. */
+  private Optional<String> findMaintenanceConflict(UnfinishedRoll roll, RollOptions options) {
+    Set<Integer> includedIds = knownNodeIds();
+    includedIds.removeAll(basePolicy.skippedNodes());
+    if (options.resumes(roll.request())) {
+      return roll.findConflictWithRun(maintenanceSteps(), includedIds);
+    }
+    // --no-resume gives up the remaining steps only of nodes that were never stopped.
+    Set<Integer> abandonedIds = options.noResume() ? roll.preparedNodes() : Set.of();
+    Optional<String> conflict = roll.findConflictWithNewRoll(abandonedIds);
+    if (conflict.isPresent()) {
+      return conflict;
+    }
+    // The new roll must also be able to finish the steps that it inherits.
+    return roll.replaced().findConflictWithRun(maintenanceSteps(), includedIds);
+  }
+
+  private static String resumeAdvice(UnfinishedRoll roll) {
+    var advice = new StringBuilder();
+    if (roll.canBeAbandoned()) {
+      advice.append("To abandon the earlier roll, pass --no-resume. ");
+    }
+    advice.append("To resume the earlier roll, use its configuration and hooks, and ");
+    String arguments = roll.request().toCommandLine();
+    if (arguments.isEmpty()) {
+      advice.append("omit --reason, --node and --no-resume.");
+    } else {
+      advice.append("replace any --reason, --node and --no-resume with: ").append(arguments);
+    }
+    return advice.toString();
+  }
+
+  private SortedSet<Integer> knownNodeIds() {
+    SortedSet<Integer> ids = new TreeSet<>();
+    context.nodes().forEach(node -> ids.add(node.id()));
+    return ids;
   }
 
   private void checkNodeIds(RollOptions options) throws IOException {
@@ -480,7 +555,7 @@ public final class RollRunner {
   }
 
   private void checkNodesExist(Set<Integer> nodeIds) throws IOException {
-    var knownIds = context.nodes().stream().map(RollNode::id).collect(Collectors.toSet());
+    SortedSet<Integer> knownIds = knownNodeIds();
     for (var id : nodeIds) {
       if (context.unmanagedNodes().containsKey(id)) {
         throw new IOException(
@@ -488,18 +563,22 @@ public final class RollRunner {
       }
       if (!knownIds.contains(id)) {
         throw new IOException(
-            "Unknown node ID %d in --node. Known nodes: %s."
-                .formatted(id, new TreeSet<>(knownIds)));
+            "Unknown node ID %d in --node. Known nodes: %s.".formatted(id, knownIds));
       }
     }
   }
 
+  /**
+   * Applies {@code --max-parallel} to the policy, and skips the nodes that {@code --node} omits.
+   */
   private RollPolicy effectivePolicy(RollRequest request, RollOptions options) {
     var policy = options.maxParallel().map(basePolicy::withMaxParallel).orElse(basePolicy);
     var skipped = new TreeSet<>(policy.skippedNodes());
-    context.nodes().stream()
-        .filter(node -> !request.includes(node.id()))
-        .forEach(node -> skipped.add(node.id()));
+    for (RollNode node : context.nodes()) {
+      if (!request.includes(node.id())) {
+        skipped.add(node.id());
+      }
+    }
     return policy.withSkippedNodes(skipped);
   }
 }

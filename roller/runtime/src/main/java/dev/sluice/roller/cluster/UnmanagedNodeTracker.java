@@ -38,10 +38,12 @@ final class UnmanagedNodeTracker {
     Set<Integer> ids = new TreeSet<>(brokerIds);
     if (snapshot.quorum() instanceof Known<QuorumStatus>(var quorum, _)) {
       quorum.voters().forEach(voter -> ids.add(voter.id()));
-      quorum.observers().stream()
-          .map(QuorumStatus.Replica::id)
-          .filter(id -> id >= 0 && quorum.isCaughtUp(id))
-          .forEach(ids::add);
+      for (QuorumStatus.Replica observer : quorum.observers()) {
+        // The leader goes on listing an observer for some minutes after it has left.
+        if (observer.id() >= 0 && quorum.isCaughtUp(observer.id())) {
+          ids.add(observer.id());
+        }
+      }
     }
     if (snapshot.partitions() instanceof Known<PartitionTable>(var table, _)) {
       Arrays.stream(table.nodeIds()).forEach(ids::add);

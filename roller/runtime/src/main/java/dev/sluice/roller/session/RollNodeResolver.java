@@ -38,10 +38,12 @@ public final class RollNodeResolver {
     // Discovery may read all partitions, which is too expensive for each poll of 'roll serve'.
     // Observations find the nodes that register later.
     if (!comparedWithKafka) {
-      NodeDiscovery.discover(
-              adminClients, clusterId, config.observationTimeout(), listed, List.of())
-          .ids()
-          .forEach(id -> unmanaged.put(id, "Kafka reports it, but the platform does not list it"));
+      DiscoveredNodes reported =
+          NodeDiscovery.discover(
+              adminClients, clusterId, config.observationTimeout(), listed, List.of());
+      for (int id : reported.ids()) {
+        unmanaged.put(id, "Kafka reports it, but the platform does not list it");
+      }
       listed.forEach(node -> unmanaged.remove(node.id()));
       comparedWithKafka = true;
     }
@@ -71,7 +73,7 @@ public final class RollNodeResolver {
    */
   public List<RollNode> offline() throws IOException {
     var known = DiscoveredNodes.offline(config.nodes(), savedNodes());
-    var _ = applyConfig(known);
+    var _ = applyConfig(known); // Only validates the commands.
     return known.nodes();
   }
 
@@ -102,10 +104,11 @@ public final class RollNodeResolver {
 
   private void save(List<RollNode> nodes) throws IOException {
     var inventory = NodeInventory.of(clusterId, config.bootstrapServers(), nodes);
-    NodeInventory.read(config.stateDir(), clusterId)
-        .map(inventory::withAddressesOf)
-        .orElse(inventory)
-        .write(config.stateDir());
+    Optional<NodeInventory> earlier = NodeInventory.read(config.stateDir(), clusterId);
+    if (earlier.isPresent()) {
+      inventory = inventory.withAddressesOf(earlier.get());
+    }
+    inventory.write(config.stateDir());
   }
 
   private List<RollNode> savedNodes() throws IOException {
@@ -114,49 +117,62 @@ public final class RollNodeResolver {
         .orElse(List.of());
   }
 
+  /**
+   * Marks a node as unmanaged if only the configuration mentions it, or if a placeholder in its
+   * commands has no value.
+   *
+   * @throws IOException if the commands are wrong, for example because two nodes share a command
+   */
   private DiscoveredNodes applyConfig(DiscoveredNodes discovered) throws IOException {
     Map<Integer, String> unmanaged = new TreeMap<>(discovered.unmanaged());
-    config.variables().keySet().stream()
-        .filter(id -> !discovered.ids().contains(id))
-        .forEach(
-            id ->
-                unmanaged.put(
-                    id,
-                    "Kafka does not report it; set its roles under 'nodes' or remove the entry"));
+    for (int configuredId : config.variables().keySet()) {
+      if (!discovered.ids().contains(configuredId)) {
+        unmanaged.put(
+            configuredId,
+            "Kafka does not report it; set its roles under 'nodes' or remove the entry");
+      }
+    }
     var nodes = new DiscoveredNodes(discovered.nodes(), unmanaged);
-    if (config.commands().isPresent()) {
-      var commands = config.commands().get();
-      var undefined = new TreeMap<Integer, String>();
-      for (var node : nodes.nodes()) {
-        for (var name :
-            CommandPlatform.findUndefinedPlaceholders(commands, node, config.variables())) {
-          // An unknown host is a state of the cluster. Any other name is a mistake in the commands.
-          if (!name.equals("host") && !config.policy().skippedNodes().contains(node.id())) {
-            throw new IOException(
-                "A command contains {%1$s}, which has no value for node %2$d. Set variables.%1$s for the node under 'nodes', or write \\{%1$s} for literal braces, as in awk '\\{print}'."
-                    .formatted(name, node.id()));
-          }
-          undefined.putIfAbsent(node.id(), describeUndefined(name));
-        }
-      }
-      nodes = nodes.markUnmanaged(node -> Optional.ofNullable(undefined.get(node.id())));
-      var shared = CommandPlatform.findSharedCommand(commands, nodes.nodes(), config.variables());
-      if (shared.isPresent()) {
-        throw new IOException(
-            "Commands must differ for each node, but "
-                + shared.get()
-                + ". Use {id} or a node variable. If a node was decommissioned, run 'sluice roll forget'.");
-      }
+    if (config.commands().isEmpty()) {
+      return nodes;
+    }
+    CommandPlatform.Commands commands = config.commands().get();
+    Map<Integer, String> undefined = describeUndefinedPlaceholders(commands, nodes.nodes());
+    nodes = nodes.markUnmanaged(node -> Optional.ofNullable(undefined.get(node.id())));
+    var shared = CommandPlatform.findSharedCommand(commands, nodes.nodes(), config.variables());
+    if (shared.isPresent()) {
+      throw new IOException(
+          "Commands must differ for each node, but "
+              + shared.get()
+              + ". Use {id} or a node variable. If a node was decommissioned, run 'sluice roll forget'.");
     }
     return nodes;
   }
 
+  /** Describes the first placeholder without a value in each node's commands, by node ID. */
+  private Map<Integer, String> describeUndefinedPlaceholders(
+      CommandPlatform.Commands commands, List<RollNode> nodes) throws IOException {
+    Map<Integer, String> undefined = new TreeMap<>();
+    for (RollNode node : nodes) {
+      boolean skipped = config.policy().skippedNodes().contains(node.id());
+      for (String name :
+          CommandPlatform.findUndefinedPlaceholders(commands, node, config.variables())) {
+        // {host} can be unknown because the node is down. Any other name is the operator's mistake.
+        if (!name.equals("host") && !skipped) {
+          throw new IOException(
+              "A command contains {%1$s}, which has no value for node %2$d. Set variables.%1$s for the node under 'nodes', or write \\{%1$s} for literal braces, as in awk '\\{print}'."
+                  .formatted(name, node.id()));
+        }
+        undefined.putIfAbsent(node.id(), describeUndefined(name));
+      }
+    }
+    return undefined;
+  }
+
   private static String describeUndefined(String placeholder) {
-    return (placeholder.equals("host")
-            ? "Kafka reports no valid host for it"
-            : "{" + placeholder + "} has no value")
-        + "; set variables."
-        + placeholder
-        + " under 'nodes'";
+    if (placeholder.equals("host")) {
+      return "Kafka reports no valid host for it; set variables.host under 'nodes'";
+    }
+    return "{%1$s} has no value; set variables.%1$s under 'nodes'".formatted(placeholder);
   }
 }

@@ -7,6 +7,8 @@ import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.NodeInventory;
 import java.io.IOException;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -34,59 +36,66 @@ public final class RollSession implements AutoCloseable {
   }
 
   /**
-   * Connects to the cluster.
+   * Connects to the cluster. If no bootstrap server responds, also tries the brokers' addresses
+   * that an earlier command has saved.
    *
    * @throws IOException with a user-facing message if the cluster is unreachable
    */
   public static RollSession open(RollEnvironment environment)
       throws IOException, InterruptedException {
-    var config = environment.config();
-    var fallback = findFallback(environment);
-    var servers =
-        config.bootstrapServers()
-            + fallback
-                .map(
-                    inventory ->
-                        "," + String.join(",", inventory.otherAddresses(config.bootstrapServers())))
-                .orElse("");
-    var adminClients = openAdminClients(environment, servers);
-    Optional<RollEnvironment.PlatformConnection> platform = Optional.empty();
+    SessionConfig config = environment.config();
+    String servers = config.bootstrapServers();
+    Optional<NodeInventory> fallback = findFallback(environment);
+    if (fallback.isPresent()) {
+      servers += "," + String.join(",", fallback.get().otherAddresses(servers));
+    }
+    AdminClients adminClients = openAdminClients(environment, servers);
+    RollEnvironment.PlatformConnection platform = null;
     try {
-      platform = Optional.of(environment.openPlatform());
+      platform = environment.openPlatform();
       adminClients.checkSecurityProtocols();
-      var clusterId = adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
+      String clusterId = fetchClusterId(adminClients, servers);
       checkClusterId(clusterId);
-      if (fallback.isPresent() && !fallback.get().clusterId().equals(clusterId)) {
-        throw new IOException(
-            "%s did not respond, and the addresses in %s now lead to another cluster, %s. Specify other bootstrap servers, or delete that file."
-                .formatted(
-                    config.bootstrapServers(),
-                    NodeInventory.file(config.stateDir(), fallback.get().clusterId()),
-                    clusterId));
+      if (fallback.isPresent()) {
+        checkSameCluster(fallback.get(), clusterId, config);
       }
       MetadataVersionProbe.checkCompatibility(adminClients);
-      return new RollSession(
-          adminClients,
-          platform.get(),
-          platform.get().forCluster(clusterId).createRunner(adminClients));
-    } catch (ExecutionException e) {
-      adminClients.close();
-      platform.ifPresent(RollEnvironment.PlatformConnection::close);
-      var message =
-          "Cannot fetch the cluster ID from "
-              + servers
-              + ": "
-              + e.getMessage()
-              + ". Check the address and the client settings (--command-config or kafka.propertiesFile).";
-      throw AdminClients.isTimeout(e)
-          ? new ClusterUnreachableException(
-              message
-                  + " List several bootstrap servers, separated by commas, in case one is stopped.")
-          : new IOException(message, e);
+      RollRunner runner = platform.forCluster(clusterId).createRunner(adminClients);
+      return new RollSession(adminClients, platform, runner);
     } catch (IOException | InterruptedException | RuntimeException e) {
       adminClients.close();
-      platform.ifPresent(RollEnvironment.PlatformConnection::close);
+      if (platform != null) {
+        platform.close();
+      }
       throw e;
+    }
+  }
+
+  private static String fetchClusterId(AdminClients adminClients, String servers)
+      throws IOException, InterruptedException {
+    try {
+      return adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
+    } catch (ExecutionException e) {
+      String message =
+          "Cannot fetch the cluster ID from %s: %s. Check the address and the client settings (--command-config or kafka.propertiesFile)."
+              .formatted(servers, e.getMessage());
+      if (AdminClients.isTimeout(e)) {
+        throw new ClusterUnreachableException(
+            message
+                + " List several bootstrap servers, separated by commas, in case one is stopped.");
+      }
+      throw new IOException(message, e);
+    }
+  }
+
+  /** Fails if another cluster has taken over the saved addresses. */
+  private static void checkSameCluster(NodeInventory saved, String clusterId, SessionConfig config)
+      throws IOException {
+    if (!saved.clusterId().equals(clusterId)) {
+      Path file = NodeInventory.file(config.stateDir(), saved.clusterId());
+      throw new IOException(
+          "%s did not respond, and the addresses in %s now lead to another cluster, %s. Specify other bootstrap servers, or delete that file."
+              .formatted(config.bootstrapServers(), file, clusterId));
     }
   }
 
@@ -104,8 +113,8 @@ public final class RollSession implements AutoCloseable {
       throw new IOException(explainOutage(environment, String.valueOf(e.getMessage())), e);
     }
     try {
-      // A roll waits for each broker that it starts. If all are stopped, the first may need the
-      // others to become ready.
+      // The controllers may respond although all brokers are stopped. A roll cannot repair that:
+      // it waits for each broker that it starts, and the first broker may need the others.
       if (!session.adminClients.brokersRespond(CLUSTER_ID_TIMEOUT)) {
         var report = OutageReport.read(environment, Optional.of(session.runner.clusterId()));
         if (report.brokersStoppedOutsideRoll()) {
@@ -130,22 +139,23 @@ public final class RollSession implements AutoCloseable {
     }
   }
 
-  /** Returns the inventory if it has further addresses and no bootstrap server responds. */
+  /**
+   * Returns the saved inventory if no bootstrap server responds and the inventory has other
+   * addresses to try.
+   */
   private static Optional<NodeInventory> findFallback(RollEnvironment environment)
       throws IOException, InterruptedException {
     var config = environment.config();
     var servers = config.bootstrapServers();
     Optional<NodeInventory> inventory;
     try {
-      inventory =
-          NodeInventory.find(config.stateDir(), servers)
-              .filter(saved -> !saved.otherAddresses(servers).isEmpty());
+      inventory = NodeInventory.find(config.stateDir(), servers);
     } catch (IOException _) {
       // An ambiguous or unreadable inventory must not block bootstrap servers that respond.
       return Optional.empty();
     }
-    if (inventory.isEmpty()) {
-      return inventory;
+    if (inventory.isEmpty() || inventory.get().otherAddresses(servers).isEmpty()) {
+      return Optional.empty();
     }
     try (var clients = openAdminClients(environment, servers)) {
       return clients.brokersRespond(FALLBACK_DELAY) ? Optional.empty() : inventory;
@@ -194,12 +204,9 @@ public final class RollSession implements AutoCloseable {
       throws IOException, InterruptedException {
     try {
       return environment.openAdminClients(servers);
-    } catch (IOException e) {
+    } catch (UnknownHostException e) {
       // A headless Kubernetes service does not resolve while none of its pods is ready.
-      var message = String.valueOf(e.getMessage());
-      throw message.contains("No resolvable bootstrap")
-          ? new ClusterUnreachableException(message)
-          : e;
+      throw new ClusterUnreachableException(String.valueOf(e.getMessage()));
     }
   }
 

@@ -83,9 +83,9 @@ class ClusterObserverRolesTest {
             new PlatformStatus(ProcessState.ABSENT, Instant.EPOCH, false, "", "", "", List.of()),
             Instant.EPOCH);
 
-    assertThat(ClusterObserver.crossCheck(stopped, Observed.known(true, Instant.EPOCH)))
+    assertThat(ClusterObserver.discardIfContradicted(stopped, Observed.known(true, Instant.EPOCH)))
         .isInstanceOf(Observed.Missing.class);
-    assertThat(ClusterObserver.crossCheck(stopped, Observed.known(false, Instant.EPOCH)))
+    assertThat(ClusterObserver.discardIfContradicted(stopped, Observed.known(false, Instant.EPOCH)))
         .isEqualTo(stopped);
   }
 }

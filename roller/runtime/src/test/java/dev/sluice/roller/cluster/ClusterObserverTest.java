@@ -59,14 +59,15 @@ class ClusterObserverTest {
     var node = new RollNode(1, Set.of(NodeRole.BROKER), Optional.of("kafka-1:9092"));
     var stranger = new Node(11, "kafka-1", 9092);
 
-    assertThat(ClusterObserver.describeStranger(node, Map.of(11, stranger), List.of(node)))
+    assertThat(
+            ClusterObserver.describeUnknownBrokerOnHost(node, Map.of(11, stranger), List.of(node)))
         .hasValueSatisfying(reason -> assertThat(reason).contains("broker 11", "kafka-1"));
     assertThat(
-            ClusterObserver.describeStranger(
+            ClusterObserver.describeUnknownBrokerOnHost(
                 node, Map.of(11, new Node(11, "kafka-2", 9092)), List.of(node)))
         .isEmpty();
     assertThat(
-            ClusterObserver.describeStranger(
+            ClusterObserver.describeUnknownBrokerOnHost(
                 node, Map.of(1, new Node(1, "kafka-1", 9093), 11, stranger), List.of(node)))
         .isEmpty();
   }

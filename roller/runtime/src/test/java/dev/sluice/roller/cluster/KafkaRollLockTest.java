@@ -36,8 +36,8 @@ class KafkaRollLockTest {
     assertThatThrownBy(() -> acquire("bob")).hasMessageContainingAll("alice", "holds the lock");
     first.close();
 
-    assertThat(first.failure()).isPresent();
-    assertThat(acquire("bob").failure()).isEmpty();
+    assertThat(first.whyNotHeld()).isPresent();
+    assertThat(acquire("bob").whyNotHeld()).isEmpty();
   }
 
   @Test
@@ -60,8 +60,8 @@ class KafkaRollLockTest {
     assertThatThrownBy(() -> acquire("bob")).isInstanceOf(LockHeldException.class);
     cluster.advance(Duration.ofMillis(1));
 
-    assertThat(acquire("bob").failure()).isEmpty();
-    assertThat(first.failure()).isPresent();
+    assertThat(acquire("bob").whyNotHeld()).isEmpty();
+    assertThat(first.whyNotHeld()).isPresent();
   }
 
   /** A delayed removal of a recent entry could delete the lock that its owner has taken again. */
@@ -81,7 +81,7 @@ class KafkaRollLockTest {
   void shouldLetSameOwnerTakeOverAtOnce() throws Exception {
     acquire("alice");
 
-    assertThat(acquire("alice").failure()).isEmpty();
+    assertThat(acquire("alice").whyNotHeld()).isEmpty();
   }
 
   @Test
@@ -89,17 +89,17 @@ class KafkaRollLockTest {
     var lock = acquire("alice");
     cluster.available = false;
     lock.tryRenew();
-    assertThat(lock.failure()).isEmpty();
+    assertThat(lock.whyNotHeld()).isEmpty();
 
     cluster.advance(VALIDITY);
-    assertThat(lock.failure().orElseThrow()).hasMessage("Kafka is down");
+    assertThat(lock.whyNotHeld().orElseThrow()).hasMessage("Kafka is down");
 
     cluster.advance(LEASE);
     cluster.available = true;
     lock.tryRenew();
-    assertThat(lock.failure()).isPresent();
+    assertThat(lock.whyNotHeld()).isPresent();
     renewFor(VALIDITY, lock);
-    assertThat(lock.failure()).isEmpty();
+    assertThat(lock.whyNotHeld()).isEmpty();
   }
 
   @Test
@@ -112,7 +112,7 @@ class KafkaRollLockTest {
         .hasMessageContainingAll("alice", "holds the lock", "sluice roll unlock");
     assertThat(notices).filteredOn(notice -> notice.contains("was deleted")).hasSize(1);
     renewFor(VALIDITY.multipliedBy(2), first);
-    assertThat(first.failure()).isEmpty();
+    assertThat(first.whyNotHeld()).isEmpty();
   }
 
   @Test
@@ -123,7 +123,7 @@ class KafkaRollLockTest {
     renewFor(Duration.ofSeconds(2), lock);
 
     assertThat(notices).filteredOn(notice -> notice.contains("was deleted")).hasSize(1);
-    assertThat(lock.failure()).isPresent();
+    assertThat(lock.whyNotHeld()).isPresent();
   }
 
   @Test
@@ -135,7 +135,7 @@ class KafkaRollLockTest {
     assertThatThrownBy(() -> acquireWhileRenewing("bob", first::tryRenew))
         .hasMessageContaining("alice");
     renewFor(VALIDITY.multipliedBy(2), first);
-    assertThat(first.failure()).isEmpty();
+    assertThat(first.whyNotHeld()).isEmpty();
   }
 
   @Test
@@ -156,7 +156,7 @@ class KafkaRollLockTest {
 
   @Test
   void shouldNotHoldLockWhileEntriesKeepBeingDeleted() throws Exception {
-    assertThat(acquireWhileRenewing("alice", cluster::deleteAll).failure()).isPresent();
+    assertThat(acquireWhileRenewing("alice", cluster::deleteAll).whyNotHeld()).isPresent();
   }
 
   @Test
@@ -165,7 +165,7 @@ class KafkaRollLockTest {
 
     cluster.advance(LEASE.dividedBy(4));
 
-    assertThat(acquire("bob").failure()).isEmpty();
+    assertThat(acquire("bob").whyNotHeld()).isEmpty();
   }
 
   /** The roller that lost the lock may be in the middle of a restart. */
@@ -176,12 +176,12 @@ class KafkaRollLockTest {
     var second = acquire("bob");
 
     assertThatThrownBy(() -> renewFor(LEASE, first, second)).hasMessageContaining("bob");
-    assertThat(first.failure()).isPresent();
-    assertThat(second.failure()).isPresent();
+    assertThat(first.whyNotHeld()).isPresent();
+    assertThat(second.whyNotHeld()).isPresent();
 
     first.close();
     renewFor(VALIDITY.multipliedBy(2), second);
-    assertThat(second.failure()).isEmpty();
+    assertThat(second.whyNotHeld()).isEmpty();
   }
 
   @Test
@@ -216,7 +216,7 @@ class KafkaRollLockTest {
     assertThat(inspector.release(notices::add)).containsExactly("alice");
 
     assertThat(inspector.owners()).isEmpty();
-    assertThat(acquire("bob").failure()).isEmpty();
+    assertThat(acquire("bob").whyNotHeld()).isEmpty();
   }
 
   @Test
@@ -387,7 +387,7 @@ class KafkaRollLockTest {
           }
           var holders =
               rollers.stream()
-                  .filter(roller -> roller.lock.failure().isEmpty())
+                  .filter(roller -> roller.lock.whyNotHeld().isEmpty())
                   .map(roller -> roller.owner)
                   .toList();
           assertThat(holders).as("holders with seed %d at step %d", seed, step).hasSizeLessThan(2);

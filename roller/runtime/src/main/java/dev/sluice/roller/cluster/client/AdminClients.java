@@ -59,6 +59,7 @@ public final class AdminClients implements AutoCloseable {
    *
    * @param brokers the bootstrap servers, as {@code host:port,...}
    * @param controllers the bootstrap controllers; empty if controllers are not reachable
+   * @throws java.net.UnknownHostException if none of a client's bootstrap addresses resolves
    * @throws IOException with a user-facing message if the settings are unusable
    */
   public static AdminClients open(
@@ -226,18 +227,25 @@ public final class AdminClients implements AutoCloseable {
           throw new ExecutionException(ParallelProbeRunner.errorMessage(cause), cause);
         }
       }
-      if (!isTimeout(e)) {
-        String hint =
-            e.getCause() instanceof UnsupportedVersionException
-                    || e.getCause() instanceof MismatchedEndpointTypeException
-                ? " (--bootstrap-server needs a broker listener, and --bootstrap-controller a controller listener)"
-                : "";
-        throw new ExecutionException(ParallelProbeRunner.errorMessage(e) + hint, e);
-      }
-      String subject = controllers().isPresent() ? "no broker or controller" : "no broker";
-      throw new ExecutionException(
-          subject + " responded within " + PlannerMessageFormat.duration(timeout), e);
+      throw explainClusterIdFailure(e, timeout);
     }
+  }
+
+  private ExecutionException explainClusterIdFailure(Exception failure, Duration timeout) {
+    if (isTimeout(failure)) {
+      String subject = controllers().isPresent() ? "no broker or controller" : "no broker";
+      return new ExecutionException(
+          subject + " responded within " + PlannerMessageFormat.duration(timeout), failure);
+    }
+    String message = ParallelProbeRunner.errorMessage(failure);
+    boolean wrongListenerType =
+        failure.getCause() instanceof UnsupportedVersionException
+            || failure.getCause() instanceof MismatchedEndpointTypeException;
+    if (wrongListenerType) {
+      message +=
+          " (--bootstrap-server needs a broker listener, and --bootstrap-controller a controller listener)";
+    }
+    return new ExecutionException(message, failure);
   }
 
   private static CompletableFuture<?> fetchClusterId(
@@ -252,13 +260,12 @@ public final class AdminClients implements AutoCloseable {
 
   /** Returns whether a node's listener refuses or closes connections, as opposed to being slow. */
   public boolean refusesConnections(RollNode node) {
+    String address = node.address().orElseThrow();
+    EndpointType type = node.isBroker() ? EndpointType.BROKER : EndpointType.CONTROLLER;
+    int timeoutMs = (int) PROTOCOL_CHECK_DELAY.toMillis();
     try {
-      return ApiVersionsProbe.probe(
-              node.address().orElseThrow(),
-              node.isBroker() ? EndpointType.BROKER : EndpointType.CONTROLLER,
-              configFor(node),
-              (int) PROTOCOL_CHECK_DELAY.toMillis())
-          instanceof ApiVersionsProbe.Result.Refused;
+      var result = ApiVersionsProbe.probe(address, type, configFor(node), timeoutMs);
+      return result instanceof ApiVersionsProbe.Result.Refused;
     } catch (KafkaException _) {
       return false;
     }

@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,16 +84,13 @@ public final class ApiVersionsProbe {
   static boolean requiresSasl(Node node, Map<String, Object> clientConfig, int timeoutMs)
       throws IOException {
     var request = new SaslHandshakeRequest.Builder(new SaslHandshakeRequestData());
-    return NodeConnection.exchange(
+    Optional<SaslHandshakeResponse> response =
+        NodeConnection.exchange(
             node,
             clientConfig,
             timeoutMs,
-            connection ->
-                !connection
-                    .send(request, SaslHandshakeResponse.class)
-                    .enabledMechanisms()
-                    .isEmpty())
-        .orElse(false);
+            connection -> connection.send(request, SaslHandshakeResponse.class));
+    return response.isPresent() && !response.get().enabledMechanisms().isEmpty();
   }
 
   private static Result describe(NodeConnection connection, EndpointType endpointType) {
@@ -103,13 +101,11 @@ public final class ApiVersionsProbe {
       return new Result.TimedOut(); // ApiVersions succeeded, but DescribeCluster got no response.
     }
     Optional<String> version = connection.maxMetadataVersion().map(MetadataVersion::release);
-    return new Result.Responded(
-        clusterInfo,
-        new ServerInfo(
-            version,
-            endpointType == EndpointType.BROKER
-                ? offlineLogDirs(connection)
-                : Observed.missing("a controller does not describe its log directory")));
+    Observed<List<String>> offlineDirs =
+        endpointType == EndpointType.BROKER
+            ? offlineLogDirs(connection)
+            : Observed.missing("a controller does not describe its log directory");
+    return new Result.Responded(clusterInfo, new ServerInfo(version, offlineDirs));
   }
 
   private static Optional<ClusterInfo> describeCluster(
@@ -119,14 +115,14 @@ public final class ApiVersionsProbe {
             new DescribeClusterRequestData().setEndpointType(endpointType.id()));
     try {
       var cluster = connection.send(request, DescribeClusterResponse.class).data();
-      return cluster.errorCode() == Errors.NONE.code()
-          ? Optional.of(
-              new ClusterInfo(
-                  cluster.clusterId(),
-                  endpointType == EndpointType.CONTROLLER
-                      ? OptionalInt.of(cluster.controllerId())
-                      : OptionalInt.empty()))
-          : Optional.empty();
+      if (cluster.errorCode() != Errors.NONE.code()) {
+        return Optional.empty();
+      }
+      OptionalInt activeController = OptionalInt.empty();
+      if (endpointType == EndpointType.CONTROLLER) {
+        activeController = OptionalInt.of(cluster.controllerId());
+      }
+      return Optional.of(new ClusterInfo(cluster.clusterId(), activeController));
     } catch (UnsupportedVersionException _) {
       return Optional.empty();
     }
@@ -136,21 +132,19 @@ public final class ApiVersionsProbe {
   private static Observed<List<String>> offlineLogDirs(NodeConnection connection) {
     Instant observedAt = Instant.now();
     try {
-      var response =
-          connection
-              .send(
-                  new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData()),
-                  DescribeLogDirsResponse.class)
-              .data();
-      // Older versions report a missing ACL only by listing no directory.
-      return response.results().isEmpty()
-          ? Observed.missing("DescribeLogDirs listed no directory")
-          : Observed.known(
-              response.results().stream()
-                  .filter(dir -> dir.errorCode() != Errors.NONE.code())
-                  .map(dir -> dir.logDir())
-                  .toList(),
-              observedAt);
+      var request = new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData());
+      var directories = connection.send(request, DescribeLogDirsResponse.class).data().results();
+      if (directories.isEmpty()) {
+        // Older versions report a missing ACL only by listing no directory.
+        return Observed.missing("DescribeLogDirs listed no directory");
+      }
+      List<String> offline = new ArrayList<>();
+      for (var directory : directories) {
+        if (directory.errorCode() != Errors.NONE.code()) {
+          offline.add(directory.logDir());
+        }
+      }
+      return Observed.known(List.copyOf(offline), observedAt);
     } catch (IOException | UnsupportedVersionException e) {
       return Observed.missing(ParallelProbeRunner.errorMessage(e));
     }

@@ -54,26 +54,22 @@ public final class EndOffsets {
       Collection<TopicPartition> partitions)
       throws IOException {
     Map<TopicPartition, ListOffsetsPartition> targets = new HashMap<>();
-    partitions.forEach(
-        partition ->
-            targets.put(
-                partition,
-                new ListOffsetsPartition()
-                    .setPartitionIndex(partition.partition())
-                    .setTimestamp(timestamp)));
+    for (TopicPartition partition : partitions) {
+      var target = new ListOffsetsPartition().setPartitionIndex(partition.partition());
+      targets.put(partition, target.setTimestamp(timestamp));
+    }
+    request.setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets));
+    ListOffsetsResponse response = connection.send(request, ListOffsetsResponse.class);
+
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (var topic :
-        connection
-            .send(
-                request.setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets)),
-                ListOffsetsResponse.class)
-            .topics()) {
+    for (var topic : response.topics()) {
       for (var partition : topic.partitions()) {
+        var name = new TopicPartition(topic.name(), partition.partitionIndex());
         Errors error = Errors.forCode(partition.errorCode());
-        if (error == Errors.NONE || error == Errors.OFFSET_NOT_AVAILABLE) {
-          offsets.put(
-              new TopicPartition(topic.name(), partition.partitionIndex()),
-              error == Errors.NONE ? partition.offset() : WITHHELD);
+        if (error == Errors.NONE) {
+          offsets.put(name, partition.offset());
+        } else if (error == Errors.OFFSET_NOT_AVAILABLE) {
+          offsets.put(name, WITHHELD);
         }
       }
     }

@@ -62,49 +62,53 @@ public final class NodeConnection {
     LogContext logContext = new LogContext("[sluice-roller handshake] ");
     ApiVersions apiVersions = new ApiVersions();
     try (Metrics metrics = new Metrics();
-        Selector selector =
-            new Selector(
-                CONNECTIONS_MAX_IDLE_MS,
-                metrics,
-                Time.SYSTEM,
-                "handshake",
-                ClientUtils.createChannelBuilder(config, Time.SYSTEM, logContext),
-                logContext);
-        NetworkClient client =
-            new NetworkClient(
-                selector,
-                new ManualMetadataUpdater(List.of(node)),
-                "sluice-roller",
-                1,
-                BACKOFF_MS,
-                BACKOFF_MS,
-                BUFFER_BYTES,
-                BUFFER_BYTES,
-                timeoutMs,
-                timeoutMs,
-                timeoutMs,
-                Time.SYSTEM,
-                true,
-                apiVersions,
-                logContext,
-                MetadataRecoveryStrategy.NONE,
-                BootstrapConfiguration.DISABLED,
-                false)) {
-      return NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs)
-          ? Optional.of(exchange.run(new NodeConnection(client, apiVersions, node, timeoutMs)))
-          : Optional.empty();
+        Selector selector = newSelector(config, metrics, logContext);
+        NetworkClient client = newClient(selector, node, timeoutMs, apiVersions, logContext)) {
+      if (!NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs)) {
+        return Optional.empty();
+      }
+      return Optional.of(exchange.run(new NodeConnection(client, apiVersions, node, timeoutMs)));
     }
+  }
+
+  private static Selector newSelector(
+      AdminClientConfig config, Metrics metrics, LogContext logContext) {
+    var channelBuilder = ClientUtils.createChannelBuilder(config, Time.SYSTEM, logContext);
+    return new Selector(
+        CONNECTIONS_MAX_IDLE_MS, metrics, Time.SYSTEM, "handshake", channelBuilder, logContext);
+  }
+
+  /** Creates a client that knows only this node, and sends one request at a time. */
+  private static NetworkClient newClient(
+      Selector selector, Node node, int timeoutMs, ApiVersions apiVersions, LogContext logContext) {
+    return new NetworkClient(
+        selector,
+        new ManualMetadataUpdater(List.of(node)),
+        "sluice-roller",
+        1,
+        BACKOFF_MS,
+        BACKOFF_MS,
+        BUFFER_BYTES,
+        BUFFER_BYTES,
+        timeoutMs,
+        timeoutMs,
+        timeoutMs,
+        Time.SYSTEM,
+        true,
+        apiVersions,
+        logContext,
+        MetadataRecoveryStrategy.NONE,
+        BootstrapConfiguration.DISABLED,
+        false);
   }
 
   public <R extends AbstractResponse> R send(
       AbstractRequest.Builder<?> request, Class<R> responseType) throws IOException {
-    return responseType.cast(
-        NetworkClientUtils.sendAndReceive(
-                client,
-                client.newClientRequest(
-                    node.idString(), request, Time.SYSTEM.milliseconds(), true, timeoutMs, null),
-                Time.SYSTEM)
-            .responseBody());
+    long nowMs = Time.SYSTEM.milliseconds();
+    var clientRequest =
+        client.newClientRequest(node.idString(), request, nowMs, true, timeoutMs, null);
+    var response = NetworkClientUtils.sendAndReceive(client, clientRequest, Time.SYSTEM);
+    return responseType.cast(response.responseBody());
   }
 
   /** Returns the highest {@code metadata.version} that the node supports, if it reports one. */

@@ -43,8 +43,10 @@ public record NodeInventory(
 
   /** Keeps the earlier addresses of the same listener while Kafka omits a broker that is down. */
   public NodeInventory withAddressesOf(NodeInventory earlier) {
-    if (nodes.stream().noneMatch(node -> node.isBroker() && node.address().isEmpty())
-        || Collections.disjoint(bootstrapAddresses, earlier.bootstrapAddresses())) {
+    boolean lacksBrokerAddress =
+        nodes.stream().anyMatch(node -> node.isBroker() && node.address().isEmpty());
+    boolean sameListener = !Collections.disjoint(bootstrapAddresses, earlier.bootstrapAddresses());
+    if (!lacksBrokerAddress || !sameListener) {
       return this;
     }
     Set<String> addresses = new TreeSet<>(bootstrapAddresses);

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -103,8 +104,9 @@ public final class ParallelProbeRunner implements AutoCloseable {
     } catch (ExecutionException e) {
       inFlight.remove(key, future);
       var cause = e.getCause();
-      if ((cause instanceof RuntimeException || cause instanceof Error)
-          && !(cause instanceof KafkaException || cause instanceof UncheckedIOException)) {
+      boolean unchecked = cause instanceof RuntimeException || cause instanceof Error;
+      boolean expected = cause instanceof KafkaException || cause instanceof UncheckedIOException;
+      if (unchecked && !expected) {
         // Only at debug level, because every observation repeats it and reports its message.
         LOG.debug("Unexpected error in probe {}", key, cause);
       }
@@ -117,8 +119,7 @@ public final class ParallelProbeRunner implements AutoCloseable {
   /** Returns the message of the unwrapped failure as one line of bounded length. */
   public static String errorMessage(Throwable failure) {
     Throwable cause = failure;
-    while ((cause instanceof ExecutionException
-            || cause instanceof java.util.concurrent.CompletionException)
+    while ((cause instanceof ExecutionException || cause instanceof CompletionException)
         && cause.getCause() != null) {
       cause = cause.getCause();
     }
@@ -133,12 +134,17 @@ public final class ParallelProbeRunner implements AutoCloseable {
       // Kafka's message is a dump of the request.
       description = "the principal lacks an ACL on the Cluster resource";
     }
-    // The cause of a failed command is at the end.
-    return description.length() <= MAX_MESSAGE_CHARS
-        ? description
-        : description.substring(0, MAX_MESSAGE_CHARS / 3 - 3)
-            + "..."
-            + description.substring(description.length() - MAX_MESSAGE_CHARS * 2 / 3);
+    return abbreviate(description);
+  }
+
+  /** Cuts out the middle of a long message, because a failed command prints the cause last. */
+  private static String abbreviate(String message) {
+    if (message.length() <= MAX_MESSAGE_CHARS) {
+      return message;
+    }
+    String head = message.substring(0, MAX_MESSAGE_CHARS / 3 - "...".length());
+    String tail = message.substring(message.length() - MAX_MESSAGE_CHARS * 2 / 3);
+    return head + "..." + tail;
   }
 
   @Override

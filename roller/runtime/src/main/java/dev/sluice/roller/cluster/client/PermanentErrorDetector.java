@@ -5,8 +5,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -55,31 +57,35 @@ public final class PermanentErrorDetector {
 
   /** Ends an observation and returns those of its errors that have outlasted the grace period. */
   public List<String> drain(RollHistory history, Instant now) {
-    List<String> restarting =
-        history.nodes().keySet().stream()
-            .filter(id -> history.forNode(id).pendingRestart().isPresent())
-            .map(PermanentErrorDetector::listenerKey)
-            .toList();
-    // The Admin client may send any request to a restarting node.
-    Instant cutoff = now.minus(restarting.isEmpty() ? GRACE_PERIOD : RESTART_GRACE_PERIOD);
+    Set<String> restartingKeys = new HashSet<>();
+    for (int nodeId : history.nodes().keySet()) {
+      if (history.forNode(nodeId).pendingRestart().isPresent()) {
+        restartingKeys.add(listenerKey(nodeId));
+      }
+    }
+    boolean restartInProgress = !restartingKeys.isEmpty();
+    // All probes get the longer period, because the Admin client may ask the restarting node.
+    Instant cutoff = now.minus(restartInProgress ? RESTART_GRACE_PERIOD : GRACE_PERIOD);
+
     Map<String, List<String>> probesByError = new TreeMap<>();
-    currentErrors.forEach(
-        (key, error) -> {
-          // Another node's error does not keep a restart from completing.
-          boolean relevant =
-              restarting.isEmpty()
-                  || restarting.contains(key)
-                  || !key.startsWith(LISTENER_KEY_PREFIX);
-          if (relevant && !failingSince.getOrDefault(key, now).isAfter(cutoff)) {
-            probesByError.computeIfAbsent(error, _ -> new ArrayList<>()).add(key);
-          }
-        });
+    for (var error : currentErrors.entrySet()) {
+      String key = error.getKey();
+      boolean concernsOtherNode =
+          key.startsWith(LISTENER_KEY_PREFIX) && !restartingKeys.contains(key);
+      if (restartInProgress && concernsOtherNode) {
+        continue; // Let the restart complete before another node's error halts the roll.
+      }
+      if (!failingSince.getOrDefault(key, now).isAfter(cutoff)) {
+        probesByError.computeIfAbsent(error.getValue(), _ -> new ArrayList<>()).add(key);
+      }
+    }
     currentErrors.clear();
-    return probesByError.entrySet().stream()
-        .map(
-            entry ->
-                "%s (while checking %s)"
-                    .formatted(entry.getKey(), String.join(", ", entry.getValue())))
-        .toList();
+
+    List<String> messages = new ArrayList<>();
+    for (var error : probesByError.entrySet()) {
+      String probes = String.join(", ", error.getValue());
+      messages.add("%s (while checking %s)".formatted(error.getKey(), probes));
+    }
+    return messages;
   }
 }

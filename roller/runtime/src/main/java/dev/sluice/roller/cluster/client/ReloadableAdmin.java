@@ -1,6 +1,7 @@
 package dev.sluice.roller.cluster.client;
 
 import java.io.IOException;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -157,7 +158,10 @@ final class ReloadableAdmin {
         : "the controllers";
   }
 
-  /** Accepts a client that gets no response, because the previous one may be locked out. */
+  /**
+   * Returns the new client unless Kafka rejects its login. A client that gets no response is
+   * accepted, because the previous credentials may no longer work.
+   */
   private static Client verify(Client candidate) throws IOException, InterruptedException {
     if (candidate.admin().isEmpty()) {
       return candidate;
@@ -232,9 +236,14 @@ final class ReloadableAdmin {
       return new Client(createAdmin(config, List.copyOf(bootstrapAddresses)), config, credentials);
     } catch (RuntimeException e) {
       // The cause is omitted because --debug would print it, and it can quote a password.
-      throw new IOException(
-          "Cannot create the Kafka Admin client for %s: %s"
-              .formatted(target(), ClientSettings.describeFailure(e)));
+      String kafkaError = ClientSettings.describeFailure(e);
+      String message =
+          "Cannot create the Kafka Admin client for %s: %s".formatted(target(), kafkaError);
+      // Kafka has no exception type for bootstrap servers that do not resolve.
+      if (kafkaError.contains("No resolvable bootstrap")) {
+        throw new UnknownHostException(message);
+      }
+      throw new IOException(message);
     }
   }
 

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -40,19 +41,18 @@ final class SecurityProtocolProbe {
             .toString()
             .strip()
             .toUpperCase(Locale.ROOT);
-    for (String address :
+    List<String> addresses =
         Stream.of(bootstrapAddresses.split(","))
             .map(String::strip)
             .filter(entry -> !entry.isEmpty())
             .limit(MAX_ADDRESSES)
-            .toList()) {
+            .toList();
+    for (String address : addresses) {
       try {
-        return findMismatch(
-                new Node(0, Utils.getHost(address), Utils.getPort(address)), protocol, clientConfig)
-            .map(
-                problem ->
-                    "security.protocol is %s, but the listener at %s %s"
-                        .formatted(protocol, address, problem));
+        var node = new Node(0, Utils.getHost(address), Utils.getPort(address));
+        String prefix =
+            "security.protocol is %s, but the listener at %s ".formatted(protocol, address);
+        return findMismatch(node, protocol, clientConfig).map(problem -> prefix + problem);
       } catch (IOException | KafkaException _) {
         // Inconclusive: the node is down, or the Admin client reports the same error.
       }
@@ -69,10 +69,11 @@ final class SecurityProtocolProbe {
               ? "requires TLS. Use SSL or SASL_SSL"
               : "does not use TLS. Use PLAINTEXT or SASL_PLAINTEXT");
     }
-    return !protocol.startsWith("SASL")
-            && ApiVersionsProbe.requiresSasl(node, clientConfig, TIMEOUT_MS)
-        ? Optional.of("requires SASL. Use SASL_" + protocol)
-        : Optional.empty();
+    boolean clientUsesSasl = protocol.startsWith("SASL");
+    if (!clientUsesSasl && ApiVersionsProbe.requiresSasl(node, clientConfig, TIMEOUT_MS)) {
+      return Optional.of("requires SASL. Use SASL_" + protocol);
+    }
+    return Optional.empty();
   }
 
   /** Sends an unencrypted ApiVersions request, which a TLS listener rejects with an alert. */

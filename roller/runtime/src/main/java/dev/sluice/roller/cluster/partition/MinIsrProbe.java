@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -63,21 +64,22 @@ final class MinIsrProbe {
     var request =
         new DescribeConfigsRequest.Builder(
             new DescribeConfigsRequestData().setResources(List.of(resource)));
-    return NodeConnection.exchange(
+    Optional<DescribeConfigsResponse> response =
+        NodeConnection.exchange(
             broker,
             clientConfig,
             timeoutMs,
-            connection -> connection.send(request, DescribeConfigsResponse.class))
-        .stream()
-        .flatMap(response -> response.data().results().stream())
-        .flatMap(result -> result.configs().stream())
-        .filter(config -> config.name().equals(MIN_ISR_CONFIG))
-        .map(config -> Integer.valueOf(config.value()))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new IOException(
-                    "broker %d did not report the min ISR of topic %s"
-                        .formatted(broker.id(), topic)));
+            connection -> connection.send(request, DescribeConfigsResponse.class));
+    if (response.isPresent()) {
+      for (var result : response.get().data().results()) {
+        for (var config : result.configs()) {
+          if (config.name().equals(MIN_ISR_CONFIG)) {
+            return Integer.parseInt(config.value());
+          }
+        }
+      }
+    }
+    throw new IOException(
+        "broker %d did not report the min ISR of topic %s".formatted(broker.id(), topic));
   }
 }

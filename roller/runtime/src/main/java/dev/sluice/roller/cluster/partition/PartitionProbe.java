@@ -32,6 +32,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Describes all partitions in chunks of topics, retaining only about 16 bytes per partition. An
@@ -111,15 +112,9 @@ public final class PartitionProbe {
       unknownTopics.clear();
       readInChunks(stillListed);
     }
-    Map<Integer, String> unverified = new HashMap<>(lister.unverifiedBrokers());
-    unknownTopics.stream()
-        .findFirst()
-        .map(topic -> "brokers disagree on whether topic " + topic + " exists")
-        .or(scope::staleness)
-        .ifPresent(
-            reason ->
-                scope.brokers().forEach(broker -> unverified.putIfAbsent(broker.id(), reason)));
-    builder.visibility(new PartitionVisibility(missingAcls.drain(), unverified));
+    builder.visibility(new PartitionVisibility(missingAcls.drain(), unverifiedBrokers(lister)));
+
+    // The replication probes choose their partitions from the table, and then add to it.
     PartitionTable table = builder.build();
     for (Node broker : scope.responding()) {
       ReplicationProbe probe = scope.replicationProbes().get(broker.id());
@@ -129,6 +124,22 @@ public final class PartitionProbe {
       }
     }
     return builder.build();
+  }
+
+  /** Returns, by broker ID, why the table may be incomplete or outdated for that broker. */
+  private Map<Integer, String> unverifiedBrokers(TopicLister lister) {
+    Map<Integer, String> reasons = new HashMap<>(lister.unverifiedBrokers());
+    Optional<String> clusterWideReason = scope.staleness();
+    if (!unknownTopics.isEmpty()) {
+      clusterWideReason =
+          Optional.of("brokers disagree on whether topic " + unknownTopics.first() + " exists");
+    }
+    if (clusterWideReason.isPresent()) {
+      for (Node broker : scope.brokers()) {
+        reasons.putIfAbsent(broker.id(), clusterWideReason.get());
+      }
+    }
+    return reasons;
   }
 
   private void readInChunks(NavigableMap<String, Integer> topicSizes)
@@ -200,17 +211,20 @@ public final class PartitionProbe {
         admin.describeConfigs(resources, options).values();
     Map<String, ConfigEntry> minIsrByTopic = new HashMap<>();
     for (ConfigResource resource : resources) {
-      topicResult(
-              resource.name(),
-              MissingAclCollector.DESCRIBE_CONFIGS,
-              requireNonNull(futures.get(resource)))
-          .ifPresent(
-              config -> minIsrByTopic.put(resource.name(), config.get(MinIsrProbe.MIN_ISR_CONFIG)));
+      String topic = resource.name();
+      KafkaFuture<Config> response = requireNonNull(futures.get(resource));
+      Optional<Config> config = topicResult(topic, MissingAclCollector.DESCRIBE_CONFIGS, response);
+      if (config.isPresent()) {
+        minIsrByTopic.put(topic, config.get().get(MinIsrProbe.MIN_ISR_CONFIG));
+      }
     }
     return minIsrByTopic;
   }
 
-  /** Without a value of its own, a topic has the min ISR of whichever broker leads a partition. */
+  /**
+   * Returns every min ISR that may apply to a topic during the roll. Without a topic-level value,
+   * each partition uses its leader's default, which can differ between brokers and after a restart.
+   */
   private int[] possibleValues(String topic, ConfigEntry minIsr)
       throws ExecutionException, InterruptedException {
     int reported = Integer.parseInt(minIsr.value());
@@ -238,7 +252,7 @@ public final class PartitionProbe {
     }
   }
 
-  private static int[] ids(@org.jspecify.annotations.Nullable List<Node> nodes) {
+  private static int[] ids(@Nullable List<Node> nodes) {
     if (nodes == null || nodes.isEmpty()) {
       return NO_IDS;
     }

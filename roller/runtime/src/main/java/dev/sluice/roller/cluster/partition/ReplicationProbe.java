@@ -39,29 +39,34 @@ public final class ReplicationProbe {
             partitions.add(new TopicPartition(partition.topic(), partition.partition()));
           }
         });
+    if (partitions.isEmpty()) {
+      return ReplicationStatus.IDLE;
+    }
     try {
-      return partitions.isEmpty()
-          ? ReplicationStatus.IDLE
-          : NodeConnection.exchange(
-                  broker,
-                  clientConfig,
-                  timeoutMs,
-                  connection -> fetchOffsets(connection, partitions))
-              .map(this::compare)
-              .orElse(ReplicationStatus.IDLE);
+      var offsets =
+          NodeConnection.exchange(
+              broker, clientConfig, timeoutMs, connection -> fetchOffsets(connection, partitions));
+      return offsets.isPresent() ? compare(offsets.get()) : ReplicationStatus.IDLE;
     } catch (IOException | KafkaException _) {
-      return ReplicationStatus.IDLE; // Without evidence, the broker must lead for longer.
+      // IDLE is no evidence that followers fetch, so the planner watches the broker for longer.
+      return ReplicationStatus.IDLE;
     }
   }
 
+  /** Compares a sample with the previous sample. A single stalled partition decides the result. */
   public ReplicationStatus compare(Map<TopicPartition, Offsets> current) {
     boolean stalled = false;
     for (var entry : current.entrySet()) {
       Offsets before = previous.get(entry.getKey());
-      if (before != null) {
-        long highWatermark = entry.getValue().highWatermark();
-        advanced |= highWatermark > before.highWatermark();
-        stalled |= highWatermark <= before.highWatermark() && highWatermark < before.logEnd();
+      if (before == null) {
+        continue;
+      }
+      long highWatermark = entry.getValue().highWatermark();
+      if (highWatermark > before.highWatermark()) {
+        advanced = true;
+      } else if (highWatermark < before.logEnd()) {
+        // The followers have not fetched records that the leader already had at the last sample.
+        stalled = true;
       }
     }
     previous = current;

@@ -72,12 +72,14 @@ final class TopicLister {
         TopicSizeProbe.describe(brokers, clientConfig, timeout.dividedBy(BROKER_TIMEOUT_DIVISOR));
     try {
       var options = new ListConfigResourcesOptions().timeoutMs((int) timeout.toMillis());
-      AdminClients.get(
-              admin.listConfigResources(Set.of(ConfigResource.Type.TOPIC), options).all(), timeout)
-          .forEach(resource -> topics.putIfAbsent(resource.name(), ASSUMED_SIZE));
+      var response = admin.listConfigResources(Set.of(ConfigResource.Type.TOPIC), options);
+      for (ConfigResource topic : AdminClients.get(response.all(), timeout)) {
+        topics.putIfAbsent(topic.name(), ASSUMED_SIZE);
+      }
     } catch (ExecutionException e) {
-      if (!(e.getCause() instanceof UnsupportedVersionException
-          || e.getCause() instanceof ClusterAuthorizationException)) {
+      boolean unsupported = e.getCause() instanceof UnsupportedVersionException;
+      boolean denied = e.getCause() instanceof ClusterAuthorizationException;
+      if (!unsupported && !denied) {
         throw e;
       }
       addHostedTopics(topics);
@@ -93,11 +95,11 @@ final class TopicLister {
   private void addHostedTopics(Map<String, Integer> topics) throws InterruptedException {
     // A fenced broker matters only as an eligible leader replica. Those exist since Kafka 4.0,
     // which is also the first version to report the address of a fenced broker.
-    brokers.stream()
-        .filter(broker -> broker.isFenced() && !broker.isEmpty())
-        .forEach(
-            broker ->
-                unverifiedBrokers.put(broker.id(), "a fenced broker cannot list its replicas"));
+    for (Node broker : brokers) {
+      if (broker.isFenced() && !broker.isEmpty()) {
+        unverifiedBrokers.put(broker.id(), "a fenced broker cannot list its replicas");
+      }
+    }
     long partitionsPerBroker =
         topics.values().stream().mapToLong(size -> size).sum() / brokers.size();
     int concurrency =
