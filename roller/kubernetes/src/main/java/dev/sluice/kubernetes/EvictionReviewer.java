@@ -21,9 +21,11 @@ import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.policy.RollPolicy;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +33,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -44,8 +47,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Allows or denies pod evictions for the admission webhook. Any number of replicas can run at once,
- * because each records an approval by a conditional write before it allows an eviction.
+ * Allows or denies pod evictions for the admission webhook.
+ *
+ * <p>Before it allows an eviction, the reviewer records an <em>approval</em> in a ConfigMap. The
+ * node then counts as down in every later review, until the eviction has completed or was
+ * abandoned. The write is conditional, so any number of webhook replicas can run at once.
  *
  * <p>Thread-safe. Observations and approvals run one at a time on the reviewer's own thread.
  */
@@ -102,14 +108,19 @@ public final class EvictionReviewer implements AutoCloseable {
    * The state on which decisions are based.
    *
    * @param stored the approvals as of the start of the observation, or this reviewer's last write
-   * @param pending the stored approvals that the observation does not release
+   * @param pending the stored approvals whose evictions have neither completed nor been abandoned
    */
   private record Observation(
       Versioned stored,
       EvictionApprovals pending,
       PodSetSnapshot pods,
       ClusterSnapshot snapshot,
-      long reusableUntilNanos) {}
+      long reusableUntilNanos) {
+
+    Observation withApprovals(Versioned written) {
+      return new Observation(written, written.approvals(), pods, snapshot, reusableUntilNanos);
+    }
+  }
 
   private final NamespacedApi api;
   private final PodSnapshotReader reader;
@@ -157,10 +168,8 @@ public final class EvictionReviewer implements AutoCloseable {
     long deadlineNanos = System.nanoTime() + reviewTimeout.toNanos();
     Decision decision;
     try {
-      Optional<PodInfo> pod =
-          request.namespace().equals(api.namespace())
-              ? reader.readPod(request.podName())
-              : Optional.empty();
+      boolean inOwnNamespace = request.namespace().equals(api.namespace());
+      Optional<PodInfo> pod = inOwnNamespace ? reader.readPod(request.podName()) : Optional.empty();
       if (pod.isEmpty()) {
         return Decision.allow("it does not exist in namespace " + api.namespace());
       }
@@ -183,7 +192,7 @@ public final class EvictionReviewer implements AutoCloseable {
     if (pod.deletionRequestedAt().isPresent()) {
       return Decision.allow("it is already terminating");
     }
-    if (allowsEviction(pod)) {
+    if (skipsChecks(pod)) {
       return Decision.allow("the annotation " + Annotations.ALLOW_EVICTION + " skips the checks");
     }
     if (!reader.isSelected(pod)) {
@@ -197,9 +206,16 @@ public final class EvictionReviewer implements AutoCloseable {
     if (token != null && connected.store().read().approvals().contains(pod.uid(), token)) {
       return Decision.allow("a roll is restarting it");
     }
+    return decideOnReviewerThread(connected, pod, request.dryRun(), deadlineNanos);
+  }
+
+  /** Queues the decision behind those of other evictions, and waits for it until the deadline. */
+  private Decision decideOnReviewerThread(
+      Cluster connected, PodInfo pod, boolean dryRun, long deadlineNanos)
+      throws IOException, InterruptedException {
     Future<Decision> decision;
     try {
-      decision = executor.submit(() -> decide(connected, pod, request.dryRun(), deadlineNanos));
+      decision = executor.submit(() -> decide(connected, pod, dryRun, deadlineNanos));
     } catch (RejectedExecutionException _) {
       return Decision.deny("too many evictions are waiting for a decision");
     }
@@ -213,17 +229,22 @@ public final class EvictionReviewer implements AutoCloseable {
     }
   }
 
-  /** A mistake in the selectors must not leave Kafka's pods unchecked. */
+  /**
+   * Allows the eviction of a pod that is not Kafka's, unless the label selectors seem to be wrong.
+   * A mistake in the selectors must not leave Kafka's pods unchecked.
+   */
   private Decision reviewUnselectedPod() throws IOException, InterruptedException {
-    Optional<String> problem =
-        reader.read().nodes().isEmpty()
-            ? Optional.of("platform.kubernetes selects no pod")
-            : selectorProblem;
-    return problem
-        .map(reason -> Decision.deny("it may be a Kafka pod, because " + reason))
-        .orElse(Decision.allow("platform.kubernetes does not select it as a Kafka pod"));
+    if (reader.read().nodes().isEmpty()) {
+      return Decision.deny("it may be a Kafka pod, because platform.kubernetes selects no pod");
+    }
+    Optional<String> problem = selectorProblem;
+    if (problem.isPresent()) {
+      return Decision.deny("it may be a Kafka pod, because " + problem.get());
+    }
+    return Decision.allow("platform.kubernetes does not select it as a Kafka pod");
   }
 
+  /** Describes the voters and brokers that Kafka reports but that no selected pod runs, if any. */
   private static Optional<String> findSelectorProblem(ClusterSnapshot snapshot, RollPolicy policy) {
     var nodeIds = new TreeSet<Integer>();
     if (snapshot.quorum() instanceof Known<QuorumStatus>(var quorum, _)) {
@@ -234,27 +255,34 @@ public final class EvictionReviewer implements AutoCloseable {
     }
     nodeIds.removeAll(snapshot.nodes().keySet());
     nodeIds.removeAll(policy.skippedNodes());
-    return nodeIds.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            "Kafka nodes "
-                + nodeIds
-                + " have no pod; check the labels and node IDs in platform.kubernetes");
+    if (nodeIds.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "Kafka nodes "
+            + nodeIds
+            + " have no pod; check the labels and node IDs in platform.kubernetes");
   }
 
   private static Decision timedOut() {
     return Decision.deny("Sluice is still checking the Kafka cluster");
   }
 
-  private static boolean allowsEviction(PodInfo pod) {
+  private static boolean skipsChecks(PodInfo pod) {
     return "true".equals(pod.annotations().get(Annotations.ALLOW_EVICTION));
   }
 
+  /**
+   * Runs the safety checks, and records an approval if they pass. Starts over if another replica or
+   * a roll has changed the approvals meanwhile.
+   */
   private Decision decide(Cluster connected, PodInfo pod, boolean dryRun, long deadlineNanos)
       throws IOException, InterruptedException {
     while (System.nanoTime() - deadlineNanos < 0) {
       Observation observation = observe(connected);
-      if (observation.pods().pods().stream().noneMatch(known -> known.uid().equals(pod.uid()))) {
+      boolean podObserved =
+          observation.pods().pods().stream().anyMatch(known -> known.uid().equals(pod.uid()));
+      if (!podObserved) {
         latest = null;
         return Decision.deny("the pod changed while Sluice was checking the Kafka cluster");
       }
@@ -262,23 +290,24 @@ public final class EvictionReviewer implements AutoCloseable {
       if (nodeId.isEmpty()) {
         return Decision.deny("its Kafka node ID is unknown; check platform.kubernetes.pods");
       }
-      Optional<String> reason = check(connected.policy(), observation, nodeId.get(), pod);
+      Optional<String> reason =
+          findDenialReason(connected.policy(), observation, nodeId.get(), pod);
       if (reason.isPresent()) {
         return Decision.deny(reason.get());
       }
       if (System.nanoTime() - deadlineNanos >= 0) {
         break; // An approval that nobody waits for would only delay other evictions.
       }
-      if (dryRun
-          || write(
-              connected, observation, observation.pending().with(approve(nodeId.get(), pod)))) {
+      EvictionApprovals updated = observation.pending().with(newApproval(nodeId.get(), pod));
+      if (dryRun || tryWriteApprovals(connected, observation, updated)) {
         return Decision.allow("node " + nodeId.get() + " can be stopped safely");
       }
     }
     return timedOut();
   }
 
-  private Optional<String> check(
+  /** Returns why the node must not stop now, or empty if it can stop safely. */
+  private Optional<String> findDenialReason(
       RollPolicy policy, Observation observation, int nodeId, PodInfo pod) {
     PodSetSnapshot pods = observation.pods();
     Optional<String> rollout = pod.isRunning() ? RolloutDetector.detect(pods) : Optional.empty();
@@ -287,27 +316,25 @@ public final class EvictionReviewer implements AutoCloseable {
     }
     // A pod that skips the checks can be evicted at any time, so it counts as down.
     EvictionApprovals approvals = observation.pending();
+    var notes = new StringBuilder();
     for (PodInfo other : pods.pods()) {
-      Optional<Integer> otherId = pods.nodeIdOf(other);
-      if (allowsEviction(other) && otherId.isPresent()) {
-        approvals = approvals.with(approve(otherId.get(), other));
+      if (!skipsChecks(other)) {
+        continue;
       }
+      Optional<Integer> otherId = pods.nodeIdOf(other);
+      if (otherId.isPresent()) {
+        approvals = approvals.with(newApproval(otherId.get(), other));
+      }
+      notes.append(
+          ". Pod %s counts as down because it has the annotation %s"
+              .formatted(other.name(), Annotations.ALLOW_EVICTION));
     }
-    var cutoff = clock.instant().minus(policy.timeouts().maxObservationAge());
-    String annotated =
-        pods.pods().stream()
-            .filter(EvictionReviewer::allowsEviction)
-            .map(
-                other ->
-                    ". Pod %s counts as down because it has the annotation %s"
-                        .formatted(other.name(), Annotations.ALLOW_EVICTION))
-            .collect(Collectors.joining());
-    return EvictionPlanner.check(
-            nodeId, approvals, observation.snapshot().expireBefore(cutoff), policy)
-        .map(reason -> reason + annotated);
+    Instant cutoff = clock.instant().minus(policy.timeouts().maxObservationAge());
+    ClusterSnapshot snapshot = observation.snapshot().expireBefore(cutoff);
+    return EvictionPlanner.check(nodeId, approvals, snapshot, policy).map(reason -> reason + notes);
   }
 
-  private static Approval approve(int nodeId, PodInfo pod) {
+  private static Approval newApproval(int nodeId, PodInfo pod) {
     return new Approval(
         nodeId, pod.name(), pod.uid(), Approver.WEBHOOK, UUID.randomUUID().toString());
   }
@@ -324,8 +351,13 @@ public final class EvictionReviewer implements AutoCloseable {
     if (connected == null) {
       return;
     }
+    Callable<@Nullable Void> task =
+        () -> {
+          releaseFinishedEvictions(connected);
+          return null;
+        };
     try {
-      executor.submit(() -> release(connected)).get();
+      executor.submit(task).get();
     } catch (RejectedExecutionException _) {
       // The queued reviews release approvals too.
     } catch (ExecutionException e) {
@@ -337,79 +369,114 @@ public final class EvictionReviewer implements AutoCloseable {
     }
   }
 
-  private boolean release(Cluster connected) throws IOException, InterruptedException {
-    if (nanoTime.getAsLong() - nextSelectorCheckNanos >= 0) {
-      var _ = observe(connected);
+  private void releaseFinishedEvictions(Cluster connected)
+      throws IOException, InterruptedException {
+    boolean selectorCheckDue = nanoTime.getAsLong() - nextSelectorCheckNanos >= 0;
+    if (selectorCheckDue) {
+      var _ = observe(connected); // Every new observation also checks the selectors.
     }
-    List<Approval> evictions = read(connected).approvals().evictions();
+    List<Approval> evictions = readApprovals(connected).approvals().evictions();
     if (evictions.isEmpty()) {
-      return false;
+      return;
     }
-    reader.invalidate();
-    PodSetSnapshot pods = reader.read();
+    PodSetSnapshot pods = readFreshPods();
     if (evictions.stream().allMatch(eviction -> isAwaitingPod(eviction, pods))) {
-      return false; // That can take hours, and describing the partitions is expensive.
+      return; // Replacing a pod can take hours, and observing Kafka all that time is expensive.
     }
     Observation observation = observe(connected);
-    return !observation.pending().equals(observation.stored().approvals())
-        && write(connected, observation, observation.pending());
+    boolean anyFinished = !observation.pending().equals(observation.stored().approvals());
+    if (anyFinished) {
+      // After a conflicting write, the next call tries again.
+      boolean _ = tryWriteApprovals(connected, observation, observation.pending());
+    }
   }
 
   /** Returns whether the evicted pod is still terminating or its replacement is unready. */
   private static boolean isAwaitingPod(Approval eviction, PodSetSnapshot pods) {
-    return pods.pods().stream()
-        .filter(pod -> pod.name().equals(eviction.podName()))
-        .anyMatch(
-            pod ->
-                pod.uid().equals(eviction.podUid())
-                    ? pod.deletionRequestedAt().isPresent()
-                    : !pod.ready());
+    for (PodInfo pod : pods.pods()) {
+      if (!pod.name().equals(eviction.podName())) {
+        continue;
+      }
+      boolean isReplacement = !pod.uid().equals(eviction.podUid());
+      boolean awaited = isReplacement ? !pod.ready() : pod.deletionRequestedAt().isPresent();
+      if (awaited) {
+        return true;
+      }
+    }
+    return false;
   }
 
+  /** Returns the latest observation if it can be reused, and otherwise observes the cluster. */
   private Observation observe(Cluster connected) throws IOException, InterruptedException {
     long startNanos = nanoTime.getAsLong();
-    Observation observation = latest;
+    Observation cached = latest;
     reader.invalidate();
-    if (observation != null
-        && startNanos - observation.reusableUntilNanos() < 0
-        && readyPodUids(reader.read()).containsAll(readyPodUids(observation.pods()))) {
-      return observation;
+    if (cached != null && canReuse(cached, startNanos)) {
+      return cached;
     }
     latest = null;
-    Versioned stored = read(connected);
-    Set<String> expiredTokens =
-        firstSeenNanosByToken.entrySet().stream()
-            .filter(
-                seen -> startNanos - seen.getValue() >= EvictionPlanner.APPROVAL_TIMEOUT.toNanos())
-            .map(Map.Entry::getKey)
-            .collect(Collectors.toSet());
-    reader.invalidate();
-    PodSetSnapshot pods = reader.read();
+
+    // The approvals are read first, so that any approval during the observation fails the write.
+    Versioned stored = readApprovals(connected);
+    Set<String> expiredTokens = expiredTokens(startNanos);
+    PodSetSnapshot pods = readFreshPods();
     ClusterSnapshot snapshot = connected.observer().observe();
-    var podStates = new HashMap<String, PodState>();
-    for (PodInfo pod : pods.pods()) {
-      podStates.put(
-          pod.uid(),
-          pod.deletionRequestedAt().isPresent() ? PodState.TERMINATING : PodState.ACTIVE);
-    }
     long endNanos = nanoTime.getAsLong();
-    Optional<String> problem = findSelectorProblem(snapshot, connected.policy());
-    boolean complete =
-        snapshot.quorum() instanceof Known<?> && snapshot.partitions() instanceof Known<?>;
-    if (complete || problem.isPresent()) {
-      selectorProblem = problem;
-      nextSelectorCheckNanos = endNanos + SELECTOR_CHECK_INTERVAL.toNanos();
-    }
-    observation =
-        new Observation(
-            stored,
-            EvictionPlanner.release(
-                stored.approvals(), podStates, expiredTokens, snapshot, connected.policy()),
-            pods,
-            snapshot,
-            endNanos + Math.min(endNanos - startNanos, MAX_REUSE.toNanos()));
+    updateSelectorProblem(snapshot, connected.policy(), endNanos);
+
+    EvictionApprovals pending =
+        EvictionPlanner.release(
+            stored.approvals(), podStatesByUid(pods), expiredTokens, snapshot, connected.policy());
+    long reusableUntilNanos = endNanos + Math.min(endNanos - startNanos, MAX_REUSE.toNanos());
+    var observation = new Observation(stored, pending, pods, snapshot, reusableUntilNanos);
     latest = observation;
     return observation;
+  }
+
+  /**
+   * Returns whether the observation is recent, and every pod that was ready then is still ready.
+   */
+  private boolean canReuse(Observation observation, long nowNanos)
+      throws IOException, InterruptedException {
+    boolean recent = nowNanos - observation.reusableUntilNanos() < 0;
+    return recent && readyPodUids(reader.read()).containsAll(readyPodUids(observation.pods()));
+  }
+
+  private PodSetSnapshot readFreshPods() throws IOException, InterruptedException {
+    reader.invalidate();
+    return reader.read();
+  }
+
+  /** Returns the tokens of the approvals that are older than the approval timeout. */
+  private Set<String> expiredTokens(long nowNanos) {
+    Set<String> tokens = new HashSet<>();
+    for (var firstSeen : firstSeenNanosByToken.entrySet()) {
+      long ageNanos = nowNanos - firstSeen.getValue();
+      if (ageNanos >= EvictionPlanner.APPROVAL_TIMEOUT.toNanos()) {
+        tokens.add(firstSeen.getKey());
+      }
+    }
+    return tokens;
+  }
+
+  private void updateSelectorProblem(ClusterSnapshot snapshot, RollPolicy policy, long nowNanos) {
+    Optional<String> problem = findSelectorProblem(snapshot, policy);
+    boolean complete =
+        snapshot.quorum() instanceof Known<?> && snapshot.partitions() instanceof Known<?>;
+    // An incomplete snapshot can reveal a problem, but cannot show that a problem is gone.
+    if (complete || problem.isPresent()) {
+      selectorProblem = problem;
+      nextSelectorCheckNanos = nowNanos + SELECTOR_CHECK_INTERVAL.toNanos();
+    }
+  }
+
+  private static Map<String, PodState> podStatesByUid(PodSetSnapshot pods) {
+    Map<String, PodState> states = new HashMap<>();
+    for (PodInfo pod : pods.pods()) {
+      boolean terminating = pod.deletionRequestedAt().isPresent();
+      states.put(pod.uid(), terminating ? PodState.TERMINATING : PodState.ACTIVE);
+    }
+    return states;
   }
 
   private static Set<String> readyPodUids(PodSetSnapshot pods) {
@@ -419,7 +486,8 @@ public final class EvictionReviewer implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
-  private Versioned read(Cluster connected) throws IOException {
+  /** Reads the approvals, and notes when this reviewer first saw each of them. */
+  private Versioned readApprovals(Cluster connected) throws IOException {
     Versioned stored = connected.store().read();
     Set<String> tokens =
         stored.approvals().approvals().stream().map(Approval::token).collect(Collectors.toSet());
@@ -429,19 +497,13 @@ public final class EvictionReviewer implements AutoCloseable {
   }
 
   /** Returns false if another process has changed the approvals since the observation began. */
-  private boolean write(Cluster connected, Observation observation, EvictionApprovals updated)
-      throws IOException {
-    latest = null;
+  private boolean tryWriteApprovals(
+      Cluster connected, Observation observation, EvictionApprovals updated) throws IOException {
+    latest = null; // The observation must not be reused if the write fails.
     Optional<Versioned> written = connected.store().compareAndSet(observation.stored(), updated);
-    written.ifPresent(
-        stored ->
-            latest =
-                new Observation(
-                    stored,
-                    updated,
-                    observation.pods(),
-                    observation.snapshot(),
-                    observation.reusableUntilNanos()));
+    if (written.isPresent()) {
+      latest = observation.withApprovals(written.get());
+    }
     return written.isPresent();
   }
 

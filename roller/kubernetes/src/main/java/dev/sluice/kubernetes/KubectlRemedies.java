@@ -8,7 +8,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
- * Words the ways out of a halt for {@code roll serve}.
+ * Tells the operator of {@code roll serve} how to continue after a halt, with kubectl commands.
  *
  * @param journal the name of the ConfigMap that holds the journal
  * @param podNames returns the name of a node's pod

@@ -84,68 +84,71 @@ final class KubernetesPlatform implements Platform {
 
   @Override
   public String name() {
+    List<String> selectors =
+        settings.selections().stream().map(PodNodeMapping::labelSelector).toList();
+    String method =
+        switch (settings.action()) {
+          case EVICT -> "restarted by eviction";
+          case DELETE -> "restarted by deletion (ignores PodDisruptionBudgets)";
+        };
     return "pods in namespace %s with %s, %s"
-        .formatted(
-            api.namespace(),
-            String.join(
-                " or ", settings.selections().stream().map(PodNodeMapping::labelSelector).toList()),
-            settings.action() == RestartMethod.EVICT
-                ? "restarted by eviction"
-                : "restarted by deletion (ignores PodDisruptionBudgets)");
+        .formatted(api.namespace(), String.join(" or ", selectors), method);
   }
 
   @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
     PodSetSnapshot snapshot = reader.read();
     PlatformStatus status = toStatus(node, snapshot);
-    RestartApprover current = approver;
-    Optional<String> eviction =
-        current == null ? Optional.empty() : current.observe(node.id(), snapshot);
-    return eviction.isPresent() && status.isRunning()
-        ? status.withForbiddenReason(eviction.get())
-        : status;
+    RestartApprover currentApprover = approver;
+    if (currentApprover == null) {
+      return status;
+    }
+    Optional<String> conflict = currentApprover.findEvictionConflict(node.id(), snapshot);
+    // Replacing a pod that is already down takes nothing away, so it need not wait for an eviction.
+    if (conflict.isPresent() && status.isRunning()) {
+      return status.withForbiddenReason(conflict.get());
+    }
+    return status;
   }
 
   private PlatformStatus toStatus(RollNode node, PodSetSnapshot snapshot) throws IOException {
-    Optional<PodInfo> pod = snapshot.podOf(node.id());
-    if (pod.isEmpty()) {
+    PodInfo pod = snapshot.podOf(node.id()).orElse(null);
+    if (pod == null) {
       Instant since = absentSince.computeIfAbsent(node.id(), _ -> clock.instant());
       return PodStateMapper.absent(since, absenceReason(node, snapshot));
     }
     absentSince.remove(node.id());
-    recordExits(pod.get());
+    recordExits(pod);
+    var unreadyHost = Optional.ofNullable(snapshot.notReadyNodes().get(pod.nodeName()));
     return PodStateMapper.toStatus(
-        pod.get(),
-        snapshot.ownerOf(pod.get()),
-        snapshot.budgets(),
-        Optional.ofNullable(snapshot.notReadyNodes().get(pod.get().nodeName())),
-        reader::firstSeen);
+        pod, snapshot.ownerOf(pod), snapshot.budgets(), unreadyHost, reader::firstSeen);
   }
 
   /** Remembers how a pod's Kafka containers have ended, which is lost when the pod is deleted. */
   void recordExits(PodInfo pod) {
-    PodSetSnapshot.nodeIdOf(settings.selections(), pod)
-        .ifPresent(
-            nodeId -> {
-              pod.kafkaContainer().lastTermination().ifPresent(last -> recordExit(nodeId, last));
-              if (pod.kafkaContainer().state()
-                  instanceof ContainerInfo.State.Terminated(var current)) {
-                recordExit(nodeId, current);
-              }
-            });
+    Optional<Integer> nodeId = PodSetSnapshot.nodeIdOf(settings.selections(), pod);
+    if (nodeId.isEmpty()) {
+      return;
+    }
+    ContainerInfo container = pod.kafkaContainer();
+    container.lastTermination().ifPresent(previous -> recordExit(nodeId.get(), previous));
+    if (container.state() instanceof ContainerInfo.State.Terminated(var current)) {
+      recordExit(nodeId.get(), current);
+    }
   }
 
   private void recordExit(int nodeId, ContainerInfo.Termination termination) {
-    // The kubelet reports exit code 137 for a container that it cannot find.
-    if (termination.startedAt().isAfter(Instant.EPOCH)
-        && !termination.reason().equals("ContainerStatusUnknown")) {
-      exits.record(
-          nodeId,
-          termination.startedAt(),
-          termination.reason().equals("OOMKilled")
-              ? new ProcessExit(true, "it was killed for lack of memory (OOMKilled)")
-              : ProcessExits.fromStatus(termination.exitCode()));
+    boolean containerLost =
+        !termination.startedAt().isAfter(Instant.EPOCH)
+            || termination.reason().equals("ContainerStatusUnknown");
+    if (containerLost) {
+      return; // The kubelet makes up exit code 137 for a container that it cannot find.
     }
+    ProcessExit exit =
+        termination.reason().equals("OOMKilled")
+            ? new ProcessExit(true, "it was killed for lack of memory (OOMKilled)")
+            : ProcessExits.fromStatus(termination.exitCode());
+    exits.record(nodeId, termination.startedAt(), exit);
   }
 
   @Override
@@ -208,20 +211,27 @@ final class KubernetesPlatform implements Platform {
 
   /** Returns whether the pod or its container was restarted after the decision to restart it. */
   private static boolean wasRestarted(PodInfo pod, PlatformStatus status, Instant expectedSince) {
-    boolean containerRestarted =
-        status.processState() == ProcessState.RUNNING
-            && status.since().isAfter(expectedSince)
-            && !expectedSince.equals(pod.createdAt());
-    return pod.createdAt().isAfter(expectedSince) || containerRestarted;
+    boolean podReplaced = pod.createdAt().isAfter(expectedSince);
+    if (podReplaced) {
+      return true;
+    }
+    // A pod that cannot start is dated by its creation. It must still be replaced if its container
+    // happens to be running between two crashes.
+    boolean wasNotRunning = expectedSince.equals(pod.createdAt());
+    if (wasNotRunning) {
+      return false;
+    }
+    return status.processState() == ProcessState.RUNNING && status.since().isAfter(expectedSince);
   }
 
+  /** Announces the restart to the eviction webhook, and then evicts or deletes the pod. */
   private void terminate(RollNode node, PodInfo pod, PlatformStatus status)
       throws IOException, InterruptedException {
     if (status.forbiddenReason().isPresent()) {
       throw new IOException(status.forbiddenReason().get());
     }
-    RestartApprover current = approver;
-    String approvalToken = current == null ? "" : current.approve(node.id(), pod);
+    RestartApprover currentApprover = approver;
+    String approvalToken = currentApprover == null ? "" : currentApprover.approve(node.id(), pod);
     if (!leaseGuard.isHeld()) {
       throw new IOException("Did not restart pod " + pod.name() + " because the lease was lost");
     }
@@ -232,17 +242,21 @@ final class KubernetesPlatform implements Platform {
         api.deletePod(pod);
       }
     } catch (KubernetesApiException e) {
-      boolean gone =
+      // A conflict means that the UID precondition failed, because the pod was replaced.
+      boolean alreadyGone =
           e.statusCode() == KubernetesApiException.NOT_FOUND
               || e.statusCode() == KubernetesApiException.CONFLICT;
-      if (!gone) {
-        throw e; // A 404 or 409 means that the pod has already been removed.
+      if (!alreadyGone) {
+        throw e;
       }
     } finally {
       reader.invalidate();
     }
   }
 
+  /**
+   * Waits until the node has a new pod. A timeout is no error; see {@link #REPLACEMENT_TIMEOUT}.
+   */
   private void awaitReplacement(RollNode node, PodInfo oldPod)
       throws IOException, InterruptedException {
     long deadlineNanos = System.nanoTime() + REPLACEMENT_TIMEOUT.toNanos();

@@ -7,6 +7,7 @@ import dev.sluice.kubernetes.coordination.EvictionApprovalStore;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.coordination.RollLease;
+import dev.sluice.kubernetes.model.PodInfo;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodRollSettings;
@@ -29,6 +30,7 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -126,13 +128,15 @@ public final class KubernetesRollContext implements AutoCloseable {
    */
   public Optional<String> restartForbiddenReason() throws IOException, InterruptedException {
     PodSetSnapshot snapshot = reader.read();
-    List<String> reasons =
-        snapshot.pods().stream()
-            .flatMap(pod -> snapshot.ownerOf(pod).flatMap(PodOwnerInfo::forbiddenReason).stream())
-            .toList();
-    return !reasons.isEmpty() && reasons.size() == snapshot.pods().size()
-        ? Optional.of(reasons.getFirst())
-        : Optional.empty();
+    List<String> reasons = new ArrayList<>();
+    for (PodInfo pod : snapshot.pods()) {
+      Optional<String> reason = snapshot.ownerOf(pod).flatMap(PodOwnerInfo::forbiddenReason);
+      if (reason.isEmpty()) {
+        return Optional.empty();
+      }
+      reasons.add(reason.get());
+    }
+    return reasons.stream().findFirst();
   }
 
   public Platform platform() {
@@ -179,7 +183,9 @@ public final class KubernetesRollContext implements AutoCloseable {
     return kafkaLockOwnerPrefix() + leaseUid;
   }
 
-  /** Returns how the name begins under which this namespace's rollers take the lock in Kafka. */
+  /**
+   * Returns the prefix of the names under which this namespace's rollers take the lock in Kafka.
+   */
   public String kafkaLockOwnerPrefix() {
     return "kubernetes/" + api.namespace() + "/";
   }

@@ -1,7 +1,11 @@
 package dev.sluice.kubernetes;
 
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.planner.journal.ManagedConfigs;
+import dev.sluice.planner.journal.Resolution;
+import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.journal.UnfinishedRoll;
+import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.KnownHalt;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
@@ -17,9 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts or resumes a roll whenever the planner has something to do. It has no rules of its own
- * about halts: it asks for a retry only if an operator has, so a halt lasts until the planner finds
- * its cause gone. Not thread-safe.
+ * Decides at each poll of {@code roll serve} whether to start or resume a roll.
+ *
+ * <p>A halted roll runs again if the operator asks for a retry, or if the planner no longer reaches
+ * the same halt. Not thread-safe.
  */
 final class Reconciler {
 
@@ -27,6 +32,8 @@ final class Reconciler {
 
   private final RollListener listener;
   private final RollControllerHealth health;
+
+  /** The halt that this process last ran into, while the journal still ends with a halt. */
   private Optional<KnownHalt> knownHalt = Optional.empty();
 
   /** The operations of {@link RollRunner} that need Kafka. */
@@ -43,33 +50,59 @@ final class Reconciler {
   }
 
   void reconcile(ConfigMapJournal journal, Roller roller) throws IOException, InterruptedException {
-    var unfinished = journal.unfinishedRoll();
-    var halt = unfinished.flatMap(UnfinishedRoll::halt);
-    knownHalt = halt.isPresent() ? knownHalt : Optional.empty();
-    var options = RollOptions.of(Optional.empty(), Set.of()).withResolution(journal.resolution());
-
-    if (unfinished.isPresent() && halt.isEmpty()) {
-      var request = unfinished.get().request();
-      options =
-          RollOptions.of(request.reason(), request.nodeIds())
-              .withResume(RollOptions.Resume.ALWAYS)
-              .withResolution(journal.resolution());
-    } else if (!journal.resolution().retry()) {
-      var decision = roller.nextDecision(options, new HaltReporter());
-      if (unfinished.isEmpty() && decision instanceof RollDecision.Done) {
-        // Without fingerprints, the next edit of a dynamic config would restart the nodes.
-        var managedConfigs = journal.managedConfigs().after(decision);
-        if (!managedConfigs.equals(journal.managedConfigs())) {
-          journal.saveManagedConfigs(managedConfigs);
-        }
-        health.reportLeading("idle: no action required");
-        return;
-      }
-      if (knownHalt.filter(known -> known.follows(decision)).isPresent()) {
-        health.reportLeading(halt.orElseThrow());
-        return;
-      }
+    Optional<UnfinishedRoll> unfinished = journal.unfinishedRoll();
+    Optional<String> haltMessage = unfinished.flatMap(UnfinishedRoll::halt);
+    if (haltMessage.isEmpty()) {
+      knownHalt = Optional.empty();
     }
+    Resolution resolution = journal.resolution();
+
+    boolean wasInterrupted = unfinished.isPresent() && haltMessage.isEmpty();
+    if (wasInterrupted) {
+      RollRequest request = unfinished.get().request();
+      LOG.debug("Resuming the interrupted roll that was requested at {}", request.requestedAt());
+      RollOptions sameRequest = RollOptions.of(request.reason(), request.nodeIds());
+      roll(roller, sameRequest.withResume(RollOptions.Resume.ALWAYS).withResolution(resolution));
+      return;
+    }
+
+    // Without a reason or node IDs, a roll changes only the nodes that need it.
+    RollOptions options = RollOptions.of(Optional.empty(), Set.of()).withResolution(resolution);
+    if (resolution.retry()) {
+      LOG.debug("Starting a roll because the operator has asked for a retry");
+      roll(roller, options);
+      return;
+    }
+
+    RollDecision preview = roller.nextDecision(options, new HaltReporter());
+    LOG.debug("A roll would begin with this decision: {}", preview.message());
+    if (unfinished.isEmpty() && preview instanceof RollDecision.Done) {
+      saveConfigFingerprints(journal, preview);
+      health.reportLeading("idle: no action required");
+    } else if (leadsToKnownHalt(preview)) {
+      health.reportLeading(haltMessage.orElseThrow());
+    } else {
+      roll(roller, options);
+    }
+  }
+
+  /**
+   * Saves the hashes of the configs that the nodes run with. Without them, Sluice could not tell
+   * which keys the next edit changes, and would restart the nodes even for a dynamic config.
+   */
+  private static void saveConfigFingerprints(ConfigMapJournal journal, RollDecision decision) {
+    ManagedConfigs updated = journal.managedConfigs().after(decision);
+    if (!updated.equals(journal.managedConfigs())) {
+      journal.saveManagedConfigs(updated);
+    }
+  }
+
+  /** Returns whether a roll that begins with this decision would only repeat the last halt. */
+  private boolean leadsToKnownHalt(RollDecision preview) {
+    return knownHalt.isPresent() && knownHalt.get().follows(preview);
+  }
+
+  private void roll(Roller roller, RollOptions options) throws IOException, InterruptedException {
     health.reportLeading("rolling");
     knownHalt = Optional.empty();
     var outcome = roller.run(options);
@@ -80,7 +113,10 @@ final class Reconciler {
     }
   }
 
-  /** Shows the halt instead of a wait that would only lead to it again. */
+  /**
+   * Forwards a previewed decision to the listener. If the decision would only lead to the last halt
+   * again, reports that halt instead, so that the status and the metrics keep showing it.
+   */
   private final class HaltReporter implements RollListener {
 
     @Override
@@ -90,13 +126,12 @@ final class Reconciler {
 
     @Override
     public void onDecision(Observation observation, RollDecision decision) {
-      listener.onDecision(
-          observation,
-          knownHalt
-              .filter(known -> known.follows(decision))
-              .<RollDecision>map(
-                  known -> new RollDecision.Halt(decision.time(), decision.nodes(), known.reason()))
-              .orElse(decision));
+      RollDecision reported = decision;
+      if (leadsToKnownHalt(decision)) {
+        HaltReason reason = knownHalt.orElseThrow().reason();
+        reported = new RollDecision.Halt(decision.time(), decision.nodes(), reason);
+      }
+      listener.onDecision(observation, reported);
     }
   }
 }

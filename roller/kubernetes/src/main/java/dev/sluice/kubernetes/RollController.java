@@ -1,11 +1,11 @@
 package dev.sluice.kubernetes;
 
-import static java.util.Objects.requireNonNull;
-
+import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.LockHeldException;
+import dev.sluice.roller.RemedyFormat;
 import dev.sluice.roller.RollCancellation;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOptions;
@@ -115,6 +115,7 @@ public final class RollController {
    */
   private void resetCancellation(RollCancellation newCancellation) {
     cancellation = newCancellation;
+    // A concurrent stop() may have cancelled only the previous instance.
     if (stopped) {
       newCancellation.cancel(stopReason);
     }
@@ -122,7 +123,7 @@ public final class RollController {
 
   private void runAsLeader(RollLease lease) throws InterruptedException {
     while (!stopped && lease.isHeld()) {
-      wakeups.drainPermits();
+      wakeups.drainPermits(); // This reconciliation covers all pod changes so far.
       try {
         runner.refreshNodes();
         reconcile();
@@ -144,36 +145,48 @@ public final class RollController {
       health.reportLeading("waiting: " + blockedReason.get());
       return;
     }
-    var journal = kubernetes.openJournal(runner.clusterId());
-    reconciler.reconcile(
-        journal,
-        new Reconciler.Roller() {
-          @Override
-          public RollDecision nextDecision(RollOptions options, RollListener observer)
-              throws IOException, InterruptedException {
-            return runner.nextDecision(options, journal, observer);
-          }
+    ConfigMapJournal journal = kubernetes.openJournal(runner.clusterId());
+    reconciler.reconcile(journal, new LeaseHoldingRoller(journal));
+  }
 
-          @Override
-          public RollOutcome run(RollOptions options) throws IOException, InterruptedException {
-            return runner.runLocked(
-                options.withNoLock(noLock),
-                listener,
-                LOG::info,
-                (_, _, _) -> {},
-                journal,
-                cancellation,
-                kubernetes.remedies(runner.clusterId()));
-          }
-        });
+  /** Lets the reconciler use the runner under the lease that this controller already holds. */
+  private final class LeaseHoldingRoller implements Reconciler.Roller {
+    private final ConfigMapJournal journal;
+
+    LeaseHoldingRoller(ConfigMapJournal journal) {
+      this.journal = journal;
+    }
+
+    @Override
+    public RollDecision nextDecision(RollOptions options, RollListener observer)
+        throws IOException, InterruptedException {
+      return runner.nextDecision(options, journal, observer);
+    }
+
+    @Override
+    public RollOutcome run(RollOptions options) throws IOException, InterruptedException {
+      RemedyFormat remedies = kubernetes.remedies(runner.clusterId());
+      RollRunner.StartCallback onStart = (_, _, _) -> {};
+      return runner.runLocked(
+          options.withNoLock(noLock),
+          listener,
+          LOG::info,
+          onStart,
+          journal,
+          cancellation,
+          remedies);
+    }
   }
 
   private void handleFailure(Exception e) {
-    var reason = requireNonNull(String.valueOf(e.getMessage()));
+    String reason = String.valueOf(e.getMessage());
     LOG.atWarn().addKeyValue("reason", reason).log("Reconciliation failed and will be retried");
     health.reportFailure(reason);
   }
 
+  /**
+   * Waits for a pod change or the next poll. The wait does not count against the liveness probe.
+   */
   private void awaitChange() throws InterruptedException {
     health.resetLivenessTimeout(pollInterval);
     boolean _ = wakeups.tryAcquire(pollInterval.toMillis(), TimeUnit.MILLISECONDS);

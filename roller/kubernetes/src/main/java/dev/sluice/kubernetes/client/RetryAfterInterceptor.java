@@ -27,15 +27,18 @@ public final class RetryAfterInterceptor implements Interceptor {
   public CompletableFuture<Boolean> afterFailure(
       HttpRequest.Builder request, HttpResponse<?> response, RequestTags tags) {
     OptionalLong seconds = parseSeconds(response.header(HEADER));
-    if (response.code() != KubernetesApiException.TOO_MANY_REQUESTS
-        || seconds.isEmpty()
-        || response.request().method().equals("DELETE")
-        || response.request().uri().getPath().endsWith("/" + NamespacedApi.EVICTION_SUBRESOURCE)) {
+    boolean throttled = response.code() == KubernetesApiException.TOO_MANY_REQUESTS;
+    if (!throttled || seconds.isEmpty() || isDeletionOrEviction(response.request())) {
       return CompletableFuture.completedFuture(false);
     }
     long delaySeconds = Math.min(seconds.getAsLong(), MAX_DELAY.toSeconds());
     return CompletableFuture.supplyAsync(
         () -> true, CompletableFuture.delayedExecutor(delaySeconds, TimeUnit.SECONDS));
+  }
+
+  private static boolean isDeletionOrEviction(HttpRequest request) {
+    return request.method().equals("DELETE")
+        || request.uri().getPath().endsWith("/" + NamespacedApi.EVICTION_SUBRESOURCE);
   }
 
   /**

@@ -23,11 +23,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,44 +120,48 @@ public final class ConfigMapJournal implements RollJournal {
   public Resolution resolution() {
     Map<String, String> annotations =
         configMap == null ? Map.of() : configMap.getMetadata().getAnnotations();
-    String waivers = annotations.getOrDefault(Annotations.WAIVE, "");
-    return new Resolution(
-        annotations.containsKey(Annotations.RETRY) || annotations.containsKey(Annotations.WAIVE),
-        Stream.of(waivers.split(",", -1))
-            .map(String::strip)
-            .filter(id -> !id.isEmpty())
-            .collect(Collectors.toSet()));
+    Set<String> waivers = new HashSet<>();
+    for (String id : annotations.getOrDefault(Annotations.WAIVE, "").split(",", -1)) {
+      if (!id.isBlank()) {
+        waivers.add(id.strip());
+      }
+    }
+    boolean retry =
+        annotations.containsKey(Annotations.RETRY) || annotations.containsKey(Annotations.WAIVE);
+    return new Resolution(retry, waivers);
   }
 
-  /** Replaces the earlier checkpoints with a complete one. */
+  /**
+   * Merges the changes and all earlier checkpoints into one, because a ConfigMap's size is limited.
+   */
   @Override
   public void checkpoint(RollHistory history, Instant time) {
     RollHistory journaled = unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
-    JournalEntry.Checkpoint.between(journaled, history, time)
-        .ifPresent(
-            change -> {
-              Map<Integer, NodeHistory> nodes = new TreeMap<>();
-              for (JournalEntry entry : entries) {
-                if (entry instanceof JournalEntry.Checkpoint earlier) {
-                  earlier
-                      .nodes()
-                      .keySet()
-                      .forEach(id -> nodes.put(id, history.forNode(id).withoutProgress()));
-                }
-              }
-              nodes.putAll(change.nodes());
-              entries.removeIf(JournalEntry.Checkpoint.class::isInstance);
-              append(
-                  new JournalEntry.Checkpoint(
-                      time,
-                      nodes,
-                      change.lastActionAt(),
-                      change.baseline().or(journaled.health()::baseline),
-                      change.incidents(),
-                      change.direction(),
-                      change.actionFailures(),
-                      change.waivers()));
-            });
+    var change = JournalEntry.Checkpoint.between(journaled, history, time).orElse(null);
+    if (change == null) {
+      return;
+    }
+    Map<Integer, NodeHistory> nodes = new TreeMap<>();
+    for (JournalEntry entry : entries) {
+      if (entry instanceof JournalEntry.Checkpoint earlier) {
+        for (int nodeId : earlier.nodes().keySet()) {
+          nodes.put(nodeId, history.forNode(nodeId).withoutProgress());
+        }
+      }
+    }
+    nodes.putAll(change.nodes());
+    var baseline = change.baseline().or(journaled.health()::baseline);
+    entries.removeIf(JournalEntry.Checkpoint.class::isInstance);
+    append(
+        new JournalEntry.Checkpoint(
+            time,
+            nodes,
+            change.lastActionAt(),
+            baseline,
+            change.incidents(),
+            change.direction(),
+            change.actionFailures(),
+            change.waivers()));
   }
 
   @Override
@@ -168,7 +172,7 @@ public final class ConfigMapJournal implements RollJournal {
 
     entries.add(entry);
     if (entries.size() > MAX_ENTRIES) {
-      // Entry 0 holds the request.
+      // Drop the oldest entry other than the request, which comes first, and the checkpoint.
       entries.remove(entries.get(1) instanceof JournalEntry.Checkpoint ? 2 : 1);
     }
     try {

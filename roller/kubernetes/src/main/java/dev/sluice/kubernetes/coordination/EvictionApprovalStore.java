@@ -81,17 +81,14 @@ public final class EvictionApprovalStore {
             .addToData(expected.data())
             .addToData(key, MAPPER.writeValueAsString(updated))
             .build();
+    boolean existed = expected.resourceVersion().isPresent();
     try {
-      return Optional.of(
-          versioned(
-              updated,
-              expected.resourceVersion().isPresent()
-                  ? api.update(configMap)
-                  : api.create(configMap)));
+      ConfigMap written = existed ? api.update(configMap) : api.create(configMap);
+      return Optional.of(versioned(updated, written));
     } catch (KubernetesApiException e) {
-      if (e.statusCode() == KubernetesApiException.CONFLICT
-          || (e.statusCode() == KubernetesApiException.NOT_FOUND
-              && expected.resourceVersion().isPresent())) {
+      boolean changed = e.statusCode() == KubernetesApiException.CONFLICT;
+      boolean deleted = existed && e.statusCode() == KubernetesApiException.NOT_FOUND;
+      if (changed || deleted) {
         return Optional.empty();
       }
       throw e;

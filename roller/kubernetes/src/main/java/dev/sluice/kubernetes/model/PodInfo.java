@@ -70,10 +70,9 @@ public record PodInfo(
   }
 
   private boolean isOwnedBy(String group, String kind) {
-    return owner
-        .filter(
-            reference ->
-                reference.kind().equals(kind) && reference.apiVersion().startsWith(group + "/"))
-        .isPresent();
+    if (owner.isEmpty()) {
+      return false;
+    }
+    return owner.get().kind().equals(kind) && owner.get().apiVersion().startsWith(group + "/");
   }
 }

@@ -40,10 +40,12 @@ public record PodOwnerInfo(
    * raising a StatefulSet's partition does not cause a rollback.
    */
   public Optional<String> desiredRevision(String pod, String currentRevision) {
-    return updateRevision
-        .filter(currentRevision::equals)
-        .or(() -> Optional.ofNullable(podRevisions.get(pod)))
-        .or(() -> updateRevision);
+    boolean alreadyUpdated = updateRevision.equals(Optional.of(currentRevision));
+    String podRevision = podRevisions.get(pod);
+    if (alreadyUpdated || podRevision == null) {
+      return updateRevision;
+    }
+    return Optional.of(podRevision);
   }
 
   public PodOwnerInfo withForbiddenReason(Optional<String> reason) {

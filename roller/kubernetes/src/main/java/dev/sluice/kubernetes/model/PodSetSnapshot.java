@@ -46,7 +46,7 @@ public record PodSetSnapshot(
   public Optional<PodInfo> podOf(int nodeId) throws IOException {
     List<PodInfo> matching = new ArrayList<>();
     for (PodInfo pod : pods) {
-      if (nodeIdOf(pod).filter(id -> id == nodeId).isPresent()) {
+      if (nodeIdOf(pod).equals(Optional.of(nodeId))) {
         matching.add(pod);
       }
     }
@@ -57,9 +57,11 @@ public record PodSetSnapshot(
           "Multiple pods have node ID %d: %s. Use a narrower label selector."
               .formatted(nodeId, active.stream().map(PodInfo::name).toList()));
     }
-    return active.stream()
-        .findFirst()
-        .or(() -> matching.stream().max(Comparator.comparing(PodInfo::createdAt)));
+    if (active.isEmpty()) {
+      // Any remaining pods are terminating, so return the newest.
+      return matching.stream().max(Comparator.comparing(PodInfo::createdAt));
+    }
+    return Optional.of(active.getFirst());
   }
 
   /** Returns the Kafka node ID of a pod, or empty if it is missing or not a number. */
@@ -89,41 +91,35 @@ public record PodSetSnapshot(
   }
 
   private Optional<String> declaredPodName(PodOwnerInfo owner, int nodeId) {
-    return owner.podLabels().entrySet().stream()
-        .filter(
-            entry ->
-                toNodeConfig(entry.getKey(), entry.getValue())
-                    .filter(node -> node.id() == nodeId)
-                    .isPresent())
-        .map(Map.Entry::getKey)
-        .findFirst();
+    for (var pod : owner.podLabels().entrySet()) {
+      Optional<RollNode> node = toRollNode(pod.getKey(), pod.getValue());
+      if (node.isPresent() && node.get().id() == nodeId) {
+        return Optional.of(pod.getKey());
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns all Kafka nodes whose pod exists or is declared by an owner. */
   public List<RollNode> nodes() {
     SortedMap<Integer, RollNode> nodes = new TreeMap<>();
-    owners
-        .values()
-        .forEach(
-            owner ->
-                owner
-                    .podLabels()
-                    .forEach(
-                        (name, labels) ->
-                            toNodeConfig(name, labels)
-                                .ifPresent(node -> nodes.put(node.id(), node))));
+    for (PodOwnerInfo owner : owners.values()) {
+      for (var pod : owner.podLabels().entrySet()) {
+        toRollNode(pod.getKey(), pod.getValue()).ifPresent(node -> nodes.put(node.id(), node));
+      }
+    }
     for (PodInfo pod : pods) {
-      toNodeConfig(pod.name(), pod.labels(), pod.annotations())
+      toRollNode(pod.name(), pod.labels(), pod.annotations())
           .ifPresent(node -> nodes.put(node.id(), node));
     }
     return List.copyOf(nodes.values());
   }
 
-  private Optional<RollNode> toNodeConfig(String name, Map<String, String> labels) {
-    return toNodeConfig(name, labels, Map.of());
+  private Optional<RollNode> toRollNode(String name, Map<String, String> labels) {
+    return toRollNode(name, labels, Map.of());
   }
 
-  private Optional<RollNode> toNodeConfig(
+  private Optional<RollNode> toRollNode(
       String name, Map<String, String> labels, Map<String, String> annotations) {
     for (PodNodeMapping selection : selections) {
       if (selection.matches(labels)) {

@@ -75,17 +75,23 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
   }
 
   /**
-   * Strimzi rewrites a pod's ConfigMap for dynamic configs and log levels too, so its age says
-   * nothing about the values that Kafka does not report. Strimzi rolls out changes to those itself.
+   * Assumes that a Strimzi pod has loaded its current ConfigMap. Strimzi also rewrites that
+   * ConfigMap for dynamic configs and log levels, so a newer ConfigMap is no reason for a restart.
+   * If a change needs a restart, Strimzi rolls it out itself.
    */
   @Override
   public Optional<Map<String, String>> loadedValues(RollNode node) throws IOException {
     PodSetSnapshot snapshot = readSnapshot();
-    return snapshot.podOf(node.id()).filter(PodInfo::isOwnedByStrimzi).isPresent()
-            && findSource(node, snapshot)
-                .equals(Optional.of(expand(ConfigLocation.STRIMZI, node, snapshot)))
-        ? load(node).map(DesiredConfig::values)
-        : Optional.empty();
+    Optional<PodInfo> pod = snapshot.podOf(node.id());
+    if (pod.isEmpty() || !pod.get().isOwnedByStrimzi()) {
+      return Optional.empty();
+    }
+    Optional<ConfigLocation> source = findSource(node, snapshot);
+    ConfigLocation strimziConfigMap = expand(ConfigLocation.STRIMZI, node, snapshot);
+    if (!source.equals(Optional.of(strimziConfigMap))) {
+      return Optional.empty();
+    }
+    return load(node).map(DesiredConfig::values);
   }
 
   private PodSetSnapshot readSnapshot() throws IOException {
@@ -99,20 +105,24 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
 
   private Optional<ConfigLocation> findSource(RollNode node, PodSetSnapshot snapshot)
       throws IOException {
-    Optional<PodInfo> pod = snapshot.podOf(node.id());
     Optional<String> annotation =
-        pod.map(podInfo -> podInfo.annotations().get(Annotations.CONFIGURATION))
-            .or(
-                () ->
-                    pod.flatMap(snapshot::ownerOf)
-                        .map(owner -> owner.annotations().get(Annotations.CONFIGURATION)));
-    Optional<ConfigLocation> template =
-        annotation.isPresent()
-            ? Optional.of(parseAnnotation(annotation.get()))
-            : settings.configuration();
-    return template.isEmpty()
-        ? Optional.empty()
-        : Optional.of(expand(template.get(), node, snapshot));
+        snapshot.podOf(node.id()).flatMap(pod -> findAnnotation(pod, snapshot));
+    if (annotation.isPresent()) {
+      return Optional.of(expand(parseAnnotation(annotation.get()), node, snapshot));
+    }
+    if (settings.configuration().isPresent()) {
+      return Optional.of(expand(settings.configuration().get(), node, snapshot));
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the annotation that locates the config, from the pod or else from the pod's owner. */
+  private static Optional<String> findAnnotation(PodInfo pod, PodSetSnapshot snapshot) {
+    String onPod = pod.annotations().get(Annotations.CONFIGURATION);
+    if (onPod != null) {
+      return Optional.of(onPod);
+    }
+    return snapshot.ownerOf(pod).map(owner -> owner.annotations().get(Annotations.CONFIGURATION));
   }
 
   private static ConfigLocation parseAnnotation(String text) throws IOException {
@@ -139,10 +149,10 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
 
   private static String expand(String text, RollNode node, Optional<String> pod)
       throws IOException {
-    String role =
-        !node.isBroker()
-            ? "controller"
-            : node.roles().contains(NodeRole.CONTROLLER) ? "combined" : "broker";
+    String role = "controller";
+    if (node.isBroker()) {
+      role = node.roles().contains(NodeRole.CONTROLLER) ? "combined" : "broker";
+    }
     return Placeholders.expand(
         text,
         node.id(),
@@ -190,14 +200,13 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
    * Kubernetes records modification times only in the managed fields, which a client can remove.
    */
   private static CacheEntry toEntry(Map<String, String> data, ObjectMeta metadata) {
-    return new CacheEntry(
-        data,
+    Optional<Instant> modifiedAt =
         metadata.getManagedFields().stream()
             .map(ManagedFieldsEntry::getTime)
             .filter(Objects::nonNull)
             .map(Instant::parse)
-            .max(Comparator.naturalOrder()),
-        System.nanoTime());
+            .max(Comparator.naturalOrder());
+    return new CacheEntry(data, modifiedAt, System.nanoTime());
   }
 
   private CacheEntry readConfigMap(String name) throws IOException {

@@ -32,12 +32,11 @@ public final class PodLogReader {
     if (kafkaContainer.state() instanceof ContainerInfo.State.Terminated(var termination)) {
       lines.add(termination.describe());
     }
-    boolean hasStarted =
-        kafkaContainer.restartCount() > 0
-            || !(kafkaContainer.state() instanceof ContainerInfo.State.Waiting);
-    if (hasStarted && !(kafkaContainer.state() instanceof ContainerInfo.State.Unknown)) {
-      boolean previous = kafkaContainer.state() instanceof ContainerInfo.State.Waiting;
-      lines.addAll(readLog(pod, maxLines, previous));
+    boolean waiting = kafkaContainer.state() instanceof ContainerInfo.State.Waiting;
+    boolean neverStarted = waiting && kafkaContainer.restartCount() <= 0;
+    boolean stateUnknown = kafkaContainer.state() instanceof ContainerInfo.State.Unknown;
+    if (!neverStarted && !stateUnknown) {
+      lines.addAll(readLog(pod, maxLines, /* previous= */ waiting));
     }
     return lines;
   }

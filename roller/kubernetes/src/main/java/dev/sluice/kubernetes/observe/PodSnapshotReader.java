@@ -68,7 +68,7 @@ public final class PodSnapshotReader {
     lock.lockInterruptibly();
     try {
       PodSetSnapshot cached = cachedSnapshot;
-      if (cached != null && cachedAtNanos - nowNanos > -CACHE_TTL.toNanos()) {
+      if (cached != null && nowNanos - cachedAtNanos < CACHE_TTL.toNanos()) {
         return cached;
       }
       long epoch = cacheEpoch;
@@ -142,8 +142,10 @@ public final class PodSnapshotReader {
         owners.put(owner.uid(), owner);
       }
     }
-    if (settings.selections().stream().anyMatch(selection -> selection.strimziCluster().isEmpty())
-        || pods.stream().anyMatch(pod -> pod.isOwnedByStatefulSet())) {
+    boolean selectsOnlyStrimzi =
+        settings.selections().stream()
+            .allMatch(selection -> selection.strimziCluster().isPresent());
+    if (!selectsOnlyStrimzi || pods.stream().anyMatch(PodInfo::isOwnedByStatefulSet)) {
       for (var set : api.list(StatefulSet.class, "")) {
         PodOwnerInfo owner = StatefulSetMapper.toOwnerInfo(set);
         owners.put(owner.uid(), owner);

@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Maps the state of a pod to the planner's platform status. Performs no I/O. */
 public final class PodStateMapper {
@@ -82,25 +84,29 @@ public final class PodStateMapper {
     Instant since = since(processState);
     Optional<String> desired =
         owner.flatMap(ownerInfo -> ownerInfo.desiredRevision(pod.name(), revision()));
+    // Without a desired revision, both revisions are unknown, so the pod does not look outdated.
+    String runningRevision = desired.isPresent() ? revision() : UNKNOWN_REVISION;
+    boolean ready = processState == ProcessState.RUNNING && pod.ready();
     return new PlatformStatus(
         processState,
         since,
-        processState == ProcessState.RUNNING && pod.ready(),
+        ready,
         statusMessage(processState),
-        desired.isPresent() ? revision() : UNKNOWN_REVISION,
+        runningRevision,
         desired.orElse(UNKNOWN_REVISION),
         restartRequests(since),
-        forbiddenReason(processState));
+        forbiddenReason(ready));
   }
 
   private ProcessState processState() {
     if (pod.isRunning()) {
       return ProcessState.RUNNING;
     }
-    boolean stuck =
-        pod.deletionRequestedAt().isEmpty()
-            && !hasTerminated()
-            && (pod.unschedulableCause().isPresent() || failingContainer().isPresent());
+    boolean aboutToBeReplaced = pod.deletionRequestedAt().isPresent() || hasTerminated();
+    if (aboutToBeReplaced) {
+      return ProcessState.PENDING;
+    }
+    boolean stuck = pod.unschedulableCause().isPresent() || failingContainer().isPresent();
     return stuck ? ProcessState.CANNOT_START : ProcessState.PENDING;
   }
 
@@ -112,12 +118,13 @@ public final class PodStateMapper {
   private Optional<ContainerInfo> failingContainer() {
     List<ContainerInfo> containers = new ArrayList<>(pod.initContainers());
     containers.add(pod.kafkaContainer());
-    return containers.stream()
-        .filter(
-            container ->
-                container.state() instanceof State.Waiting(String reason, _)
-                    && !STARTUP_REASONS.contains(reason))
-        .findFirst();
+    for (ContainerInfo container : containers) {
+      if (container.state() instanceof State.Waiting(String reason, _)
+          && !STARTUP_REASONS.contains(reason)) {
+        return Optional.of(container);
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -132,132 +139,126 @@ public final class PodStateMapper {
     if (pod.deletionRequestedAt().isPresent()) {
       return pod.deletionRequestedAt().get();
     }
-    Instant finishedAt =
-        pod.kafkaContainer().state() instanceof State.Terminated(var termination)
-            ? termination.finishedAt()
-            : pod.kafkaContainer()
-                .lastTermination()
-                .map(ContainerInfo.Termination::finishedAt)
-                .orElse(Instant.EPOCH);
-    return processState == ProcessState.PENDING && finishedAt.isAfter(pod.createdAt())
-        ? finishedAt
-        : pod.createdAt();
+    Instant exitedAt = lastExitTime();
+    if (processState == ProcessState.PENDING && exitedAt.isAfter(pod.createdAt())) {
+      return exitedAt;
+    }
+    return pod.createdAt();
   }
 
+  /** Returns when the Kafka container last exited, or the epoch if that is unknown. */
+  private Instant lastExitTime() {
+    ContainerInfo container = pod.kafkaContainer();
+    if (container.state() instanceof State.Terminated(var termination)) {
+      return termination.finishedAt();
+    }
+    return container
+        .lastTermination()
+        .map(ContainerInfo.Termination::finishedAt)
+        .orElse(Instant.EPOCH);
+  }
+
+  /** Explains why the pod is not ready. Returns an empty string for a ready pod. */
   private String statusMessage(ProcessState processState) {
     if (processState == ProcessState.RUNNING) {
-      return pod.ready() ? "" : join(describeNotReady(), describeLastTermination());
+      return pod.ready() ? "" : describeNotReady();
     }
     if (pod.deletionRequestedAt().isPresent()) {
-      return join("pod %s is being deleted".formatted(pod.name()), describeContainer());
+      return withContainerDetails("pod %s is being deleted".formatted(pod.name()));
     }
     if (pod.unschedulableCause().isPresent()) {
-      var cause = pod.unschedulableCause().get();
-      return "pod %s cannot be scheduled%s%s"
-          .formatted(
-              pod.name(),
-              TextExcerpts.inParentheses(cause.reason()),
-              TextExcerpts.afterColon(cause.message()));
+      PodInfo.Cause cause = pod.unschedulableCause().get();
+      return "pod %s cannot be scheduled%s"
+          .formatted(pod.name(), details(cause.reason(), cause.message()));
     }
     if (hasTerminated()) {
-      return "pod %s terminated in phase %s%s%s"
-          .formatted(
-              pod.name(),
-              pod.phase(),
-              TextExcerpts.inParentheses(pod.reason()),
-              TextExcerpts.afterColon(pod.message()));
+      return "pod %s terminated in phase %s%s"
+          .formatted(pod.name(), pod.phase(), details(pod.reason(), pod.message()));
     }
-    return join("pod " + pod.name() + " is " + pod.phase(), describeContainer());
+    return withContainerDetails("pod " + pod.name() + " is " + pod.phase());
   }
 
   /** Includes the condition's details, because a sidecar or a readiness gate may be the cause. */
   private String describeNotReady() {
-    return pod.notReadyCause()
-        .map(
-            cause ->
-                TextExcerpts.inParentheses(cause.reason())
-                    + TextExcerpts.afterColon(cause.message()))
-        .map(reason -> "pod %s is not ready%s".formatted(pod.name(), reason))
-        .orElse("pod %s is not ready".formatted(pod.name()));
+    String summary = "pod %s is not ready".formatted(pod.name());
+    if (pod.notReadyCause().isPresent()) {
+      PodInfo.Cause cause = pod.notReadyCause().get();
+      summary += details(cause.reason(), cause.message());
+    }
+    return joinClauses(summary, describeRestarts(pod.kafkaContainer()), describeUnreadyNode());
   }
 
-  private String describeContainer() {
+  private String withContainerDetails(String summary) {
     ContainerInfo container = failingContainer().orElse(pod.kafkaContainer());
-    String description =
-        switch (container.state()) {
-          case State.Waiting(String reason, String message) ->
-              "container %s is waiting%s%s"
-                  .formatted(
-                      container.name(),
-                      TextExcerpts.inParentheses(reason),
-                      TextExcerpts.afterColon(message));
-          case State.Running(Instant since) ->
-              "container %s has been running since %s".formatted(container.name(), since);
-          case State.Terminated(var termination) ->
-              "container %s %s".formatted(container.name(), termination.describe());
-          case State.Unknown _ -> "";
-        };
-    return join(
-        description,
-        container
-            .lastTermination()
-            .map(termination -> describeRestarts(container, termination))
-            .orElse(""));
+    return joinClauses(
+        summary, describeState(container), describeRestarts(container), describeUnreadyNode());
   }
 
-  private String describeLastTermination() {
-    return pod.kafkaContainer()
-        .lastTermination()
-        .map(termination -> describeRestarts(pod.kafkaContainer(), termination))
-        .orElse("");
+  private static String describeState(ContainerInfo container) {
+    String subject = "container " + container.name();
+    return switch (container.state()) {
+      case State.Waiting(String reason, String message) ->
+          subject + " is waiting" + details(reason, message);
+      case State.Running(Instant since) -> subject + " has been running since " + since;
+      case State.Terminated(var termination) -> subject + " " + termination.describe();
+      case State.Unknown _ -> "";
+    };
   }
 
-  private static String describeRestarts(
-      ContainerInfo container, ContainerInfo.Termination termination) {
-    return "restart count %d, last %s".formatted(container.restartCount(), termination.describe());
+  private static String describeRestarts(ContainerInfo container) {
+    if (container.lastTermination().isEmpty()) {
+      return "";
+    }
+    return "restart count %d, last %s"
+        .formatted(container.restartCount(), container.lastTermination().get().describe());
   }
 
-  private String join(String first, String second) {
-    String description =
-        second.isEmpty() ? first : first.isEmpty() ? second : first + "; " + second;
-    return notReadyNode.isEmpty() || description.contains(notReadyNode.get().describe())
-        ? description
-        : description + "; " + notReadyNode.get().describe();
+  private String describeUnreadyNode() {
+    return notReadyNode.map(UnreadyKubernetesNode::describe).orElse("");
   }
 
+  /** Formats Kubernetes' explanation as " (reason): message", without the parts that are blank. */
+  private static String details(String reason, String message) {
+    return TextExcerpts.inParentheses(reason) + TextExcerpts.afterColon(message);
+  }
+
+  private static String joinClauses(String... clauses) {
+    return Stream.of(clauses).filter(clause -> !clause.isEmpty()).collect(Collectors.joining("; "));
+  }
+
+  /** Returns the revision from which the pod was created. */
   private String revision() {
-    return owner.isPresent() && owner.get().kind().equals(PodOwnerKinds.STATEFUL_SET)
-        ? pod.labels().getOrDefault(Annotations.STATEFUL_SET_REVISION, UNKNOWN_REVISION)
-        : pod.annotations().getOrDefault(Annotations.STRIMZI_REVISION, UNKNOWN_REVISION);
+    if (owner.isPresent() && owner.get().kind().equals(PodOwnerKinds.STATEFUL_SET)) {
+      return pod.labels().getOrDefault(Annotations.STATEFUL_SET_REVISION, UNKNOWN_REVISION);
+    }
+    return pod.annotations().getOrDefault(Annotations.STRIMZI_REVISION, UNKNOWN_REVISION);
   }
 
+  /** Returns the restarts that annotations on the pod and on its owner ask for. */
   private List<RestartRequest> restartRequests(Instant since) {
     List<RestartRequest> requests = new ArrayList<>();
     for (RestartAnnotations.Request request : RestartAnnotations.parse(pod.annotations())) {
-      // A pod annotation disappears with the pod, so the request is pending while it is present.
+      // Only a new pod fulfills this request, and removes the annotation. The request is therefore
+      // never dated before the current process, even if the container has restarted since.
       Instant annotatedAt =
           pod.annotationTimes().getOrDefault(request.annotation(), pod.createdAt());
-      requests.add(
-          new RestartRequest(
-              PlatformStatus.RestartTrigger.BY_HAND,
-              request.describe("pod " + pod.name()),
-              annotatedAt.isAfter(since) ? annotatedAt : since));
+      Instant requestedAt = annotatedAt.isAfter(since) ? annotatedAt : since;
+      String detail = request.describe("pod " + pod.name());
+      requests.add(new RestartRequest(PlatformStatus.RestartTrigger.BY_HAND, detail, requestedAt));
     }
-    owner.ifPresent(
-        ownerInfo -> {
-          for (RestartAnnotations.Request request :
-              RestartAnnotations.parse(ownerInfo.annotations())) {
-            requests.add(
-                new RestartRequest(
-                    PlatformStatus.RestartTrigger.BY_HAND,
-                    request.describe(ownerInfo.kind() + " " + ownerInfo.name()),
-                    RestartAnnotations.requestedAt(ownerInfo, request, firstSeen)));
-          }
-        });
+    if (owner.isEmpty()) {
+      return requests;
+    }
+    for (RestartAnnotations.Request request : RestartAnnotations.parse(owner.get().annotations())) {
+      Instant requestedAt = RestartAnnotations.requestedAt(owner.get(), request, firstSeen);
+      String detail = request.describe(owner.get().kind() + " " + owner.get().name());
+      requests.add(new RestartRequest(PlatformStatus.RestartTrigger.BY_HAND, detail, requestedAt));
+    }
     return requests;
   }
 
-  private Optional<String> forbiddenReason(ProcessState processState) {
+  /** Returns why the pod must not be restarted now, or empty if nothing forbids a restart. */
+  private Optional<String> forbiddenReason(boolean ready) {
     if (pod.owner().isEmpty()) {
       return Optional.of(
           "pod " + pod.name() + " has no owner to recreate it; run it in a StatefulSet");
@@ -267,7 +268,8 @@ public final class PodStateMapper {
     if (ownerReason.isPresent()) {
       return ownerReason;
     }
-    return processState == ProcessState.RUNNING && pod.ready() ? budgetReason() : Optional.empty();
+    // A disruption budget counts only ready pods, so evicting another pod does not use it up.
+    return ready ? findBudgetConflict() : Optional.empty();
   }
 
   /**
@@ -280,27 +282,27 @@ public final class PodStateMapper {
           "cannot find the StrimziPodSet of pod %s by its strimzi.io/cluster label, so the Strimzi operator may also restart the pod"
               .formatted(pod.name()));
     }
-    return pod.isOwnedByStatefulSet()
-        ? Optional.of(
-            "the StatefulSet of pod %s was deleted or recreated; wait until a StatefulSet adopts the pod"
-                .formatted(pod.name()))
-        : Optional.empty();
+    if (pod.isOwnedByStatefulSet()) {
+      return Optional.of(
+          "the StatefulSet of pod %s was deleted or recreated; wait until a StatefulSet adopts the pod"
+              .formatted(pod.name()));
+    }
+    return Optional.empty();
   }
 
-  private Optional<String> budgetReason() {
+  /** Returns why the PodDisruptionBudgets would make the pod's eviction fail, if they would. */
+  private Optional<String> findBudgetConflict() {
     List<DisruptionBudgetInfo> matching =
         budgets.stream().filter(budget -> budget.selector().matches(pod.labels())).toList();
     if (matching.size() > 1) {
+      List<String> names = matching.stream().map(DisruptionBudgetInfo::name).toList();
       return Optional.of(
           "%d PodDisruptionBudgets match pod %s (%s), but eviction supports only one; remove the overlap"
-              .formatted(
-                  matching.size(),
-                  pod.name(),
-                  String.join(", ", matching.stream().map(DisruptionBudgetInfo::name).toList())));
+              .formatted(matching.size(), pod.name(), String.join(", ", names)));
     }
-    return matching.stream()
-        .filter(budget -> budget.disruptionsAllowed() <= 0)
-        .map(DisruptionBudgetInfo::message)
-        .findFirst();
+    if (matching.size() == 1 && matching.getFirst().disruptionsAllowed() <= 0) {
+      return Optional.of(matching.getFirst().message());
+    }
+    return Optional.empty();
   }
 }

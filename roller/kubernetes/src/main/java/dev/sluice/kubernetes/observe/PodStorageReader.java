@@ -58,13 +58,10 @@ public final class PodStorageReader {
 
   private Optional<String> claimId(String name) throws IOException {
     try {
-      PersistentVolumeClaim claim =
-          api.get(PersistentVolumeClaim.class, name)
-              .filter(found -> ResourceMapper.nonEmpty(found.getSpec().getVolumeName()).isPresent())
-              .orElseThrow(
-                  () ->
-                      new IOException(
-                          "PersistentVolumeClaim " + name + " is missing or not bound"));
+      PersistentVolumeClaim claim = api.get(PersistentVolumeClaim.class, name).orElse(null);
+      if (claim == null || ResourceMapper.nullToEmpty(claim.getSpec().getVolumeName()).isEmpty()) {
+        throw new IOException("PersistentVolumeClaim " + name + " is missing or not bound");
+      }
       return Optional.of(
           "claim %s on %s"
               .formatted(claim.getMetadata().getUid(), claim.getSpec().getVolumeName()));

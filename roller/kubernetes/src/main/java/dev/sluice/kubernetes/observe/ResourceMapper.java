@@ -13,6 +13,7 @@ import dev.sluice.kubernetes.model.PodOwnerKinds;
 import dev.sluice.kubernetes.model.UnreadyKubernetesNode;
 import dev.sluice.kubernetes.model.VolumeMountInfo;
 import dev.sluice.kubernetes.model.VolumeMountInfo.Source;
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.ContainerState;
 import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
@@ -20,9 +21,11 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
 import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodCondition;
 import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.PodStatus;
 import io.fabric8.kubernetes.api.model.Volume;
 import java.time.Instant;
 import java.time.OffsetDateTime;
@@ -33,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Maps Kubernetes API objects to model types, replacing missing fields with empty values. */
@@ -50,60 +54,65 @@ final class ResourceMapper {
    */
   static PodInfo toPodInfo(Pod pod, String containerName) {
     ObjectMeta metadata = pod.getMetadata();
-    var status = pod.getStatus();
-    List<PodCondition> conditions =
-        status == null ? List.of() : requireNonNullElse(status.getConditions(), List.of());
-    List<ContainerStatus> containers =
-        status == null ? List.of() : requireNonNullElse(status.getContainerStatuses(), List.of());
+    PodSpec spec = requireNonNullElse(pod.getSpec(), new PodSpec());
+    PodStatus status = requireNonNullElse(pod.getStatus(), new PodStatus());
+    List<PodCondition> conditions = requireNonNullElse(status.getConditions(), List.of());
     List<ContainerStatus> initContainers =
-        status == null
-            ? List.of()
-            : requireNonNullElse(status.getInitContainerStatuses(), List.of());
+        requireNonNullElse(status.getInitContainerStatuses(), List.of());
+    boolean ready = conditions.stream().anyMatch(condition -> matches(condition, "Ready", "True"));
     return new PodInfo(
         metadata.getName(),
         nullToEmpty(metadata.getUid()),
         parseInstant(metadata.getCreationTimestamp()).orElse(Instant.EPOCH),
         deletionRequestedAt(metadata),
-        status == null ? "" : nullToEmpty(status.getPhase()),
-        status == null ? "" : nullToEmpty(status.getReason()),
-        status == null ? "" : nullToEmpty(status.getMessage()),
-        pod.getSpec() == null ? "" : nullToEmpty(pod.getSpec().getNodeName()),
+        nullToEmpty(status.getPhase()),
+        nullToEmpty(status.getReason()),
+        nullToEmpty(status.getMessage()),
+        nullToEmpty(spec.getNodeName()),
         unschedulableCause(conditions),
-        conditions.stream().anyMatch(entry -> matches(entry, "Ready", "True")),
-        conditions.stream()
-            .filter(entry -> matches(entry, "Ready", "False"))
-            .findFirst()
-            .map(ResourceMapper::toCause),
+        ready,
+        notReadyCause(conditions),
         initContainers.stream().map(ResourceMapper::toContainerInfo).toList(),
-        containers.stream()
-            .filter(entry -> entry.getName().equals(containerName))
-            .findFirst()
-            .or(() -> containers.stream().findFirst())
-            .map(ResourceMapper::toContainerInfo)
-            .orElse(new ContainerInfo(containerName, new State.Unknown(), Optional.empty(), 0)),
-        pod.getSpec() == null ? List.of() : toMounts(pod.getSpec(), containerName),
+        kafkaContainer(status, containerName),
+        toMounts(spec, containerName),
         controllerOwner(metadata),
         requireNonNullElse(metadata.getLabels(), Map.of()),
         requireNonNullElse(metadata.getAnnotations(), Map.of()),
         annotationTimes(metadata));
   }
 
+  private static ContainerInfo kafkaContainer(PodStatus status, String containerName) {
+    List<ContainerStatus> containers = requireNonNullElse(status.getContainerStatuses(), List.of());
+    if (containers.isEmpty()) {
+      return new ContainerInfo(containerName, new State.Unknown(), Optional.empty(), 0);
+    }
+    return toContainerInfo(namedOrFirst(containers, ContainerStatus::getName, containerName));
+  }
+
+  private static <T> T namedOrFirst(List<T> containers, Function<T, String> nameOf, String name) {
+    for (T container : containers) {
+      if (name.equals(nameOf.apply(container))) {
+        return container;
+      }
+    }
+    return containers.getFirst();
+  }
+
   private static List<VolumeMountInfo> toMounts(PodSpec spec, String containerName) {
+    if (spec.getContainers().isEmpty()) {
+      return List.of();
+    }
     Map<String, Source> sources = new HashMap<>();
     spec.getVolumes().forEach(volume -> sources.put(volume.getName(), toSource(volume)));
-    return spec.getContainers().stream()
-        .filter(container -> containerName.equals(container.getName()))
-        .findFirst()
-        .or(() -> spec.getContainers().stream().findFirst())
-        .stream()
-        .flatMap(container -> container.getVolumeMounts().stream())
-        .map(
-            mount ->
-                new VolumeMountInfo(
-                    mount.getMountPath(),
-                    nullToEmpty(mount.getSubPath()) + nullToEmpty(mount.getSubPathExpr()),
-                    sources.getOrDefault(mount.getName(), new Source.Unknown())))
-        .toList();
+    Container container = namedOrFirst(spec.getContainers(), Container::getName, containerName);
+    List<VolumeMountInfo> mounts = new ArrayList<>();
+    for (var mount : container.getVolumeMounts()) {
+      // Kubernetes allows at most one of these two fields.
+      String subPath = nullToEmpty(mount.getSubPath()) + nullToEmpty(mount.getSubPathExpr());
+      Source source = sources.getOrDefault(mount.getName(), new Source.Unknown());
+      mounts.add(new VolumeMountInfo(mount.getMountPath(), subPath, source));
+    }
+    return mounts;
   }
 
   private static Source toSource(Volume volume) {
@@ -185,20 +194,19 @@ final class ResourceMapper {
   /** Maps a Kubernetes node, or returns empty if it is ready. */
   static Optional<UnreadyKubernetesNode> toNotReadyNode(Node node) {
     var status = node.getStatus();
-    return status == null || status.getConditions() == null
-        ? Optional.empty()
-        : status.getConditions().stream()
-            .filter(
-                condition ->
-                    "Ready".equals(condition.getType()) && !"True".equals(condition.getStatus()))
-            .findFirst()
-            .map(
-                condition ->
-                    new UnreadyKubernetesNode(
-                        node.getMetadata().getName(),
-                        parseInstant(condition.getLastTransitionTime()).orElse(Instant.EPOCH),
-                        nullToEmpty(condition.getReason()),
-                        nullToEmpty(condition.getMessage())));
+    if (status == null || status.getConditions() == null) {
+      return Optional.empty();
+    }
+    for (var condition : status.getConditions()) {
+      if ("Ready".equals(condition.getType()) && !"True".equals(condition.getStatus())) {
+        Instant since = parseInstant(condition.getLastTransitionTime()).orElse(Instant.EPOCH);
+        String reason = nullToEmpty(condition.getReason());
+        String message = nullToEmpty(condition.getMessage());
+        return Optional.of(
+            new UnreadyKubernetesNode(node.getMetadata().getName(), since, reason, message));
+      }
+    }
+    return Optional.empty();
   }
 
   private static Optional<Instant> deletionRequestedAt(ObjectMeta metadata) {
@@ -215,6 +223,13 @@ final class ResourceMapper {
         .map(ResourceMapper::toCause);
   }
 
+  private static Optional<PodInfo.Cause> notReadyCause(List<PodCondition> conditions) {
+    return conditions.stream()
+        .filter(condition -> matches(condition, "Ready", "False"))
+        .findFirst()
+        .map(ResourceMapper::toCause);
+  }
+
   private static PodInfo.Cause toCause(PodCondition condition) {
     return new PodInfo.Cause(
         nullToEmpty(condition.getReason()), nullToEmpty(condition.getMessage()));
@@ -225,14 +240,14 @@ final class ResourceMapper {
   }
 
   private static ContainerInfo toContainerInfo(ContainerStatus status) {
+    ContainerState lastState = status.getLastState();
+    Optional<Termination> lastTermination = Optional.empty();
+    if (lastState != null && lastState.getTerminated() != null) {
+      lastTermination = Optional.of(toTermination(lastState.getTerminated()));
+    }
+    int restartCount = requireNonNullElse(status.getRestartCount(), 0);
     return new ContainerInfo(
-        status.getName(),
-        toState(status.getState()),
-        status.getLastState() == null
-            ? Optional.empty()
-            : Optional.ofNullable(status.getLastState().getTerminated())
-                .map(ResourceMapper::toTermination),
-        requireNonNullElse(status.getRestartCount(), 0));
+        status.getName(), toState(status.getState()), lastTermination, restartCount);
   }
 
   private static State toState(@Nullable ContainerState state) {
@@ -246,11 +261,11 @@ final class ResourceMapper {
     if (state.getTerminated() != null) {
       return new State.Terminated(toTermination(state.getTerminated()));
     }
-    return state.getWaiting() == null
-        ? new State.Unknown()
-        : new State.Waiting(
-            nullToEmpty(state.getWaiting().getReason()),
-            nullToEmpty(state.getWaiting().getMessage()));
+    var waiting = state.getWaiting();
+    if (waiting != null) {
+      return new State.Waiting(nullToEmpty(waiting.getReason()), nullToEmpty(waiting.getMessage()));
+    }
+    return new State.Unknown();
   }
 
   private static Termination toTermination(ContainerStateTerminated terminated) {
@@ -263,19 +278,15 @@ final class ResourceMapper {
   }
 
   private static Optional<PodInfo.Owner> controllerOwner(ObjectMeta metadata) {
-    return requireNonNullElse(
-            metadata.getOwnerReferences(),
-            List.<io.fabric8.kubernetes.api.model.OwnerReference>of())
-        .stream()
-        .filter(reference -> Boolean.TRUE.equals(reference.getController()))
-        .findFirst()
-        .map(
-            reference ->
-                new PodInfo.Owner(
-                    reference.getApiVersion(),
-                    reference.getKind(),
-                    reference.getName(),
-                    nullToEmpty(reference.getUid())));
+    List<OwnerReference> owners = requireNonNullElse(metadata.getOwnerReferences(), List.of());
+    for (OwnerReference owner : owners) {
+      if (Boolean.TRUE.equals(owner.getController())) {
+        String uid = nullToEmpty(owner.getUid());
+        return Optional.of(
+            new PodInfo.Owner(owner.getApiVersion(), owner.getKind(), owner.getName(), uid));
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -287,18 +298,30 @@ final class ResourceMapper {
     for (ManagedFieldsEntry entry :
         requireNonNullElse(metadata.getManagedFields(), List.<ManagedFieldsEntry>of())) {
       Optional<Instant> time = parseInstant(entry.getTime());
-      if (time.isPresent()
-          && entry.getFieldsV1() != null
-          && entry.getFieldsV1().getAdditionalProperties().get("f:metadata")
-              instanceof Map<?, ?> fields
-          && fields.get("f:annotations") instanceof Map<?, ?> annotations) {
-        annotations.keySet().stream()
-            .map(String::valueOf)
-            .filter(key -> key.startsWith(MANAGED_FIELD_PREFIX)) // "." denotes the map itself.
-            .forEach(key -> times.put(key.substring(MANAGED_FIELD_PREFIX.length()), time.get()));
+      if (time.isPresent()) {
+        managedAnnotations(entry).forEach(annotation -> times.put(annotation, time.get()));
       }
     }
     return times;
+  }
+
+  /** Returns the keys of the annotations that one field manager has written. */
+  private static List<String> managedAnnotations(ManagedFieldsEntry entry) {
+    if (entry.getFieldsV1() == null) {
+      return List.of();
+    }
+    Object metadata = entry.getFieldsV1().getAdditionalProperties().get("f:metadata");
+    if (!(metadata instanceof Map<?, ?> fields)) {
+      return List.of();
+    }
+    List<String> annotations = new ArrayList<>();
+    for (String field : toStringMap(fields.get("f:annotations")).keySet()) {
+      // The only other key is ".", which denotes the map itself.
+      if (field.startsWith(MANAGED_FIELD_PREFIX)) {
+        annotations.add(field.substring(MANAGED_FIELD_PREFIX.length()));
+      }
+    }
+    return annotations;
   }
 
   private static Map<String, String> toStringMap(@Nullable Object value) {

@@ -30,14 +30,16 @@ public final class RolloutDetector {
       return Optional.of("StatefulSet " + owner.name() + " is rolling out a new revision");
     }
     String revision = pod.annotations().getOrDefault(Annotations.STRIMZI_REVISION, "");
-    if (!owner.desiredRevision(pod.name(), revision).orElse(revision).equals(revision)) {
+    String desiredRevision = owner.desiredRevision(pod.name(), revision).orElse(revision);
+    if (!desiredRevision.equals(revision)) {
       return Optional.of("Strimzi has yet to restart pod " + pod.name() + " for a new revision");
     }
-    return requestsRestart(pod.annotations()) || requestsRestart(owner.annotations())
-        ? Optional.of(
-            "Strimzi has yet to restart pod %s for the annotation %s"
-                .formatted(pod.name(), Annotations.MANUAL_ROLLING_UPDATE))
-        : Optional.empty();
+    if (requestsRestart(pod.annotations()) || requestsRestart(owner.annotations())) {
+      return Optional.of(
+          "Strimzi has yet to restart pod %s for the annotation %s"
+              .formatted(pod.name(), Annotations.MANUAL_ROLLING_UPDATE));
+    }
+    return Optional.empty();
   }
 
   private static boolean requestsRestart(Map<String, String> annotations) {

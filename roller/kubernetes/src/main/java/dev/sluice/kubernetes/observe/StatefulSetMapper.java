@@ -88,9 +88,11 @@ final class StatefulSetMapper {
   private SortedMap<String, String> partitionedRevisions() {
     SortedMap<String, String> revisions = new TreeMap<>();
     Optional<String> currentRevision = revision(StatefulSetStatus::getCurrentRevision);
-    for (int i = 0; i < Math.min(partition, replicas) && statusUpToDate && !onDelete; i++) {
-      String podName = podName(i);
-      currentRevision.ifPresent(revision -> revisions.put(podName, revision));
+    if (!statusUpToDate || onDelete || currentRevision.isEmpty()) {
+      return revisions;
+    }
+    for (int i = 0; i < Math.min(partition, replicas); i++) {
+      revisions.put(podName(i), currentRevision.get());
     }
     return revisions;
   }
@@ -109,10 +111,12 @@ final class StatefulSetMapper {
     boolean updatePending =
         updateRevision.isPresent()
             && !updateRevision.equals(revision(StatefulSetStatus::getCurrentRevision));
-    return onDelete || !updatePending || partition >= replicas
-        ? Optional.empty()
-        : Optional.of(
-            "StatefulSet %s is running its own rolling update; switch it to OnDelete: kubectl patch statefulset %s -n %s -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}'"
-                .formatted(name, name, statefulSet.getMetadata().getNamespace()));
+    boolean controllerReplacesPods = !onDelete && partition < replicas;
+    if (updatePending && controllerReplacesPods) {
+      return Optional.of(
+          "StatefulSet %s is running its own rolling update; switch it to OnDelete: kubectl patch statefulset %s -n %s -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}'"
+              .formatted(name, name, statefulSet.getMetadata().getNamespace()));
+    }
+    return Optional.empty();
   }
 }

@@ -46,20 +46,25 @@ final class StrimziGuard {
           "the Strimzi operator may restart the pods of Kafka %s concurrently; pause it: kubectl annotate kafka %s -n %s %s=true"
               .formatted(cluster, cluster, namespace, Annotations.PAUSE_RECONCILIATION));
     }
-    return hasPausedCondition(kafka.get())
-        ? Optional.empty()
-        : Optional.of(
-            "Strimzi has not confirmed the pause of Kafka %s and may still restart pods; wait for it: kubectl wait kafka %s -n %s --for=condition=%s"
-                .formatted(cluster, cluster, namespace, PAUSED_CONDITION));
+    if (!hasPausedCondition(kafka.get())) {
+      return Optional.of(
+          "Strimzi has not confirmed the pause of Kafka %s and may still restart pods; wait for it: kubectl wait kafka %s -n %s --for=condition=%s"
+              .formatted(cluster, cluster, namespace, PAUSED_CONDITION));
+    }
+    return Optional.empty();
   }
 
   private static boolean hasPausedCondition(GenericKubernetesResource kafka) {
-    return kafka.<Object>get("status", "conditions") instanceof List<?> conditions
-        && conditions.stream()
-            .anyMatch(
-                entry ->
-                    entry instanceof Map<?, ?> condition
-                        && PAUSED_CONDITION.equals(condition.get("type"))
-                        && "True".equals(condition.get("status")));
+    if (!(kafka.<Object>get("status", "conditions") instanceof List<?> conditions)) {
+      return false;
+    }
+    for (Object entry : conditions) {
+      if (entry instanceof Map<?, ?> condition
+          && PAUSED_CONDITION.equals(condition.get("type"))
+          && "True".equals(condition.get("status"))) {
+        return true;
+      }
+    }
+    return false;
   }
 }

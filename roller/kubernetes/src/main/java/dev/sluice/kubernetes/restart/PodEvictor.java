@@ -6,8 +6,10 @@ import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.PodInfo;
 import io.fabric8.kubernetes.api.model.APIResource;
+import io.fabric8.kubernetes.api.model.APIResourceList;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -73,27 +75,21 @@ public final class PodEvictor {
   private String apiVersion() throws KubernetesApiException {
     String cached = apiVersion;
     if (cached == null) {
-      cached =
-          api.coreResources()
-              .flatMap(
-                  resources ->
-                      resources.getResources().stream()
-                          .filter(
-                              resource ->
-                                  resource
-                                      .getName()
-                                      .equals("pods/" + NamespacedApi.EVICTION_SUBRESOURCE))
-                          .findFirst())
-              .map(PodEvictor::apiVersion)
-              .orElse("policy/v1");
+      cached = discoverApiVersion();
       apiVersion = cached;
     }
     return cached;
   }
 
-  private static String apiVersion(APIResource resource) {
-    return resource.getGroup() == null || resource.getVersion() == null
-        ? "policy/v1"
-        : resource.getGroup() + "/" + resource.getVersion();
+  private String discoverApiVersion() throws KubernetesApiException {
+    List<APIResource> resources =
+        api.coreResources().map(APIResourceList::getResources).orElse(List.of());
+    for (APIResource resource : resources) {
+      boolean isEviction = resource.getName().equals("pods/" + NamespacedApi.EVICTION_SUBRESOURCE);
+      if (isEviction && resource.getGroup() != null && resource.getVersion() != null) {
+        return resource.getGroup() + "/" + resource.getVersion();
+      }
+    }
+    return "policy/v1";
   }
 }

@@ -37,14 +37,7 @@ public final class RestartAnnotationCleaner {
     try {
       PodSetSnapshot snapshot = reader.read();
       for (PodOwnerInfo owner : snapshot.owners().values()) {
-        List<PodInfo> pods =
-            snapshot.pods().stream()
-                .filter(
-                    pod ->
-                        pod.owner()
-                            .filter(reference -> reference.uid().equals(owner.uid()))
-                            .isPresent())
-                .toList();
+        List<PodInfo> pods = snapshot.pods().stream().filter(pod -> isOwnedBy(pod, owner)).toList();
         for (RestartAnnotations.Request request : RestartAnnotations.parse(owner.annotations())) {
           if (!pods.isEmpty() && pods.stream().allMatch(pod -> isCompleted(pod, owner, request))) {
             removeAnnotation(owner, request);
@@ -58,6 +51,10 @@ public final class RestartAnnotationCleaner {
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private static boolean isOwnedBy(PodInfo pod, PodOwnerInfo owner) {
+    return pod.owner().isPresent() && pod.owner().get().uid().equals(owner.uid());
   }
 
   private boolean isCompleted(PodInfo pod, PodOwnerInfo owner, RestartAnnotations.Request request) {

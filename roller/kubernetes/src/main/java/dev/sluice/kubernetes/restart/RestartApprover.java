@@ -32,11 +32,14 @@ public final class RestartApprover {
   }
 
   /**
-   * Returns why a running node must not be restarted now. Call it for each observation of the node;
-   * the approvals are read once for each snapshot.
+   * Returns why an approved eviction keeps a running node from being restarted now, if one does.
+   *
+   * <p>Call this at each observation of the node. It remembers the latest eviction, so that {@link
+   * #approve} can detect an eviction that the safety checks have not seen.
    */
   @SuppressWarnings("ReferenceEquality") // An equal snapshot may be a newer one.
-  public synchronized Optional<String> observe(int nodeId, PodSetSnapshot pods) throws IOException {
+  public synchronized Optional<String> findEvictionConflict(int nodeId, PodSetSnapshot pods)
+      throws IOException {
     if (pods != observedPods) {
       observedApprovals = store.read().approvals();
       observedPods = pods;
@@ -59,9 +62,9 @@ public final class RestartApprover {
     for (int attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt++) {
       var current = store.read();
       var approvals = current.approvals();
-      var reason =
-          approvals.checkRestart(
-              nodeId, observedEvictionTokens.getOrDefault(nodeId, approvals.lastEvictionToken()));
+      String lastObservedToken =
+          observedEvictionTokens.getOrDefault(nodeId, approvals.lastEvictionToken());
+      var reason = approvals.checkRestart(nodeId, lastObservedToken);
       if (pod.isRunning() && reason.isPresent()) {
         throw new IOException("Did not restart pod " + pod.name() + " because " + reason.get());
       }

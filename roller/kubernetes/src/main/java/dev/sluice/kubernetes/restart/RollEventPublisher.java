@@ -20,6 +20,7 @@ import java.time.Clock;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -64,10 +65,11 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
       for (var target : batch.targets().entrySet()) {
         if (target.getValue() instanceof RequiredAction.Restart restart) {
           lastHalt = "";
-          snapshot
-              .podOf(target.getKey())
-              .ifPresent(
-                  pod -> events.addAll(restartEvents(target.getKey(), restart, pod, snapshot)));
+          int nodeId = target.getKey();
+          Optional<PodInfo> pod = snapshot.podOf(nodeId);
+          if (pod.isPresent()) {
+            events.addAll(restartEvents(nodeId, restart, pod.get(), snapshot));
+          }
         }
       }
     } catch (IOException e) {
@@ -80,28 +82,39 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
 
   @Override
   public void onRollEnded(RollOutcome outcome) {
-    // A halt that ends with its cause is tried again, and needs only one event until then.
-    if (outcome instanceof RollOutcome.Halted halted && !halted.message().equals(lastHalt)) {
-      lastHalt = halted.message();
-      int room = MAX_MESSAGE_BYTES - halted.remedy().getBytes(StandardCharsets.UTF_8).length - 1;
-      String problem =
-          TextExcerpts.truncateUtf8(halted.problem(), Math.max(room, MAX_MESSAGE_BYTES / 4));
-      warnOwners("RollHalted", problem + " " + halted.remedy());
+    switch (outcome) {
+      case RollOutcome.Halted halted -> onHalted(halted);
+      case RollOutcome.Finished finished -> onFinished(finished.done());
+      case RollOutcome.Stopped _ -> {}
     }
-    if (outcome instanceof RollOutcome.Finished(RollDecision.Done done)) {
-      lastHalt = "";
-      if (!done.waivers().isEmpty()) {
-        warnOwners("RollWaived", done.message());
-      }
-      List<String> unverified = UnverifiedChecks.describeSkippedChecks(done.nodes());
-      unverified.forEach(clause -> LOG.warn("Not verified: {}", clause));
-      if (!unverified.isEmpty()) {
-        warnOwners(
-            "RollNotVerified",
-            "The roll is done, but these were not verified: " + String.join("; ", unverified));
-      }
-      annotationCleaner.removeCompleted();
+  }
+
+  private void onHalted(RollOutcome.Halted halted) {
+    // The controller may run into the same halt repeatedly, and one event is enough.
+    if (halted.message().equals(lastHalt)) {
+      return;
     }
+    lastHalt = halted.message();
+    // Shorten the problem rather than the remedy, which the operator needs to copy.
+    int room = MAX_MESSAGE_BYTES - halted.remedy().getBytes(StandardCharsets.UTF_8).length - 1;
+    String problem =
+        TextExcerpts.truncateUtf8(halted.problem(), Math.max(room, MAX_MESSAGE_BYTES / 4));
+    warnOwners("RollHalted", problem + " " + halted.remedy());
+  }
+
+  private void onFinished(RollDecision.Done done) {
+    lastHalt = "";
+    if (!done.waivers().isEmpty()) {
+      warnOwners("RollWaived", done.message());
+    }
+    List<String> unverified = UnverifiedChecks.describeSkippedChecks(done.nodes());
+    unverified.forEach(clause -> LOG.warn("Not verified: {}", clause));
+    if (!unverified.isEmpty()) {
+      warnOwners(
+          "RollNotVerified",
+          "The roll is done, but these were not verified: " + String.join("; ", unverified));
+    }
+    annotationCleaner.removeCompleted();
   }
 
   private void warnOwners(String reason, String message) {
