@@ -74,8 +74,9 @@ public final class ConfiguredRollEnvironment implements RollEnvironment {
    */
   private Optional<String> bootstrapControllers() throws IOException, InterruptedException {
     var template = config.kafka().bootstrapControllers();
-    if (template.filter(address -> Placeholders.names(address).anyMatch("pod"::equals)).isEmpty()
-        || !(config.platform() instanceof PlatformConfig.Kubernetes(var settings))) {
+    boolean namesPod =
+        template.isPresent() && Placeholders.names(template.get()).anyMatch("pod"::equals);
+    if (!namesPod || !(config.platform() instanceof PlatformConfig.Kubernetes(var settings))) {
       return template;
     }
     var addresses = new ArrayList<String>();

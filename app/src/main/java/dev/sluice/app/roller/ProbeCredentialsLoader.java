@@ -47,7 +47,7 @@ final class ProbeCredentialsLoader implements ProbeCredentials.Source {
           config.secret().isPresent()
               ? Optional.of(new String(config.secret().get().read(key)))
               : Optional.empty();
-      if (secret.filter(String::isEmpty).isPresent()) {
+      if (secret.isPresent() && secret.get().isEmpty()) {
         throw new IOException("recovery.%s: The %s is empty.".formatted(key, key));
       }
       return new ProbeCredentials(sslContexts.load(), config.username(), secret);

@@ -68,9 +68,10 @@ final class RollComponentsFactory implements RollEnvironment.Components {
 
   @Override
   public RollStore createStore() {
-    return kubernetes
-        .<RollStore>map(cluster -> new KubernetesRollStore(cluster, clusterId))
-        .orElseGet(() -> new FileRollStore(config.stateDir(), clusterId));
+    if (kubernetes.isPresent()) {
+      return new KubernetesRollStore(kubernetes.get(), clusterId);
+    }
+    return new FileRollStore(config.stateDir(), clusterId);
   }
 
   @Override
@@ -121,7 +122,7 @@ final class RollComponentsFactory implements RollEnvironment.Components {
 
   VerifySettings verifySettings(List<RollNode> nodes) throws IOException {
     var verify = config.verify();
-    // An undefined placeholder must not fail the first node after its restart.
+    // Find an undefined placeholder now, instead of when the hook first runs.
     for (var argument : verify.hook().map(hook -> hook.template().arguments()).orElse(List.of())) {
       for (var node : nodes) {
         if (!config.policy().skippedNodes().contains(node.id())) {
@@ -137,11 +138,11 @@ final class RollComponentsFactory implements RollEnvironment.Components {
 
   private VerifySettings.CanaryClient canaryClient(Path file) {
     // The files of several mounted Secrets often have the same name.
-    boolean ambiguous =
+    long filesWithSameName =
         config.verify().canaries().stream()
-                .filter(other -> Objects.equals(other.getFileName(), file.getFileName()))
-                .count()
-            > 1;
+            .filter(other -> Objects.equals(other.getFileName(), file.getFileName()))
+            .count();
+    boolean ambiguous = filesWithSameName > 1;
     var client = KafkaClientConfig.of(Optional.of(file));
     return new VerifySettings.CanaryClient(
         String.valueOf(ambiguous ? file : file.getFileName()), new ClientSettingsLoader(client));

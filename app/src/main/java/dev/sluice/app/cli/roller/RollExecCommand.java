@@ -8,6 +8,7 @@ import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.CompositeRollListener;
@@ -15,6 +16,7 @@ import dev.sluice.roller.LockHeldException;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.platform.CommandTemplate;
 import dev.sluice.roller.platform.StepCommand;
@@ -23,6 +25,7 @@ import dev.sluice.roller.status.RollStatusTracker;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -98,16 +101,13 @@ final class RollExecCommand implements Callable<Integer> {
           "'roll exec' does not support Kubernetes. Use 'roll run', or the eviction webhook.");
     }
     var options = toOptions(Optional.empty());
-    try (var session =
-        RollSession.openForRoll(
-            new ConfiguredRollEnvironment(
-                config.withRestartCommand(
-                    new StepCommand(new CommandTemplate(command), timeout))))) {
+    var restart = new StepCommand(new CommandTemplate(command), timeout);
+    var environment = new ConfiguredRollEnvironment(config.withRestartCommand(restart));
+    try (var session = RollSession.openForRoll(environment)) {
       session.runner().verifyPlatform(options);
-      return runWhenLocked(
-          session.runner(),
-          !(config.platform() instanceof RollConfig.PlatformConfig.None),
-          Instant.now().plus(config.policy().timeouts().blockedTimeout()));
+      boolean hasPlatform = !(config.platform() instanceof RollConfig.PlatformConfig.None);
+      Instant lockDeadline = Instant.now().plus(config.policy().timeouts().blockedTimeout());
+      return runWhenLocked(session.runner(), hasPlatform, lockDeadline);
     }
   }
 
@@ -117,13 +117,15 @@ final class RollExecCommand implements Callable<Integer> {
    */
   private RollOptions toOptions(Optional<UnfinishedRoll> unfinished) {
     // The arguments are left out because they may be secret.
-    var name = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
-    var reason =
-        unfinished
-            .filter(this::wasInterrupted)
-            .flatMap(roll -> roll.request().reason())
-            .filter(earlier -> earlier.startsWith(name))
-            .orElseGet(() -> name + " at " + Instant.now());
+    String commandId = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
+    // A roll is resumed only if its reason is the same, so the time makes this a new roll.
+    String reason = commandId + " at " + Instant.now();
+    if (unfinished.isPresent() && wasInterrupted(unfinished.get())) {
+      String earlierReason = unfinished.get().request().reason().orElse("");
+      if (earlierReason.startsWith(commandId)) {
+        reason = earlierReason;
+      }
+    }
     return execution.toOptions(
         Optional.of(reason), Set.of(nodeId), Optional.empty(), Optional.empty());
   }
@@ -133,35 +135,17 @@ final class RollExecCommand implements Callable<Integer> {
     // The roller may have been killed between a failure and the halt for it.
     boolean failed =
         roll.halt().isPresent() || node.hasFailed() || node.change().steps().isFailed();
-    return !failed
-        && !node.attempts().restarts().isEmpty()
-        && node.change().unaccepted().isPresent();
+    boolean restartBegan = !node.attempts().restarts().isEmpty();
+    boolean notYetAccepted = node.change().unaccepted().isPresent();
+    return restartBegan && notYetAccepted && !failed;
   }
 
+  /** Runs the roll, and retries until the deadline while another roller holds the lock. */
   private int runWhenLocked(RollRunner runner, boolean hasPlatform, Instant deadline)
       throws IOException, InterruptedException {
     for (boolean first = true; ; first = false) {
       try {
-        var unfinished = runner.unfinishedRoll();
-        var options = toOptions(unfinished);
-        var resumed = unfinished.filter(roll -> options.resumes(roll.request()));
-        var tracker = new RollStatusTracker();
-        var outcome =
-            runner.run(
-                options,
-                new CompositeRollListener(
-                    List.of(
-                        tracker,
-                        new RollProgressPrinter(terminal, execution.verbose()),
-                        hasPlatform ? new RollListener() {} : new DownNodeAdvisor())),
-                terminal.err()::println,
-                (_, _, loop) ->
-                    Signals.onTermination(name -> loop.stopAfterBatch("received " + name)));
-        return execution.printOutcome(
-            outcome,
-            tracker.status().orElseThrow(),
-            resumed.map(RollNotices::reportScope),
-            terminal);
+        return run(runner, hasPlatform);
       } catch (LockHeldException e) {
         if (Instant.now().isAfter(deadline)) {
           throw e;
@@ -174,22 +158,39 @@ final class RollExecCommand implements Callable<Integer> {
     }
   }
 
-  /** Without a platform, a stopped node looks like one in log recovery, so it is left alone. */
+  private int run(RollRunner runner, boolean hasPlatform) throws IOException, InterruptedException {
+    Optional<UnfinishedRoll> unfinished = runner.unfinishedRoll();
+    RollOptions options = toOptions(unfinished);
+    Optional<UnfinishedRoll> resumed = unfinished.filter(roll -> options.resumes(roll.request()));
+
+    var tracker = new RollStatusTracker();
+    List<RollListener> listeners = new ArrayList<>();
+    listeners.add(tracker);
+    listeners.add(new RollProgressPrinter(terminal, execution.verbose()));
+    if (!hasPlatform) {
+      listeners.add(new DownNodeAdvisor());
+    }
+    RollRunner.StartCallback stopOnSignal =
+        (_, _, loop) -> Signals.onTermination(name -> loop.stopAfterBatch("received " + name));
+    RollOutcome outcome =
+        runner.run(
+            options, new CompositeRollListener(listeners), terminal.err()::println, stopOnSignal);
+    Optional<String> notice = resumed.map(RollNotices::reportScope);
+    return execution.printOutcome(outcome, tracker.status().orElseThrow(), notice, terminal);
+  }
+
+  /**
+   * Tells the operator to start a node that is down. Without a platform, Sluice cannot tell a
+   * stopped node from a node in log recovery, and so does not run the command.
+   */
   private final class DownNodeAdvisor implements RollListener {
     private boolean first = true;
 
     @Override
     public void onDecision(Observation observation, RollDecision decision) {
-      // In between, the node is down because it is restarting.
-      if ((first || decision instanceof RollDecision.Halt)
-          && decision.nodes().stream()
-              .filter(node -> node.nodeId() == nodeId)
-              .map(node -> node.state())
-              .anyMatch(
-                  state ->
-                      state instanceof NodeState.Unknown
-                          || state instanceof NodeState.Starting
-                          || state instanceof NodeState.Stopping)) {
+      // Between the first decision and a halt, the node is expected to be down for its restart.
+      boolean shouldBeUp = first || decision instanceof RollDecision.Halt;
+      if (shouldBeUp && decision.nodes().stream().anyMatch(this::isUnresponsiveTarget)) {
         terminal
             .err()
             .println(
@@ -197,6 +198,15 @@ final class RollExecCommand implements Callable<Integer> {
                     .formatted(nodeId));
       }
       first = false;
+    }
+
+    private boolean isUnresponsiveTarget(NodeAssessment node) {
+      NodeState state = node.state();
+      boolean unresponsive =
+          state instanceof NodeState.Unknown
+              || state instanceof NodeState.Starting
+              || state instanceof NodeState.Stopping;
+      return node.nodeId() == nodeId && unresponsive;
     }
   }
 }

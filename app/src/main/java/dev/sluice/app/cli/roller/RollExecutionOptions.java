@@ -73,10 +73,12 @@ final class RollExecutionOptions {
       throw new ParameterException(
           commandSpec.commandLine(), "Pass either --resume or --no-resume.");
     }
-    var mode =
-        noResume
-            ? RollOptions.Resume.NEVER
-            : resume ? RollOptions.Resume.ALWAYS : RollOptions.Resume.IF_RECENT;
+    var mode = RollOptions.Resume.IF_RECENT;
+    if (noResume) {
+      mode = RollOptions.Resume.NEVER;
+    } else if (resume) {
+      mode = RollOptions.Resume.ALWAYS;
+    }
     return new RollOptions(reason, nodeIds, maxParallel, until, mode, noLock.isSet())
         .withResolution(new Resolution(true, Set.copyOf(waivers)));
   }
@@ -89,26 +91,10 @@ final class RollExecutionOptions {
       RollStatusTracker.Status status,
       Optional<String> notice,
       Terminal terminal) {
-    var table = output.format() == OutputOption.Format.table;
+    boolean table = output.format() == OutputOption.Format.table;
     var lines = new ArrayList<String>();
-    if (table && verbose) {
-      lines.addAll(RollTable.format(status.decision().nodes()));
-      lines.addAll(RollTable.formatConfigChanges(status.decision().nodes()));
-      lines.addAll(RollTable.format(status.report()));
-    }
-    if (table && outcome instanceof RollOutcome.Halted halted) {
-      halted
-          .logTails()
-          .forEach(
-              (id, tail) -> {
-                if (!tail.isEmpty()) {
-                  lines.add("Last log lines of node " + id + ":");
-                }
-                tail.forEach(line -> lines.add("  " + line));
-              });
-    }
     if (table) {
-      lines.addAll(RollTable.formatCanary(status.report()));
+      lines.addAll(formatDetails(outcome, status));
     }
     status.planSupplier().get().ifPresent(plan -> lines.addAll(RollTable.formatWarnings(plan)));
     lines.addAll(
@@ -128,5 +114,25 @@ final class RollExecutionOptions {
       case RollOutcome.Halted _ -> ExitStatus.HALTED_FOR_SAFETY;
       case RollOutcome.Stopped _ -> ExitStatus.FAILURE;
     };
+  }
+
+  /** Formats the tables and logs that machine-readable output has as fields instead. */
+  private List<String> formatDetails(RollOutcome outcome, RollStatusTracker.Status status) {
+    var lines = new ArrayList<String>();
+    if (verbose) {
+      lines.addAll(RollTable.format(status.decision().nodes()));
+      lines.addAll(RollTable.formatConfigChanges(status.decision().nodes()));
+      lines.addAll(RollTable.format(status.report()));
+    }
+    if (outcome instanceof RollOutcome.Halted halted) {
+      for (var tail : halted.logTails().entrySet()) {
+        if (!tail.getValue().isEmpty()) {
+          lines.add("Last log lines of node " + tail.getKey() + ":");
+          tail.getValue().forEach(line -> lines.add("  " + line));
+        }
+      }
+    }
+    lines.addAll(RollTable.formatCanary(status.report()));
+    return lines;
   }
 }

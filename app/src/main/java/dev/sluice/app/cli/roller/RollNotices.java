@@ -1,11 +1,14 @@
 package dev.sluice.app.cli.roller;
 
+import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.roller.RollOptions;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -33,9 +36,8 @@ final class RollNotices {
   }
 
   static String resuming(UnfinishedRoll roll) {
-    return RollTable.truncateTimestamps(
-            "Resuming the roll requested at " + roll.request().requestedAt() + ".")
-        + (roll.canBeAbandoned() ? " Use --no-resume to start a new one." : "");
+    String notice = "Resuming the roll requested at " + requestedAt(roll) + ".";
+    return roll.canBeAbandoned() ? notice + " Use --no-resume to start a new one." : notice;
   }
 
   static Optional<String> abandoning(UnfinishedRoll roll) {
@@ -49,20 +51,34 @@ final class RollNotices {
             .formatted(describe(nodeIds)));
   }
 
+  /** Says what earlier runs of a resumed roll did, because the summary covers only this run. */
   static String reportScope(UnfinishedRoll roll) {
-    var nodeIds = new TreeSet<>(roll.history().nodes().keySet());
-    nodeIds.removeIf(id -> roll.history().forNode(id).pendingRestart().isEmpty());
-    roll.history().inMaintenance().keySet().stream()
-        .filter(id -> !roll.history().awaitsRollback(id))
-        .forEach(nodeIds::add);
-    var earlier = new TreeSet<>(roll.history().nodes().keySet());
-    earlier.removeIf(id -> roll.history().forNode(id).lastRestart().isEmpty());
-    return RollTable.truncateTimestamps(
-            "This run resumed the roll requested at " + roll.request().requestedAt() + ".")
-        + (earlier.isEmpty() ? "" : " An earlier run restarted " + describe(earlier) + ".")
-        + (nodeIds.isEmpty()
-            ? ""
-            : " An earlier run began the restart of " + describe(nodeIds) + ".");
+    RollHistory history = roll.history();
+    var restartedIds = new TreeSet<Integer>();
+    var begunIds = new TreeSet<Integer>();
+    for (int id : history.nodes().keySet()) {
+      NodeHistory node = history.forNode(id);
+      if (node.lastRestart().isPresent()) {
+        restartedIds.add(id);
+      }
+      boolean inMaintenance =
+          history.inMaintenance().containsKey(id) && !history.awaitsRollback(id);
+      if (node.pendingRestart().isPresent() || inMaintenance) {
+        begunIds.add(id);
+      }
+    }
+    String notice = "This run resumed the roll requested at " + requestedAt(roll) + ".";
+    if (!restartedIds.isEmpty()) {
+      notice += " An earlier run restarted " + describe(restartedIds) + ".";
+    }
+    if (!begunIds.isEmpty()) {
+      notice += " An earlier run began the restart of " + describe(begunIds) + ".";
+    }
+    return notice;
+  }
+
+  private static Instant requestedAt(UnfinishedRoll roll) {
+    return roll.request().requestedAt().truncatedTo(ChronoUnit.SECONDS);
   }
 
   static String unchanged(RollOptions options) {

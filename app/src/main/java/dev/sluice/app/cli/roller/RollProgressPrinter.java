@@ -32,29 +32,31 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 
 /**
- * Prints one line for each event of a roll, with the local time. A terminal shows the current wait
- * in a last line that is updated in place.
+ * Prints one line for each event of a roll, with the local time.
+ *
+ * <p>The <em>status</em> says what the roll is waiting for. On a terminal, the status of a changing
+ * node is the last line, and is updated in place. If the output goes to a log, the status is
+ * printed as an ordinary line from time to time.
  */
 public final class RollProgressPrinter implements RollListener {
 
-  /** How often a log gets a line about a wait whose details keep changing. */
+  /** How often the status is repeated in a log. */
   private static final Duration STATUS_INTERVAL = Duration.ofSeconds(30);
 
-  /** A log shows at once that a wait of this many seconds has begun. */
+  /** A wait of at least this many seconds is logged as soon as it begins. */
   private static final long LONG_WAIT_SECONDS = 20;
 
   /** Keeps the status on one line of a terminal, so that it can be erased. */
   private static final int STATUS_WIDTH = 79;
 
   /**
-   * A log repeats the status, so it gets a summary. A halt and {@code roll status} give the rest.
+   * Keeps the repeated status short in a log. A halt and {@code roll status} give the full text.
    */
   private static final int LOGGED_STATUS_WIDTH = 160;
 
@@ -65,11 +67,17 @@ public final class RollProgressPrinter implements RollListener {
   private final DateTimeFormatter timeFormat;
   private final Map<Integer, Timing> timings = new TreeMap<>();
   private final Map<Integer, String> nodeStates = new HashMap<>();
+
+  /** The nodes whose restart has begun. Their number is the 2 in "[2/5]". */
   private final Set<Integer> begunIds = new HashSet<>();
+
   private final Set<String> printedWarnings = new HashSet<>();
   private Instant now = Instant.EPOCH;
   private int totalNodes;
+
+  /** The kind of wait that was printed last. A wait of another kind is printed at once. */
   private String statusKey = "";
+
   private String waitMessage = "";
   private Instant statusPrintedAt = Instant.MIN;
   private boolean statusShown;
@@ -91,31 +99,14 @@ public final class RollProgressPrinter implements RollListener {
   @Override
   public void onDecision(Observation observation, RollDecision decision) {
     now = decision.time();
-    for (var node : decision.nodes()) {
-      // An earlier run may have begun the change.
-      if (node.isChanging()
-          && !timings.containsKey(node.nodeId())
-          && !(decision instanceof RollDecision.Halt)) {
-        begin(node.nodeId(), node.change().pending().orElseThrow());
-      }
-    }
-    long remaining =
-        decision.nodes().stream()
-            .filter(node -> node.selected() && !begunIds.contains(node.nodeId()))
-            .filter(node -> node.requiredAction() instanceof RequiredAction.Restart)
-            .count();
-    totalNodes = Math.max(totalNodes, begunIds.size() + (int) remaining);
-    for (var node : decision.nodes()) {
-      var state =
-          node.state() instanceof NodeState.CatchingUp waiting
-              ? waiting.check().label()
-              : node.state().label();
-      if (!state.equals(Objects.requireNonNullElse(nodeStates.put(node.nodeId(), state), state))) {
-        onNodeEvent(now, "node " + node.nodeId() + " is " + node.stateMessage());
-      }
-      var timing = timings.get(node.nodeId());
+    adoptChangesOfEarlierRun(decision);
+    totalNodes = Math.max(totalNodes, begunIds.size() + countRemainingRestarts(decision));
+    for (NodeAssessment node : decision.nodes()) {
+      printStateIfChanged(node);
+      Timing timing = timings.get(node.nodeId());
       if (timing != null) {
-        update(node, timing, decision);
+        recordPhases(node, timing);
+        printResultIfEnded(node, timing, decision);
       }
     }
     if (decision instanceof RollDecision.Wait wait) {
@@ -123,39 +114,78 @@ public final class RollProgressPrinter implements RollListener {
     }
   }
 
-  private void begin(int nodeId, Change change) {
+  /** Starts timing the changes that were already in progress when this run resumed the roll. */
+  private void adoptChangesOfEarlierRun(RollDecision decision) {
+    if (decision instanceof RollDecision.Halt) {
+      return;
+    }
+    for (NodeAssessment node : decision.nodes()) {
+      if (node.isChanging() && !timings.containsKey(node.nodeId())) {
+        startTiming(node.nodeId(), node.change().pending().orElseThrow());
+      }
+    }
+  }
+
+  private int countRemainingRestarts(RollDecision decision) {
+    int count = 0;
+    for (NodeAssessment node : decision.nodes()) {
+      boolean needsRestart = node.requiredAction() instanceof RequiredAction.Restart;
+      if (needsRestart && node.selected() && !begunIds.contains(node.nodeId())) {
+        count++;
+      }
+    }
+    return count;
+  }
+
+  /**
+   * With {@code --verbose}, prints a line when a node enters another state or awaits another check.
+   */
+  private void printStateIfChanged(NodeAssessment node) {
+    String state = node.state().label();
+    if (node.state() instanceof NodeState.CatchingUp catchingUp) {
+      state = catchingUp.check().label();
+    }
+    String previous = nodeStates.put(node.nodeId(), state);
+    if (previous != null && !previous.equals(state)) {
+      printIfVerbose("node " + node.nodeId() + " is " + node.stateMessage());
+    }
+  }
+
+  private void startTiming(int nodeId, Change change) {
     if (!change.isUpdate()) {
       begunIds.add(nodeId);
     }
     timings.put(nodeId, new Timing(change, now, new LinkedHashMap<>()));
   }
 
-  private void update(NodeAssessment node, Timing timing, RollDecision decision) {
-    boolean accepted = node.hasPassed();
-    if (!timing.change().isUpdate()) {
-      recordPhases(node, timing, accepted);
-    }
-    boolean blamed =
-        decision instanceof RollDecision.Halt halt
-            && !(halt.reason() instanceof HaltReason.RolledBack)
-            && halt.reason().nodeIds().contains(node.nodeId());
-    var elapsed = PlannerMessageFormat.duration(Duration.between(timing.startedAt(), now));
-    if (node.change() instanceof NodeChange.Accepted(var unverified) && !blamed) {
-      println(
-          prefix(node.nodeId())
-              + (timing.change().isUpdate() ? "reconfigured, " : "")
-              + "OK in "
-              + elapsed
-              + phases(timing));
-      onNodeEvent(now, describeAcceptance(node, unverified));
-    } else if (blamed || node.change() instanceof NodeChange.Failed) {
-      println(prefix(node.nodeId()) + "FAILED after " + elapsed + phases(timing));
+  /**
+   * Prints "OK", "FAILED" or "did not restart" once a node's change has ended, and stops timing it.
+   */
+  private void printResultIfEnded(NodeAssessment node, Timing timing, RollDecision decision) {
+    boolean causedHalt = causedHalt(node, decision);
+    String prefix = prefix(node.nodeId());
+    String elapsed = PlannerMessageFormat.duration(Duration.between(timing.startedAt(), now));
+    if (causedHalt || node.change() instanceof NodeChange.Failed) {
+      println(prefix + "FAILED after " + elapsed + formatPhases(timing));
+    } else if (node.change() instanceof NodeChange.Accepted(var unverified)) {
+      String result = timing.change().isUpdate() ? "reconfigured, OK" : "OK";
+      println(prefix + result + " in " + elapsed + formatPhases(timing));
+      printIfVerbose(describeAcceptance(node, unverified));
     } else if (node.change() instanceof NodeChange.Untouched) {
-      println(prefix(node.nodeId()) + "did not restart");
+      println(prefix + "did not restart");
     }
-    if (blamed || !isUnderway(node)) {
+    if (causedHalt || !isUnderway(node)) {
       timings.remove(node.nodeId());
     }
+  }
+
+  private static boolean causedHalt(NodeAssessment node, RollDecision decision) {
+    if (!(decision instanceof RollDecision.Halt halt)) {
+      return false;
+    }
+    // A completed rollback also ends in a halt, although the node's latest restart has succeeded.
+    boolean rolledBack = halt.reason() instanceof HaltReason.RolledBack;
+    return !rolledBack && halt.reason().nodeIds().contains(node.nodeId());
   }
 
   private static boolean isUnderway(NodeAssessment node) {
@@ -164,108 +194,144 @@ public final class RollProgressPrinter implements RollListener {
         || node.change() instanceof NodeChange.Finishing;
   }
 
-  private void recordPhases(NodeAssessment node, Timing timing, boolean accepted) {
-    var ends = timing.phaseEnds();
-    if (node.processStartedAt().isEmpty()
-        || node.processStartedAt()
-            .equals(timing.change().restart().orElseThrow().processStartedAt())) {
+  /** Notes the current time as the end of each phase that a restart has newly completed. */
+  private void recordPhases(NodeAssessment node, Timing timing) {
+    if (timing.change().isUpdate()) {
       return;
     }
+    Optional<Instant> oldProcess = timing.change().restart().orElseThrow().processStartedAt();
+    boolean oldProcessGone =
+        node.processStartedAt().isPresent() && !node.processStartedAt().equals(oldProcess);
+    if (!oldProcessGone) {
+      return;
+    }
+    Map<String, Instant> ends = timing.phaseEnds();
     ends.putIfAbsent("stop", now);
     if (node.state().isServing()) {
       ends.putIfAbsent("start", now);
     }
-    if (accepted || node.change().progress().hasReached(Check.OFFLINE_PARTITIONS)) {
+    // The checks run in order, and this check comes after the replicas have caught up.
+    if (node.hasPassed() || node.change().progress().hasReached(Check.OFFLINE_PARTITIONS)) {
       ends.putIfAbsent("sync", now);
     }
-    if (accepted || node.isSoaking()) {
+    if (node.hasPassed() || node.isSoaking()) {
       ends.putIfAbsent(node.isBroker() ? "leadership" : "watch", now);
     }
-    if (node.isSoaking()
-        || (node.change() instanceof NodeChange.Accepted && ends.containsKey("soak"))) {
+    boolean soakJustEnded =
+        node.change() instanceof NodeChange.Accepted && ends.containsKey("soak");
+    if (node.isSoaking() || soakJustEnded) {
       ends.put("soak", now);
     }
   }
 
-  private static String phases(Timing timing) {
+  /** Returns a text such as " (stop 4s, start 5s)", or an empty string if no phase has ended. */
+  private static String formatPhases(Timing timing) {
     var phases = new StringJoiner(", ", " (", ")").setEmptyValue("");
     Instant start = timing.startedAt();
     for (var phase : timing.phaseEnds().entrySet()) {
-      var duration = Duration.between(start, phase.getValue());
-      phases.add(
-          phase.getKey()
-              + " "
-              + (duration.toSeconds() == 0 ? "0s" : PlannerMessageFormat.duration(duration)));
+      Duration duration = Duration.between(start, phase.getValue());
+      String time = duration.toSeconds() == 0 ? "0s" : PlannerMessageFormat.duration(duration);
+      phases.add(phase.getKey() + " " + time);
       start = phase.getValue();
     }
     return phases.toString();
   }
 
   private static String describeAcceptance(NodeAssessment node, Map<Check, String> unverified) {
-    var text =
-        new StringBuilder(
-            "node " + node.nodeId() + " is accepted, because no check finds it worse than before");
+    var text = new StringJoiner("; ");
+    text.add("node " + node.nodeId() + " is accepted, because no check finds it worse than before");
     unverified.forEach(
-        (check, reason) ->
-            text.append("; not verified: ").append(check.label()).append(", ").append(reason));
+        (check, reason) -> text.add("not verified: " + check.label() + ", " + reason));
     return text.toString();
   }
 
+  /** Shows the first node that is being changed or, if there is none, why no batch can start. */
   private void printWait(RollDecision.Wait wait) {
     if (wait.reason() instanceof WaitReason.MaintenanceInProgress maintenance) {
-      maintenance
-          .warning()
-          .filter(_ -> !warnedOfUnsafeStop)
-          .ifPresent(warning -> println("WARNING: " + warning));
-      warnedOfUnsafeStop = maintenance.warning().isPresent();
-    }
-    var changing =
-        wait.nodes().stream()
-            .filter(node -> node.isChanging() && timings.containsKey(node.nodeId()))
-            .findFirst();
-    boolean due = !now.isBefore(statusPrintedAt.plus(STATUS_INTERVAL));
-    if (changing.isEmpty()) {
-      var key =
-          wait.reason() instanceof WaitReason.AllBlocked(var blocked)
-              ? blocked.stream()
-                  .map(node -> node.nodeId() + " " + node.reason().getClass().getSimpleName())
-                  .toList()
-                  .toString()
-              : wait.reason().getClass().getSimpleName();
-      if (!key.equals(statusKey) || (due && !wait.message().equals(waitMessage))) {
-        waitMessage = wait.message();
-        printStatus(key, waitMessage);
+      Optional<String> warning = maintenance.warning();
+      if (warning.isPresent() && !warnedOfUnsafeStop) {
+        println("WARNING: " + warning.get());
       }
-      return;
+      warnedOfUnsafeStop = warning.isPresent();
     }
-    var node = changing.get();
-    var step =
-        wait.reason() instanceof WaitReason.MaintenanceInProgress(var steps, _)
-            ? Optional.ofNullable(steps.get(node.nodeId()))
-            : Optional.<MaintenanceStep>empty();
-    boolean recovering = node.state() instanceof NodeState.Recovering;
-    var activity = node.isReady() ? "waiting for it to stop" : node.stateMessage();
-    if (step.isPresent() && !recovering) {
-      activity = "running the " + step.get().description();
+    for (NodeAssessment node : wait.nodes()) {
+      if (node.isChanging() && timings.containsKey(node.nodeId())) {
+        printNodeStatus(node, wait.reason());
+        return;
+      }
     }
-    var status = prefix(node.nodeId()) + activity;
-    // Every clean start runs the recovery threads for a moment, which is not worth a line.
-    boolean hasWorkLeft =
-        node.state() instanceof NodeState.Recovering(RecoveryEvidence.Metrics _, _);
-    var longWait = hasWorkLeft ? "recovery" : "";
-    if (node.isSoaking()
-        || (node.state() instanceof NodeState.CatchingUp(var check, _, long seconds)
-            && check == Check.READY_TIME
-            && seconds >= LONG_WAIT_SECONDS)) {
-      longWait = node.isSoaking() ? "soak" : "watch";
+    printWaitReason(wait);
+  }
+
+  /** Prints a new kind of wait at once, and new details of the same wait only from time to time. */
+  private void printWaitReason(RollDecision.Wait wait) {
+    String key = statusKeyOf(wait.reason());
+    boolean kindChanged = !key.equals(statusKey);
+    boolean detailsChanged = !wait.message().equals(waitMessage);
+    if (kindChanged || (detailsChanged && isStatusDue())) {
+      waitMessage = wait.message();
+      printStatus(key, waitMessage);
     }
+  }
+
+  /** Identifies the kind of a wait, without the details that change between observations. */
+  private static String statusKeyOf(WaitReason reason) {
+    var key = new StringJoiner(", ");
+    key.add(reason.getClass().getSimpleName());
+    if (reason instanceof WaitReason.AllBlocked(var blockedNodes)) {
+      for (BlockedNode node : blockedNodes) {
+        key.add(node.nodeId() + " " + node.reason().getClass().getSimpleName());
+      }
+    }
+    return key.toString();
+  }
+
+  private void printNodeStatus(NodeAssessment node, WaitReason reason) {
+    String status = prefix(node.nodeId()) + describeActivity(node, reason);
     if (terminal.interactive()) {
       terminal.err().print(ERASE_LINE + abbreviate(status, STATUS_WIDTH));
       terminal.err().flush();
       statusShown = true;
-    } else if (due || (!longWait.isEmpty() && !statusKey.equals(longWait))) {
-      printStatus(longWait, abbreviate(status, LOGGED_STATUS_WIDTH));
+      return;
     }
+    Optional<String> longWait = findLongWait(node);
+    boolean longWaitBegan = longWait.isPresent() && !longWait.get().equals(statusKey);
+    if (longWaitBegan || isStatusDue()) {
+      printStatus(longWait.orElse(""), abbreviate(status, LOGGED_STATUS_WIDTH));
+    }
+  }
+
+  private static String describeActivity(NodeAssessment node, WaitReason reason) {
+    // A start command can run for as long as log recovery does, and the recovery says more.
+    boolean recovering = node.state() instanceof NodeState.Recovering;
+    if (!recovering && reason instanceof WaitReason.MaintenanceInProgress(var steps, _)) {
+      MaintenanceStep step = steps.get(node.nodeId());
+      if (step != null) {
+        return "running the " + step.description();
+      }
+    }
+    return node.isReady() ? "waiting for it to stop" : node.stateMessage();
+  }
+
+  /** Returns the status key of the node's current wait, if that wait is known to take a while. */
+  private static Optional<String> findLongWait(NodeAssessment node) {
+    if (node.isSoaking()) {
+      return Optional.of("soak");
+    }
+    if (node.state() instanceof NodeState.CatchingUp(var check, _, long secondsLeft)
+        && check == Check.READY_TIME
+        && secondsLeft >= LONG_WAIT_SECONDS) {
+      return Optional.of("watch");
+    }
+    // Only metrics prove a real recovery. Every clean start runs the recovery threads for a moment.
+    if (node.state() instanceof NodeState.Recovering(RecoveryEvidence.Metrics _, _)) {
+      return Optional.of("recovery");
+    }
+    return Optional.empty();
+  }
+
+  private boolean isStatusDue() {
+    return !now.isBefore(statusPrintedAt.plus(STATUS_INTERVAL));
   }
 
   private static String abbreviate(String status, int width) {
@@ -294,47 +360,44 @@ public final class RollProgressPrinter implements RollListener {
     if (verbose) {
       RollTable.format(batch.nodes()).forEach(this::printDetail);
     }
-    RollNotices.configWarnings(batch.nodes()).stream()
-        .filter(printedWarnings::add)
-        .forEach(this::println);
+    RollNotices.configWarnings(batch.nodes()).forEach(this::printOnce);
     // Printed only before the first restart. Later, a probe may fail just because its node is down.
     if (begunIds.isEmpty()) {
-      UnverifiedChecks.describeLimits(batch.nodes()).stream()
-          .map(clause -> "Cannot verify " + clause)
-          .filter(printedWarnings::add)
-          .forEach(this::println);
+      for (String clause : UnverifiedChecks.describeLimits(batch.nodes())) {
+        printOnce("Cannot verify " + clause);
+      }
     }
-    onNodeEvent(now, batch.message());
+    printIfVerbose(batch.message());
     if (verbose) {
       batch.blocked().forEach(node -> RollTable.format(node).forEach(this::printDetail));
     }
-    for (var node : batch.nodes()) {
-      var action = batch.targets().get(node.nodeId());
-      if (action == null) {
-        continue;
-      }
-      var restart =
-          action instanceof RequiredAction.Restart(var reasons)
-              ? Optional.of(new Restart(now, node.processStartedAt(), reasons, node.isActive()))
-              : Optional.<Restart>empty();
-      begin(node.nodeId(), Change.of(restart, now, Baseline.NONE));
-      // On a terminal, the status line already shows a restart that was simply requested.
-      if (!terminal.interactive()
-          || restart.isEmpty()
-          || !restart.get().reasons().stream()
-              .allMatch(RestartReason.Requested.class::isInstance)) {
-        println(
-            prefix(node.nodeId())
-                + (batch.stage() == RollStage.ACTIVE_CONTROLLER ? "(active controller)  " : "")
-                + action.message());
+    for (NodeAssessment node : batch.nodes()) {
+      RequiredAction action = batch.targets().get(node.nodeId());
+      if (action != null) {
+        onActionStarted(node, action, batch.stage());
       }
     }
-    batch.warnings().forEach(warning -> println("  warning: " + warning.message()));
-    batch
-        .exempted()
-        .forEach(
-            exemption ->
-                println("  safety check bypassed by an exemption: " + exemption.message()));
+    for (var warning : batch.warnings()) {
+      println("  warning: " + warning.message());
+    }
+    for (var exemption : batch.exempted()) {
+      println("  safety check bypassed by an exemption: " + exemption.message());
+    }
+  }
+
+  private void onActionStarted(NodeAssessment node, RequiredAction action, RollStage stage) {
+    Optional<Restart> restart = Optional.empty();
+    boolean onlyRequested = false;
+    if (action instanceof RequiredAction.Restart(var reasons)) {
+      restart = Optional.of(new Restart(now, node.processStartedAt(), reasons, node.isActive()));
+      onlyRequested = reasons.stream().allMatch(RestartReason.Requested.class::isInstance);
+    }
+    startTiming(node.nodeId(), Change.of(restart, now, Baseline.NONE));
+    if (terminal.interactive() && onlyRequested) {
+      return; // The status line shows the restart, and the operator already knows the reason.
+    }
+    String role = stage == RollStage.ACTIVE_CONTROLLER ? "(active controller)  " : "";
+    println(prefix(node.nodeId()) + role + action.message());
   }
 
   @Override
@@ -350,10 +413,10 @@ public final class RollProgressPrinter implements RollListener {
 
   @Override
   public void onNodeEvent(Instant time, String message) {
-    now = time.isAfter(now) ? time : now;
-    if (verbose) {
-      println(message);
+    if (time.isAfter(now)) {
+      now = time;
     }
+    printIfVerbose(message);
   }
 
   @Override
@@ -364,12 +427,26 @@ public final class RollProgressPrinter implements RollListener {
     totalNodes = 0;
   }
 
+  /** Returns the start of a line about a node. Only restarts are numbered, as in "[2/5] node 3". */
   private String prefix(int nodeId) {
-    var timing = timings.get(nodeId);
-    return timing != null && timing.change().isUpdate()
-        ? "node " + nodeId + "  "
-        : "[%d/%d] node %d  "
-            .formatted(begunIds.size(), Math.max(totalNodes, begunIds.size()), nodeId);
+    Timing timing = timings.get(nodeId);
+    if (timing != null && timing.change().isUpdate()) {
+      return "node " + nodeId + "  ";
+    }
+    int begun = begunIds.size();
+    return "[%d/%d] node %d  ".formatted(begun, Math.max(totalNodes, begun), nodeId);
+  }
+
+  private void printOnce(String warning) {
+    if (printedWarnings.add(warning)) {
+      println(warning);
+    }
+  }
+
+  private void printIfVerbose(String line) {
+    if (verbose) {
+      println(line);
+    }
   }
 
   private void println(String line) {

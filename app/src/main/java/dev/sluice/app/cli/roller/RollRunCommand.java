@@ -116,10 +116,10 @@ final class RollRunCommand implements Callable<Integer> {
           commandSpec.commandLine(),
           "Specify how to restart nodes: pass --ssh --systemd-unit UNIT, or --config with a file that sets 'platform'.");
     }
-    options
-        .until()
-        .map(deadline -> RollNotices.deadline(deadline, ZonedDateTime.now(ZoneId.systemDefault())))
-        .ifPresent(terminal.err()::println);
+    if (options.until().isPresent()) {
+      var now = ZonedDateTime.now(ZoneId.systemDefault());
+      terminal.err().println(RollNotices.deadline(options.until().get(), now));
+    }
     if (dryRun) {
       return RollPlanCommand.plan(config, options, execution.output(), terminal);
     }
@@ -129,14 +129,9 @@ final class RollRunCommand implements Callable<Integer> {
   }
 
   private int run(RollRunner runner, RollOptions options) throws IOException, InterruptedException {
-    terminal
-        .err()
-        .println(
-            "Kafka cluster "
-                + runner.clusterId()
-                + ", "
-                + runner.platformName()
-                + options.reason().map(" (%s)"::formatted).orElse(""));
+    String reason = options.reason().map(" (%s)"::formatted).orElse("");
+    String heading = "Kafka cluster " + runner.clusterId() + ", " + runner.platformName() + reason;
+    terminal.err().println(heading);
     runner.verifyPlatform(options);
     var earlier = runner.unfinishedRoll();
     var resumed = earlier.filter(roll -> options.resumes(roll.request()));
@@ -163,20 +158,18 @@ final class RollRunCommand implements Callable<Integer> {
               new CompositeRollListener(listeners),
               terminal.err()::println,
               (_, _, loop) -> onRollStarted(resumed, loop));
-      boolean unchanged =
-          outcome instanceof RollOutcome.Finished
-              && tracker.status().stream()
-                  .allMatch(current -> current.report().batches().isEmpty());
-      var notice = resumed.map(RollNotices::reportScope);
-      if (notice.isEmpty() && unchanged) {
+      RollStatusTracker.Status status = tracker.status().orElseThrow();
+      Optional<String> notice = Optional.empty();
+      if (resumed.isPresent()) {
+        notice = Optional.of(RollNotices.reportScope(resumed.get()));
+      } else if (outcome instanceof RollOutcome.Finished && status.report().batches().isEmpty()) {
         notice = Optional.of(RollNotices.unchanged(options));
       }
-      int status =
-          execution.printOutcome(outcome, tracker.status().orElseThrow(), notice, terminal);
-      if (status == ExitStatus.SUCCESS) {
+      int exitStatus = execution.printOutcome(outcome, status, notice, terminal);
+      if (exitStatus == ExitStatus.SUCCESS) {
         RollPlanCommand.printMetadataVersionNotice(runner, execution.output(), terminal);
       }
-      return status;
+      return exitStatus;
     } finally {
       server.ifPresent(RollStatusServer::close);
     }

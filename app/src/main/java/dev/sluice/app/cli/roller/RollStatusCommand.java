@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -159,11 +158,9 @@ final class RollStatusCommand implements Callable<Integer> {
     entries.stream().map(JournalCodec::toJson).forEach(node.putArray("journal")::add);
     if (locks.isPresent()) {
       var array = node.putArray("locks");
-      locks
-          .get()
-          .forEach(
-              (owner, expiry) ->
-                  array.addObject().put("owner", owner).put("expiresAt", expiry.toString()));
+      for (var lock : locks.get().entrySet()) {
+        array.addObject().put("owner", lock.getKey()).put("expiresAt", lock.getValue().toString());
+      }
     }
     return node;
   }
@@ -208,28 +205,32 @@ final class RollStatusCommand implements Callable<Integer> {
   }
 
   private static List<String> format(JsonNode status) {
-    var lines = new ArrayList<String>();
-    if (!status.has("journal")) {
-      var roll = Json.fromTree(status, RollJson.class);
-      var result = roll.result();
-      boolean rolledBack =
-          result != null && result.outcome().equals(JournalEntry.Outcome.ROLLED_BACK);
-      lines.add(rolledBack ? roll.message() : withState(roll.state(), roll.message()));
-      var secondsLeft = roll.estimatedSecondsLeft();
-      if (secondsLeft != null) {
-        lines.add(
-            "estimated time left: "
-                + PlannerMessageFormat.duration(Duration.ofSeconds(secondsLeft)));
-      } else if (roll.currentBatch() != null) {
-        lines.add("estimated time left: no estimate yet");
-      }
-      for (var node : roll.nodes()) {
-        lines.add(
-            RollTable.truncateTimestamps(
-                "node " + node.nodeId() + " is " + node.reason() + "; " + node.requiredAction()));
-      }
-      return lines;
+    if (status.has("journal")) {
+      return formatJournal(status);
     }
+    return formatRunningRoll(Json.fromTree(status, RollJson.class));
+  }
+
+  private static List<String> formatRunningRoll(RollJson roll) {
+    var lines = new ArrayList<String>();
+    lines.add(withState(roll.state(), roll.message()));
+    var secondsLeft = roll.estimatedSecondsLeft();
+    if (secondsLeft != null) {
+      lines.add(
+          "estimated time left: " + PlannerMessageFormat.duration(Duration.ofSeconds(secondsLeft)));
+    } else if (roll.currentBatch() != null) {
+      lines.add("estimated time left: no estimate yet");
+    }
+    for (var node : roll.nodes()) {
+      lines.add(
+          RollTable.truncateTimestamps(
+              "node " + node.nodeId() + " is " + node.reason() + "; " + node.requiredAction()));
+    }
+    return lines;
+  }
+
+  private static List<String> formatJournal(JsonNode status) {
+    var lines = new ArrayList<String>();
     if (status.path("journal").isEmpty()) {
       lines.add("The journal contains no roll of this cluster.");
     }
@@ -249,37 +250,35 @@ final class RollStatusCommand implements Callable<Integer> {
   private static String formatEntry(JsonNode entry) {
     return switch (entry.path("type").asText()) {
       case "request" -> "roll requested: " + entry.path("reason").asText("apply the desired state");
-      case "batch" -> {
-        var targets = new ArrayList<String>();
-        entry
-            .path("actions")
-            .properties()
-            .forEach(
-                field -> targets.add("node " + field.getKey() + ": " + field.getValue().asText()));
-        var others = new StringJoiner("; ", " (other nodes: ", ")").setEmptyValue("");
-        entry
-            .path("otherNodes")
-            .properties()
-            .forEach(
-                state ->
-                    others.add(
-                        state
-                                .getValue()
-                                .valueStream()
-                                .map(JsonNode::asText)
-                                .collect(Collectors.joining(", "))
-                            + " "
-                            + state.getKey()));
-        yield String.join("; ", targets) + others;
-      }
+      case "batch" -> formatBatch(entry);
       case "event" -> entry.path("message").asText();
       case "outcome" -> withState(entry.path("result").asText(), entry.path("message").asText());
       default -> entry.path("type").asText();
     };
   }
 
+  private static String formatBatch(JsonNode batch) {
+    var targets = new StringJoiner("; ");
+    for (var action : batch.path("actions").properties()) {
+      targets.add("node " + action.getKey() + ": " + action.getValue().asText());
+    }
+    var others = new StringJoiner("; ", " (other nodes: ", ")").setEmptyValue("");
+    for (var state : batch.path("otherNodes").properties()) {
+      List<String> nodeIds = state.getValue().valueStream().map(JsonNode::asText).toList();
+      others.add(String.join(", ", nodeIds) + " " + state.getKey());
+    }
+    return targets.toString() + others;
+  }
+
+  /** Puts the state before the message, except in the states whose messages already name it. */
   private static String withState(String state, String message) {
-    var prefix = state.replace(JournalEntry.Outcome.ROLLED_BACK, "rolled back") + ": ";
-    return message.startsWith(prefix) ? message : prefix + message;
+    return switch (state) {
+      case "waiting",
+          JournalEntry.Outcome.HALTED,
+          JournalEntry.Outcome.ROLLED_BACK,
+          JournalEntry.Outcome.STOPPED ->
+          message;
+      default -> state + ": " + message;
+    };
   }
 }

@@ -20,9 +20,12 @@ import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollReport;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -52,13 +55,7 @@ public final class RollTable {
    * action that is too long for its column, follow the table.
    */
   private static List<String> formatNodes(List<NodeAssessment> nodes, List<RollNode> clusterNodes) {
-    var locations =
-        clusterNodes.stream()
-            .filter(node -> node.host().isPresent() || node.rack().isPresent())
-            .collect(
-                Collectors.toMap(
-                    RollNode::id,
-                    node -> List.of(node.host().orElse("-"), node.rack().orElse("-"))));
+    Map<Integer, List<String>> locations = hostAndRackCells(clusterNodes);
     var rows = new ArrayList<List<String>>();
     boolean usesTls = nodes.stream().anyMatch(node -> !node.certificates().isEmpty());
     var headers = new ArrayList<>(List.of("NODE", "ROLES"));
@@ -85,43 +82,53 @@ public final class RollTable {
         row.add(CertificateSummary.earliestExpiry(node.certificates()));
       }
       row.add(node.server().version().orElse("-"));
-      var action = truncateTimestamps(formatAction(node));
       row.add(node.state().label());
-      row.add(action.length() <= MAX_ACTION_WIDTH ? action : withoutReasons(action));
+      String state = truncateTimestamps(node.stateMessage());
+      if (!state.equals(node.state().label())) {
+        details.add("  node " + node.nodeId() + ": " + state);
+      }
+      String action = truncateTimestamps(formatAction(node));
+      if (action.length() <= MAX_ACTION_WIDTH) {
+        row.add(action);
+      } else {
+        row.add(node.selected() ? node.requiredAction().summary() : "not selected");
+        details.add("  node " + node.nodeId() + ": " + action);
+      }
       rows.add(row);
-      Stream.of(truncateTimestamps(node.stateMessage()), action)
-          .filter(message -> !row.contains(message))
-          .forEach(message -> details.add("  node " + node.nodeId() + ": " + message));
     }
     return Stream.concat(TableFormatter.format(rows).stream(), details.stream()).toList();
   }
 
-  /** Shortens "restart: ..." to "restart", and "not selected (...)" to "not selected". */
-  private static String withoutReasons(String action) {
-    return action.split(": | \\(", 2)[0];
+  /** Returns the two cells of each node whose host or rack is known, by node ID. */
+  private static Map<Integer, List<String>> hostAndRackCells(List<RollNode> nodes) {
+    Map<Integer, List<String>> cells = new HashMap<>();
+    for (RollNode node : nodes) {
+      if (node.host().isPresent() || node.rack().isPresent()) {
+        cells.put(node.id(), List.of(node.host().orElse("-"), node.rack().orElse("-")));
+      }
+    }
+    return cells;
   }
 
   static String formatUnfinished(RollRequest request, RollOptions options) {
+    String nodes = request.nodeIds().isEmpty() ? "all nodes" : "nodes " + request.nodeIds();
+    String reason = request.reason().map(text -> "reason: " + text).orElse("no reason");
+    String effect =
+        options.resumes(request)
+            ? "This plan resumes it."
+            : "This plan starts a new roll; to resume, pass the same --reason and --node.";
     return truncateTimestamps(
         "The roll of %s requested at %s (%s) is unfinished. %s"
-            .formatted(
-                request.nodeIds().isEmpty() ? "all nodes" : "nodes " + request.nodeIds(),
-                request.requestedAt(),
-                request.reason().map(reason -> "reason: " + reason).orElse("no reason"),
-                options.resumes(request)
-                    ? "This plan resumes it."
-                    : "This plan starts a new roll; to resume, pass the same --reason and --node."));
+            .formatted(nodes, request.requestedAt(), reason, effect));
   }
 
   static List<String> format(StopCheckResult result) {
     var lines = new ArrayList<>(List.of(result.message()));
-    result.nodes().stream()
-        .filter(NodeAssessment::isConfirmedDown)
-        .forEach(
-            node ->
-                lines.add(
-                    truncateTimestamps(
-                        "  node " + node.nodeId() + " is " + node.state().message())));
+    for (NodeAssessment node : result.nodes()) {
+      if (node.isConfirmedDown()) {
+        lines.add(truncateTimestamps("  node " + node.nodeId() + " is " + node.state().message()));
+      }
+    }
     result.blocked().forEach(node -> lines.addAll(format(node)));
     result.exempted().forEach(node -> lines.add("  exempt: " + node.message()));
     result.outages().forEach(outage -> lines.add("  outage: " + outage.message()));
@@ -170,19 +177,7 @@ public final class RollTable {
     var rows = new ArrayList<List<String>>();
     for (var node : nodes) {
       for (var change : node.configChanges()) {
-        rows.add(
-            List.of(
-                Integer.toString(node.nodeId()),
-                change.key()
-                    + (change.desiredKey().equals(change.key())
-                        ? ""
-                        : " (from " + change.desiredKey() + ")"),
-                change.scope().name().toLowerCase(Locale.ROOT),
-                Objects.toString(change.current(), "-"),
-                Objects.toString(change.desired(), "-"),
-                Objects.toString(change.resulting(), "-"),
-                change.action().name().toLowerCase(Locale.ROOT)
-                    + (change.destructive() ? " (destructive)" : "")));
+        rows.add(configRow(node.nodeId(), change));
       }
     }
     var lines = new ArrayList<String>();
@@ -215,6 +210,25 @@ public final class RollTable {
               + ": set configuration.file to the properties file that the nodes should use.");
     }
     return lines;
+  }
+
+  private static List<String> configRow(int nodeId, ConfigChange change) {
+    String key = change.key();
+    if (!change.desiredKey().equals(change.key())) {
+      key += " (from " + change.desiredKey() + ")";
+    }
+    String action = change.action().name().toLowerCase(Locale.ROOT);
+    if (change.destructive()) {
+      action += " (destructive)";
+    }
+    return List.of(
+        Integer.toString(nodeId),
+        key,
+        change.scope().name().toLowerCase(Locale.ROOT),
+        Objects.toString(change.current(), "-"),
+        Objects.toString(change.desired(), "-"),
+        Objects.toString(change.resulting(), "-"),
+        action);
   }
 
   static List<String> format(RollPlan plan, List<RollNode> clusterNodes) {
@@ -296,19 +310,21 @@ public final class RollTable {
     if (!(outcome instanceof RollOutcome.Finished) || report.batches().isEmpty()) {
       return List.of(message);
     }
-    boolean announced = report.batches().stream().anyMatch(batch -> !batch.outages().isEmpty());
+    String batches = formatBatchCount(report.batches().size());
+    String duration = PlannerMessageFormat.duration(report.duration());
     return List.of(
-        "%s in %s. %s"
-            .formatted(
-                formatBatchCount(report.batches().size()),
-                PlannerMessageFormat.duration(report.duration()),
-                report.underMinIsr().isEmpty()
-                    ? (announced
-                        ? "No outage was seen other than those announced above."
-                        : "No partition was seen below min.insync.replicas.")
-                    : "Partitions seen below min.insync.replicas: "
-                        + String.join(", ", report.underMinIsr())),
-        message);
+        "%s in %s. %s".formatted(batches, duration, describeAvailability(report)), message);
+  }
+
+  private static String describeAvailability(RollReport report) {
+    if (!report.underMinIsr().isEmpty()) {
+      return "Partitions seen below min.insync.replicas: "
+          + String.join(", ", report.underMinIsr());
+    }
+    if (report.batches().stream().anyMatch(batch -> !batch.outages().isEmpty())) {
+      return "No outage was seen other than those announced above.";
+    }
+    return "No partition was seen below min.insync.replicas.";
   }
 
   private static String formatHint(RollPlan.ParallelismHint hint) {
@@ -323,15 +339,12 @@ public final class RollTable {
     int number = 1;
     for (var batch : report.batches()) {
       for (var action : batch.actions()) {
-        rows.add(
-            List.of(
-                Integer.toString(number),
-                truncateTimestamps(batch.startedAt().toString()),
-                Integer.toString(action.nodeId()),
-                action.duration().map(PlannerMessageFormat::duration).orElse("-"),
-                truncateTimestamps(
-                    action.description()
-                        + action.failure().map(reason -> " (failed: " + reason + ")").orElse(""))));
+        String startedAt = batch.startedAt().truncatedTo(ChronoUnit.SECONDS).toString();
+        String nodeId = Integer.toString(action.nodeId());
+        String duration = action.duration().map(PlannerMessageFormat::duration).orElse("-");
+        String failure = action.failure().map(reason -> " (failed: " + reason + ")").orElse("");
+        String description = truncateTimestamps(action.description() + failure);
+        rows.add(List.of(Integer.toString(number), startedAt, nodeId, duration, description));
       }
       number++;
     }
@@ -356,10 +369,14 @@ public final class RollTable {
 
   /** Omits a reason that the details of the state already give. */
   private static String formatAction(NodeAssessment node) {
-    return node.state() instanceof NodeState.Unknown(var reason)
-            && node.requiredAction().equals(new RequiredAction.Undetermined(reason))
-        ? node.actionMessage().replace(": " + reason, "")
-        : node.actionMessage();
+    boolean repeatsState =
+        node.state() instanceof NodeState.Unknown(var reason)
+            && node.requiredAction().equals(new RequiredAction.Undetermined(reason));
+    if (!repeatsState) {
+      return node.actionMessage();
+    }
+    String summary = node.requiredAction().summary();
+    return node.selected() ? summary : "not selected (" + summary + ")";
   }
 
   private static String formatBatchCount(int count) {

@@ -134,23 +134,20 @@ public final class EvictionWebhookServer implements AutoCloseable {
     ctx.header("Connection", "close");
     var request = toAdmissionRequest(parseRequest(readBody(ctx)));
     LimitedConnector.exemptFromEviction(ctx);
-    String podName = request.eviction().podName();
     Decision decision = review(request.eviction());
-    var status =
-        decision.allowed()
-            ? null
-            : new Status(
-                TOO_MANY_REQUESTS,
-                "TooManyRequests",
-                "Cannot evict pod %s yet: %s. To skip the checks: kubectl annotate pod %s -n %s %s=true"
-                    .formatted(
-                        podName,
-                        decision.reason().replaceFirst("\\.$", ""),
-                        podName,
-                        request.eviction().namespace(),
-                        Annotations.ALLOW_EVICTION));
+    Status status = decision.allowed() ? null : denial(request.eviction(), decision.reason());
     var response = new AdmissionResponse(request.uid(), decision.allowed(), status);
     HttpServers.respond(ctx, new AdmissionReview(API_VERSION, KIND, response));
+  }
+
+  private static Status denial(Request eviction, String reason) {
+    // The reason may quote an error that already ends with a period.
+    String sentence = reason.endsWith(".") ? reason : reason + ".";
+    String pod = eviction.podName();
+    String message =
+        "Cannot evict pod %s yet: %s To skip the checks: kubectl annotate pod %s -n %s %s=true"
+            .formatted(pod, sentence, pod, eviction.namespace(), Annotations.ALLOW_EVICTION);
+    return new Status(TOO_MANY_REQUESTS, "TooManyRequests", message);
   }
 
   private Decision review(Request request) throws InterruptedException {
@@ -198,11 +195,14 @@ public final class EvictionWebhookServer implements AutoCloseable {
     try {
       JsonNode review = Json.deserialize(body, JsonNode.class);
       JsonNode request = review.path("request");
-      if (review.path("apiVersion").asText().equals(API_VERSION)
-          && request.path("subResource").asText().equals("eviction")
-          && request.path("uid").isTextual()
-          && isResourceName(request.path("namespace").asText())
-          && isResourceName(request.path("name").asText())) {
+      boolean isEvictionReview =
+          review.path("apiVersion").asText().equals(API_VERSION)
+              && request.path("subResource").asText().equals("eviction")
+              && request.path("uid").isTextual();
+      boolean namesPod =
+          isResourceName(request.path("namespace").asText())
+              && isResourceName(request.path("name").asText());
+      if (isEvictionReview && namesPod) {
         return request;
       }
     } catch (IOException _) {

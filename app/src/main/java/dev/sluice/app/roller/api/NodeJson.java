@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import dev.sluice.app.http.Json;
 import dev.sluice.planner.config.ConfigChange;
-import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.NodeAssessment;
@@ -95,6 +94,11 @@ public record NodeJson(
 
   static NodeJson of(NodeAssessment node, List<RollNode> clusterNodes) {
     var match = clusterNodes.stream().filter(other -> other.id() == node.nodeId()).findFirst();
+    boolean configCompared = node.configDiff().isPresent() && node.configDiff().get().compared();
+    Integer soakSecondsLeft = null;
+    if (node.isSoaking() && node.state() instanceof NodeState.CatchingUp(_, _, long seconds)) {
+      soakSecondsLeft = (int) seconds;
+    }
     return new NodeJson(
         node.nodeId(),
         node.roles().stream().map(Json::label).toList(),
@@ -102,15 +106,13 @@ public record NodeJson(
         node.state().label(),
         node.stateMessage(),
         node.actionMessage(),
-        node.configDiff().filter(ConfigDiff::compared).isPresent(),
+        configCompared,
         node.configChanges().stream().map(Config::of).toList(),
         match.flatMap(RollNode::host).orElse(null),
         match.flatMap(RollNode::rack).orElse(null),
         node.server().version().orElse(null),
         node.server().knownOfflineLogDirs(),
         node.failedCheck().orElse(null),
-        node.isSoaking() && node.state() instanceof NodeState.CatchingUp(_, _, long seconds)
-            ? Integer.valueOf((int) seconds)
-            : null);
+        soakSecondsLeft);
   }
 }

@@ -73,13 +73,11 @@ public record RollJson(
       List<Integer> failedNodeIds,
       @Nullable Map<Integer, List<String>> logTail) {
     static Result of(RollOutcome outcome) {
-      return new Result(
-          outcome.label(),
-          outcome.message(),
-          outcome instanceof RollOutcome.Halted halted
-              ? halted.halt().reason().nodeIds()
-              : List.of(),
-          outcome instanceof RollOutcome.Halted halted ? halted.logTails() : null);
+      if (outcome instanceof RollOutcome.Halted halted) {
+        List<Integer> failedNodeIds = halted.halt().reason().nodeIds();
+        return new Result(outcome.label(), outcome.message(), failedNodeIds, halted.logTails());
+      }
+      return new Result(outcome.label(), outcome.message(), List.of(), null);
     }
   }
 
@@ -149,6 +147,17 @@ public record RollJson(
         decision instanceof RollDecision.Halt(_, _, HaltReason.BlockedTimeout timeout)
             ? timeout.blocked()
             : blockedNodes(decision);
+    Integer currentBatch = null;
+    if (forecast.isPresent() && forecast.get().batchInProgress()) {
+      currentBatch = status.report().batches().size();
+    }
+    Wait waitingFor = null;
+    if (status.outcome().isEmpty() && decision instanceof RollDecision.Wait wait) {
+      waitingFor = Wait.of(wait);
+    }
+    var secondsLeft = forecast.flatMap(RollForecast::timeLeft).map(Duration::toSeconds);
+    var remainingPlan =
+        forecast.map(rest -> RollPlanJson.Schedule.of(rest.steps(), rest.blocked()));
     return new RollJson(
         RollState.of(decision).label(),
         decision.time().toString(),
@@ -159,21 +168,16 @@ public record RollJson(
         decision.nodes().stream().map(node -> NodeJson.of(node, status.nodes())).toList(),
         status.certificates().stream().map(CertificateJson::of).toList(),
         Report.of(status.report()),
-        forecast
-            .filter(RollForecast::batchInProgress)
-            .map(_ -> status.report().batches().size())
-            .orElse(null),
-        status.outcome().isEmpty() && decision instanceof RollDecision.Wait wait
-            ? Wait.of(wait)
-            : null,
-        forecast.flatMap(RollForecast::timeLeft).map(Duration::toSeconds).orElse(null),
-        forecast.map(rest -> RollPlanJson.Schedule.of(rest.steps(), rest.blocked())).orElse(null));
+        currentBatch,
+        waitingFor,
+        secondsLeft.orElse(null),
+        remainingPlan.orElse(null));
   }
 
   /** Returns the blocked nodes that the decision lists, if any. */
   static List<BlockedNode> blockedNodes(RollDecision decision) {
     return switch (decision) {
-      case RollDecision.Execute act -> act.blocked();
+      case RollDecision.Execute batch -> batch.blocked();
       case RollDecision.Wait(_, _, WaitReason.AllBlocked(var blocked)) -> blocked;
       case RollDecision.Done done -> done.skippedNodes();
       case RollDecision.Wait _, RollDecision.Halt _ -> List.of();

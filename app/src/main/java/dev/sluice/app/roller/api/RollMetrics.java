@@ -123,11 +123,11 @@ public final class RollMetrics implements RollListener {
   }
 
   @Override
-  public void onBatchStarted(RollDecision.Execute act) {
-    batchSize.set(act.targets().size());
+  public void onBatchStarted(RollDecision.Execute batch) {
+    batchSize.set(batch.targets().size());
     rollOutcome.set("");
-    batchAction = act.stage() == RollStage.RECONFIGURE ? "reconfigure" : "restart";
-    ACTIONS.newCounter(batchAction, "started").register(registry).increment(act.targets().size());
+    batchAction = batch.stage() == RollStage.RECONFIGURE ? "reconfigure" : "restart";
+    ACTIONS.newCounter(batchAction, "started").register(registry).increment(batch.targets().size());
   }
 
   @Override

@@ -10,12 +10,13 @@ import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.status.CertificateStatus;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code sluice roll plan -o json}. */
@@ -81,6 +82,14 @@ public record RollPlanJson(
   public static RollPlanJson of(
       RollPlan plan, Optional<Unfinished> unfinishedRoll, List<RollNode> clusterNodes) {
     var decision = plan.nextDecision();
+    Set<String> configWarnings = new LinkedHashSet<>();
+    for (var node : decision.nodes()) {
+      for (var change : node.configChanges()) {
+        change.warning().ifPresent(configWarnings::add);
+      }
+    }
+    List<String> warnings = new ArrayList<>(plan.warnings());
+    warnings.addAll(configWarnings);
     return new RollPlanJson(
         RollState.of(decision).label(),
         decision.time().toString(),
@@ -88,13 +97,7 @@ public record RollPlanJson(
         decision.nodes().stream().map(node -> NodeJson.of(node, clusterNodes)).toList(),
         CertificateStatus.listAll(decision, Map.of()).stream().map(CertificateJson::of).toList(),
         Schedule.of(plan),
-        Stream.concat(
-                plan.warnings().stream(),
-                decision.nodes().stream()
-                    .flatMap(node -> node.configChanges().stream())
-                    .flatMap(change -> change.warning().stream())
-                    .distinct())
-            .toList(),
+        warnings,
         UnverifiedChecks.describe(decision.nodes()),
         unfinishedRoll.orElse(null));
   }

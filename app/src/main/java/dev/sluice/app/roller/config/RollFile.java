@@ -131,7 +131,7 @@ record RollFile(
 
     RecoveryConfig toConfig() {
       var security = new ProbeSecurityConfig(tls, username, token.or(() -> password));
-      if (tls.isPresent() && agent.filter(url -> !url.startsWith("https:")).isPresent()) {
+      if (tls.isPresent() && agent.isPresent() && !agent.get().startsWith("https:")) {
         node.error("agent", "the address must start with https:// because tls is set");
       }
       if ((tls.isPresent() || password.isPresent()) && !node.has("agent") && !node.has("jmx")) {

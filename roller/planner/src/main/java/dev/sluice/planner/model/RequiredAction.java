@@ -11,11 +11,21 @@ public sealed interface RequiredAction {
   /** Describes the action in one clause. */
   String message();
 
+  /** Names the action without its reasons or operations. */
+  default String summary() {
+    return switch (this) {
+      case None _ -> "no action required";
+      case Undetermined _ -> "cannot tell whether a restart is needed";
+      case Reconfigure _ -> "reconfigure";
+      case Restart _ -> "restart";
+    };
+  }
+
   /** The node is up to date. */
   record None() implements RequiredAction {
     @Override
     public String message() {
-      return "no action required";
+      return summary();
     }
   }
 
@@ -23,7 +33,7 @@ public sealed interface RequiredAction {
   record Undetermined(String reason) implements RequiredAction {
     @Override
     public String message() {
-      return "cannot tell whether a restart is needed: " + reason;
+      return summary() + ": " + reason;
     }
   }
 
@@ -38,7 +48,8 @@ public sealed interface RequiredAction {
 
     @Override
     public String message() {
-      return "reconfigure: "
+      return summary()
+          + ": "
           + operations.stream().map(ConfigOperation::message).collect(Collectors.joining(", "));
     }
   }
@@ -54,7 +65,8 @@ public sealed interface RequiredAction {
 
     @Override
     public String message() {
-      return "restart: "
+      return summary()
+          + ": "
           + reasons.stream().map(RestartReason::message).collect(Collectors.joining(", "));
     }
   }
