@@ -60,7 +60,7 @@ public final class KubernetesRollContext implements AutoCloseable {
   private final KubernetesPlatform platform;
   private final RollEventPublisher eventPublisher;
 
-  private KubernetesRollContext(KubernetesClient client, PodRollSettings settings) {
+  KubernetesRollContext(KubernetesClient client, PodRollSettings settings) {
     this.client = client;
     this.settings = settings;
     String namespace =
@@ -99,10 +99,6 @@ public final class KubernetesRollContext implements AutoCloseable {
 
   NamespacedApi api() {
     return api;
-  }
-
-  static KubernetesRollContext of(KubernetesClient client, PodRollSettings settings) {
-    return new KubernetesRollContext(client, settings);
   }
 
   /**

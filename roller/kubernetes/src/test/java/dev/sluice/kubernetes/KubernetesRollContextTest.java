@@ -46,7 +46,7 @@ class KubernetesRollContextTest {
   private final KubernetesClient client = apiServer.client();
   private final SimKubelet kubelet = new SimKubelet(client);
   private final KubernetesRollContext cluster =
-      KubernetesRollContext.of(apiServer.client(), settings());
+      new KubernetesRollContext(apiServer.client(), settings());
 
   @BeforeEach
   void setUp() {

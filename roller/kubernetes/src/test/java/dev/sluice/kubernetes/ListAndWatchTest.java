@@ -58,7 +58,7 @@ class ListAndWatchTest {
                 .withMasterUrl("http://127.0.0.1:" + proxy.port())
                 .withWatchReconnectInterval(50)
                 .build());
-    cluster = KubernetesRollContext.of(client, settings());
+    cluster = new KubernetesRollContext(client, settings());
     createPod("kafka-0");
   }
 
@@ -93,7 +93,7 @@ class ListAndWatchTest {
     var shortTimeoutConfig =
         new ConfigBuilder(client.getConfiguration()).withRequestTimeout(1_000).build();
     try (var watchedCluster =
-            KubernetesRollContext.of(
+            new KubernetesRollContext(
                 KubernetesRollContext.createClient(shortTimeoutConfig), settings());
         var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
       awaitNotifications(1);

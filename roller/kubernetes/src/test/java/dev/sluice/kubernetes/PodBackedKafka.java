@@ -78,14 +78,15 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
     Instant now = Instant.now().plus(clockOffset);
     SortedMap<Integer, NodeStatus> nodeStatuses = new TreeMap<>();
     statuses.forEach((id, status) -> nodeStatuses.put(id, nodeStatus(id, status, now)));
-    return Observation.of(
+    return new Observation(
         new ClusterSnapshot(
             now,
             nodeStatuses,
             Observed.known(quorum(now), now),
             Observed.known(partitions(), now),
             Observed.known(Reassignments.NONE, now),
-            Obstacles.NONE));
+            Obstacles.NONE),
+        List.of());
   }
 
   private static NodeStatus nodeStatus(int id, PlatformStatus status, Instant now) {

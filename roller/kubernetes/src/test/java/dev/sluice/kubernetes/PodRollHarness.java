@@ -71,7 +71,7 @@ final class PodRollHarness {
 
   /** Runs a roll without a lease until it finishes or halts. */
   static RollOutcome run(NamespacedApi api, PodRollSettings settings) throws Exception {
-    return roll(api, settings, LeaseGuard.ALWAYS_HELD, _ -> {}, new AtomicReference<>());
+    return roll(api, settings, () -> true, _ -> {}, new AtomicReference<>());
   }
 
   /** Acquires the lease and runs a roll, resuming an unfinished one if present. */

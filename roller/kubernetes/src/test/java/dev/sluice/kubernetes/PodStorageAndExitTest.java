@@ -41,7 +41,7 @@ class PodStorageAndExitTest {
   private final SimApiServer apiServer = new SimApiServer();
   private final KubernetesClient client = apiServer.client();
   private final KubernetesRollContext cluster =
-      KubernetesRollContext.of(apiServer.client(), settings());
+      new KubernetesRollContext(apiServer.client(), settings());
   private final Platform platform = cluster.platform();
 
   @BeforeEach
@@ -148,7 +148,7 @@ class PodStorageAndExitTest {
 
   /** Uses a new context, which has no cached pods. */
   private Map<String, String> storageIds(String... logDirs) throws Exception {
-    try (var context = KubernetesRollContext.of(apiServer.client(), settings())) {
+    try (var context = new KubernetesRollContext(apiServer.client(), settings())) {
       return context.platform().storageIds(NODE, List.of(logDirs));
     }
   }

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.coordination.EvictionApprovalStore;
-import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
@@ -87,7 +86,7 @@ class RbacRoleTest {
     // Keep the watch open: the mock server hangs for 30 seconds if a watch is closed while
     // starting.
     try (var cluster =
-            KubernetesRollContext.of(apiServer.client(ROLLER), settings(RestartMethod.EVICT));
+            new KubernetesRollContext(apiServer.client(ROLLER), settings(RestartMethod.EVICT));
         var _ = cluster.watch(notified::countDown)) {
       await("pods are watched")
           .atMost(TIMEOUT)
@@ -212,11 +211,7 @@ class RbacRoleTest {
   private KubernetesPlatform platform(RestartMethod action) {
     var settings = settings(action);
     return new KubernetesPlatform(
-        api,
-        new PodSnapshotReader(api, settings),
-        settings,
-        LeaseGuard.ALWAYS_HELD,
-        Clock.systemUTC());
+        api, new PodSnapshotReader(api, settings), settings, () -> true, Clock.systemUTC());
   }
 
   private static PodRollSettings settings(RestartMethod action) {

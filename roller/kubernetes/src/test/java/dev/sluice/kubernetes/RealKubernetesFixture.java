@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
-import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
@@ -116,7 +115,7 @@ final class RealKubernetesFixture implements AutoCloseable {
 
   KubernetesPlatform platform(RestartMethod action) {
     return new KubernetesPlatform(
-        api(action), reader(action), settings(action), LeaseGuard.ALWAYS_HELD, Clock.systemUTC());
+        api(action), reader(action), settings(action), () -> true, Clock.systemUTC());
   }
 
   PlatformStatus awaitStatus(RollNode node, Predicate<PlatformStatus> condition) {

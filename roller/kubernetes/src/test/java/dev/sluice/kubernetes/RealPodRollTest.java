@@ -10,7 +10,6 @@ import dev.sluice.kubernetes.client.KubernetesApiException;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
-import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.kubernetes.restart.PodEvictor;
@@ -74,9 +73,7 @@ class RealPodRollTest {
     var pod = cluster.reader(RestartMethod.EVICT).read().podOf(0).orElseThrow();
     var retryPolicy = new PodEvictor.RetryPolicy(Duration.ofSeconds(1), Duration.ofMillis(100));
     assertThatThrownBy(
-            () ->
-                new PodEvictor(cluster.api(), LeaseGuard.ALWAYS_HELD, retryPolicy)
-                    .evict(pod, "token"))
+            () -> new PodEvictor(cluster.api(), () -> true, retryPolicy).evict(pod, "token"))
         .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s");
     assertThat(cluster.creationCount("kafka-0")).isEqualTo(1);
   }

@@ -33,7 +33,7 @@ class RealWatchTest {
     var notifications = new AtomicInteger();
     try (var proxy = new FaultInjectingProxy(cluster.kubernetes().apiServerPort());
         var watchedCluster =
-            KubernetesRollContext.of(
+            new KubernetesRollContext(
                 cluster.rollerClient(proxy.port()),
                 RealKubernetesFixture.settings(RestartMethod.EVICT));
         var _ = watchedCluster.watch(notifications::incrementAndGet)) {
@@ -63,7 +63,7 @@ class RealWatchTest {
       var notifications = new AtomicInteger();
       try (var proxy = new FaultInjectingProxy(cluster.kubernetes().apiServerPort());
           var watchedCluster =
-              KubernetesRollContext.of(
+              new KubernetesRollContext(
                   cluster.rollerClient(proxy.port()),
                   RealKubernetesFixture.settings(RestartMethod.EVICT));
           var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {
@@ -88,7 +88,7 @@ class RealWatchTest {
     var notifications = new AtomicInteger();
     try (var proxy = new FaultInjectingProxy(cluster.kubernetes().apiServerPort());
         var watchedCluster =
-            KubernetesRollContext.of(
+            new KubernetesRollContext(
                 cluster.rollerClient(proxy.port()),
                 RealKubernetesFixture.settings(RestartMethod.EVICT));
         var _ = watchedCluster.watch(notifications::incrementAndGet, FAST_CHECKS)) {

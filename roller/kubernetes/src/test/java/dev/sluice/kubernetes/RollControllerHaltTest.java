@@ -293,14 +293,15 @@ class RollControllerHaltTest {
             OptionalInt.of(CONTROLLER_ID), List.of(voter), List.of(), Duration.ofSeconds(2));
     var partitions =
         PartitionTable.builder().topic("t", 2).partition(0, BROKER_IDS, BROKER_IDS).build();
-    return Observation.of(
+    return new Observation(
         new ClusterSnapshot(
             now,
             nodes,
             Observed.known(quorum, now),
             Observed.known(partitions, now),
             Observed.known(Reassignments.NONE, now),
-            Obstacles.NONE));
+            Obstacles.NONE),
+        List.of());
   }
 
   private Pod pod(int id) {

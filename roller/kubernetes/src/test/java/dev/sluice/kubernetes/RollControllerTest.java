@@ -10,6 +10,8 @@ import dev.sluice.roller.cluster.ClusterObserver;
 import dev.sluice.roller.cluster.DesiredConfigSource;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.ClientSettings;
+import dev.sluice.roller.verify.VerifySettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,8 +37,13 @@ class RollControllerTest {
   void shouldStayAliveWhileWaitingLongerThanLivenessTimeout() throws Exception {
     try (var apiServer = new SimApiServer();
         var cluster =
-            KubernetesRollContext.of(apiServer.client(), KubernetesRollContextTest.settings());
-        var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
+            new KubernetesRollContext(apiServer.client(), KubernetesRollContextTest.settings());
+        var adminClients =
+            AdminClients.open(
+                "127.0.0.1:1",
+                Optional.empty(),
+                () -> new ClientSettings(Map.of(), Optional.empty()),
+                () -> new ClientSettings(Map.of(), Optional.empty()))) {
       var controller =
           new RollController(
               createRunner(cluster, adminClients), cluster, health, health, POLL_INTERVAL, false);
@@ -91,7 +98,9 @@ class RollControllerTest {
               DesiredConfigSource.NONE,
               List.of(),
               Optional.empty(),
-              TIMEOUT);
+              TIMEOUT,
+              Map.of(),
+              new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
         },
         new KubernetesRollStore(cluster, CLUSTER_ID),
         List.of(),

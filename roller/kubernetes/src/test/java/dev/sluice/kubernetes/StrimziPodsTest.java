@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.kubernetes.client.NamespacedApi;
-import dev.sluice.kubernetes.coordination.LeaseGuard;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodOwnerKinds;
 import dev.sluice.kubernetes.model.PodRollSettings;
@@ -128,11 +127,7 @@ class StrimziPodsTest {
             Optional.empty());
     var api = new NamespacedApi(admin, SimKubelet.NAMESPACE);
     return new KubernetesPlatform(
-        api,
-        new PodSnapshotReader(api, settings),
-        settings,
-        LeaseGuard.ALWAYS_HELD,
-        Clock.systemUTC());
+        api, new PodSnapshotReader(api, settings), settings, () -> true, Clock.systemUTC());
   }
 
   private static PodNodeMapping selectByLabel(String key, String value) {

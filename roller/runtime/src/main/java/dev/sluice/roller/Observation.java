@@ -22,10 +22,6 @@ public record Observation(
     nodes = List.copyOf(nodes);
   }
 
-  public static Observation of(ClusterSnapshot snapshot) {
-    return new Observation(snapshot, List.of());
-  }
-
   public Observation withSnapshot(ClusterSnapshot newSnapshot) {
     return new Observation(newSnapshot, nodes, canary);
   }

@@ -82,14 +82,15 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
     SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
     startTimes.keySet().forEach(id -> nodes.put(id, nodeStatus(id)));
     Observation observation =
-        Observation.of(
+        new Observation(
             new ClusterSnapshot(
                 now,
                 nodes,
                 Observed.known(quorum(), now),
                 Observed.known(partitions(), now),
                 Observed.known(Reassignments.NONE, now),
-                Obstacles.NONE));
+                Obstacles.NONE),
+            List.of());
     afterObserve.run();
     return observation;
   }

@@ -53,14 +53,15 @@ class RollProgressPrinterTest {
       new RequiredAction.Restart(
           List.of(new RestartReason.Requested(RestartTrigger.ROLL, "patch", Instant.EPOCH)));
   private static final Observation UNUSED =
-      Observation.of(
+      new Observation(
           new ClusterSnapshot(
               Instant.EPOCH,
               new TreeMap<>(),
               Observed.missing("not observed"),
               Observed.missing("not observed"),
               Observed.missing("not observed"),
-              Obstacles.NONE));
+              Obstacles.NONE),
+          List.of());
 
   private final StringWriter err = new StringWriter();
   private final TreeMap<Integer, NodeAssessment> nodes = new TreeMap<>();

@@ -99,7 +99,7 @@ class RollStatusServerTest {
   }
 
   private void simulateFailedRestart() {
-    var observation = Observation.of(snapshot());
+    var observation = new Observation(snapshot(), List.of());
     var act =
         (RollDecision.Execute)
             Planner.decide(observation.snapshot(), RollHistory.EMPTY, RollPolicy.DEFAULT);
@@ -198,7 +198,7 @@ class RollStatusServerTest {
   @Test
   void shouldKeepBatchesWhileIdleAndForgetThemWhenNextRollStarts() {
     simulateFailedRestart();
-    var observation = Observation.of(snapshot());
+    var observation = new Observation(snapshot(), List.of());
     var done = new RollDecision.Done(NOW, List.of(), List.of(), List.of());
     tracker.onDecision(observation, done);
     tracker.onDecision(observation, done);
@@ -211,7 +211,7 @@ class RollStatusServerTest {
   @Test
   void shouldMeasureNewCanaryBaselineForEachRoll() {
     var stats = new CanaryStats(4, 1, Duration.ofMillis(20));
-    var observation = Observation.of(snapshot());
+    var observation = new Observation(snapshot(), List.of());
     for (int roll = 0; roll < 2; roll++) {
       // The controller reports the decision that makes it start a roll, which starts the canary.
       tracker.onDecision(
@@ -255,7 +255,8 @@ class RollStatusServerTest {
   void shouldClearHaltedOutcomeWhenClusterIsUpToDateOrRollContinues() {
     endRoll(new HaltReason.CheckFailsBeforeChange("denied"));
     metrics.onDecision(
-        Observation.of(snapshot()), new RollDecision.Done(NOW, List.of(), List.of(), List.of()));
+        new Observation(snapshot(), List.of()),
+        new RollDecision.Done(NOW, List.of(), List.of(), List.of()));
     assertThat(registry.scrape()).contains("sluice_roll_outcome{outcome=\"halted\"} 0.0");
 
     endRoll(new HaltReason.CheckFailsBeforeChange("denied"));
@@ -267,7 +268,7 @@ class RollStatusServerTest {
     var halt = new RollDecision.Halt(NOW, List.of(), reason);
     var outcome = new RollOutcome.Halted(halt, new TreeMap<>(), List.of(), "");
     for (var listener : List.of(tracker, metrics)) {
-      listener.onDecision(Observation.of(snapshot()), halt);
+      listener.onDecision(new Observation(snapshot(), List.of()), halt);
       listener.onRollEnded(outcome);
     }
     return outcome;

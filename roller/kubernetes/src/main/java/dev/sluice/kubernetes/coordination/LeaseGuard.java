@@ -4,9 +4,6 @@ package dev.sluice.kubernetes.coordination;
 @FunctionalInterface
 public interface LeaseGuard {
 
-  /** A guard for use without a lease. */
-  LeaseGuard ALWAYS_HELD = () -> true;
-
   /** Returns whether the lease is currently held. */
   boolean isHeld();
 }

@@ -129,28 +129,6 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       Duration timeout,
       Map<Integer, String> unmanagedNodes,
       VerifySettings verify) {
-    /** Creates a context without unmanaged nodes or optional checks. */
-    public Context(
-        String clusterId,
-        AdminClients adminClients,
-        Platform platform,
-        LogRecoveryProbe recoveryProbe,
-        DesiredConfigSource configSource,
-        List<RollNode> nodes,
-        Optional<RollRequest> request,
-        Duration timeout) {
-      this(
-          clusterId,
-          adminClients,
-          platform,
-          recoveryProbe,
-          configSource,
-          nodes,
-          request,
-          timeout,
-          Map.of(),
-          VerifySettings.NONE);
-    }
 
     public Context {
       nodes = List.copyOf(nodes);

@@ -76,25 +76,6 @@ public final class CommandPlatform implements Platform {
     public Commands {
       hooks = Map.copyOf(hooks);
     }
-
-    /** Creates commands with a single restart command. */
-    public Commands(
-        CommandTemplate restart,
-        CommandTemplate status,
-        Optional<CommandTemplate> revision,
-        Optional<CommandTemplate> log,
-        Duration statusTimeout,
-        Duration restartTimeout) {
-      this(
-          Optional.empty(),
-          restart,
-          status,
-          revision,
-          log,
-          statusTimeout,
-          restartTimeout,
-          Map.of());
-    }
   }
 
   /**

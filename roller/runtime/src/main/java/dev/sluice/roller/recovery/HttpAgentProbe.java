@@ -54,10 +54,6 @@ public final class HttpAgentProbe implements LogRecoveryProbe {
    *
    * @param timeout the connect and request timeout
    */
-  public HttpAgentProbe(AddressResolver addressResolver, Duration timeout) {
-    this(addressResolver, timeout, () -> ProbeCredentials.NONE);
-  }
-
   public HttpAgentProbe(
       AddressResolver addressResolver,
       Duration timeout,

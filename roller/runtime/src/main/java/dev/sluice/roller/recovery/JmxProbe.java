@@ -49,10 +49,6 @@ public final class JmxProbe implements LogRecoveryProbe {
     JMXServiceURL resolve(RollNode node) throws IOException;
   }
 
-  public JmxProbe(AddressResolver addressResolver, Duration timeout) {
-    this(addressResolver, timeout, () -> ProbeCredentials.NONE, false);
-  }
-
   /**
    * Creates a probe that authenticates.
    *

@@ -13,9 +13,6 @@ import javax.net.ssl.SSLContext;
 public record ProbeCredentials(
     Optional<SSLContext> sslContext, Optional<String> username, Optional<String> secret) {
 
-  public static final ProbeCredentials NONE =
-      new ProbeCredentials(Optional.empty(), Optional.empty(), Optional.empty());
-
   /** Queried for every probe, so that credentials can rotate. Must be thread-safe. */
   @FunctionalInterface
   public interface Source {

@@ -12,9 +12,6 @@ import java.util.Optional;
 public record VerifySettings(
     List<CanaryClient> canaries, Optional<String> canaryTopic, Optional<VerifyHook> hook) {
 
-  public static final VerifySettings NONE =
-      new VerifySettings(List.of(), Optional.empty(), Optional.empty());
-
   public VerifySettings {
     canaries = List.copyOf(canaries);
   }

@@ -18,7 +18,9 @@ import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.TestAdminClients;
 import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
+import dev.sluice.roller.verify.VerifySettings;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -43,7 +45,7 @@ class ClusterObserverDiscoveryTest {
   @Test
   void shouldProbeDiscoveredAddressInFirstObservation() throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);
-        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of());
+        var adminClients = TestAdminClients.plaintext(broker.address(), Optional.empty());
         var observer = new ClusterObserver(context(adminClients), Clock.systemUTC())) {
       var snapshot = observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT).snapshot();
 
@@ -60,7 +62,7 @@ class ClusterObserverDiscoveryTest {
         var controller = new SyntheticClusterServer(1, 1)) {
       controller.errors.put(ApiKeys.DESCRIBE_CLUSTER, Errors.UNSUPPORTED_VERSION);
       try (var adminClients =
-              AdminClients.open(broker.address(), Optional.of(controller.address()), Map.of());
+              TestAdminClients.plaintext(broker.address(), Optional.of(controller.address()));
           var observer = new ClusterObserver(context(adminClients), Clock.systemUTC())) {
         var _ = observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT);
 
@@ -77,7 +79,7 @@ class ClusterObserverDiscoveryTest {
     try (var broker = new SyntheticClusterServer(1, 1);
         var controller = new SyntheticClusterServer(1, 1);
         var adminClients =
-            AdminClients.open(broker.address(), Optional.of(controller.address()), Map.of());
+            TestAdminClients.plaintext(broker.address(), Optional.of(controller.address()));
         var observer = new ClusterObserver(context(adminClients), Clock.systemUTC())) {
       var _ = observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT);
 
@@ -100,7 +102,7 @@ class ClusterObserverDiscoveryTest {
               Set.of(),
               Optional.of(Instant.EPOCH.plusSeconds(3600)));
       try (var adminClients =
-              AdminClients.open(broker.address(), Optional.of(controller.address()), Map.of());
+              TestAdminClients.plaintext(broker.address(), Optional.of(controller.address()));
           var observer =
               new ClusterObserver(
                   new ClusterObserver.Context(
@@ -111,7 +113,9 @@ class ClusterObserverDiscoveryTest {
                       _ -> Optional.of(edited),
                       List.of(node),
                       Optional.empty(),
-                      TIMEOUT),
+                      TIMEOUT,
+                      Map.of(),
+                      new VerifySettings(List.of(), Optional.empty(), Optional.empty())),
                   Clock.systemUTC())) {
         var snapshot = observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT).snapshot();
 
@@ -128,7 +132,7 @@ class ClusterObserverDiscoveryTest {
       throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);
         var adminClients =
-            AdminClients.open(broker.address(), Optional.of("127.0.0.1:1"), Map.of())) {
+            TestAdminClients.plaintext(broker.address(), Optional.of("127.0.0.1:1"))) {
       assertThat(adminClients.brokersRespond(TIMEOUT)).isTrue();
       broker.errors.put(ApiKeys.DESCRIBE_CLUSTER, Errors.SASL_AUTHENTICATION_FAILED);
 
@@ -151,7 +155,9 @@ class ClusterObserverDiscoveryTest {
         DesiredConfigSource.NONE,
         List.of(NODE_WITHOUT_ADDRESS),
         Optional.empty(),
-        TIMEOUT);
+        TIMEOUT,
+        Map.of(),
+        new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
   }
 
   static class AlwaysRunningPlatform implements Platform {

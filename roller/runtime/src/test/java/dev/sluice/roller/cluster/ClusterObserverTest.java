@@ -13,8 +13,9 @@ import dev.sluice.roller.LogRecoveryProbe;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.cluster.ClusterObserverDiscoveryTest.AlwaysRunningPlatform;
-import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.TestAdminClients;
 import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
+import dev.sluice.roller.verify.VerifySettings;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -175,7 +176,7 @@ class ClusterObserverTest {
 
   private RollDecision decide() throws Exception {
     var request = new RollRequest(Instant.now(), Optional.of("test"), Set.of());
-    try (var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+    try (var adminClients = TestAdminClients.plaintext(broker.address(), Optional.empty())) {
       var context =
           new ClusterObserver.Context(
               "generated",
@@ -185,7 +186,9 @@ class ClusterObserverTest {
               DesiredConfigSource.NONE,
               nodes,
               Optional.of(request),
-              Duration.ofSeconds(60));
+              Duration.ofSeconds(60),
+              Map.of(),
+              new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
       try (var observer = new ClusterObserver(context, Clock.systemUTC())) {
         return Planner.decide(
             observer.observe(RollHistory.EMPTY, RollPolicy.DEFAULT).snapshot(),

@@ -14,7 +14,9 @@ import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.cluster.client.AdminClients;
 import dev.sluice.roller.cluster.client.ApiVersionsProbe;
 import dev.sluice.roller.cluster.client.MissingAclCollector;
+import dev.sluice.roller.cluster.client.TestAdminClients;
 import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
+import dev.sluice.roller.verify.VerifySettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,7 +70,9 @@ class NodeListenerProbeTest {
             DesiredConfigSource.NONE,
             List.of(node),
             Optional.empty(),
-            TIMEOUT),
+            TIMEOUT,
+            Map.of(),
+            new VerifySettings(List.of(), Optional.empty(), Optional.empty())),
         new MissingAclCollector());
   }
 
@@ -85,7 +89,7 @@ class NodeListenerProbeTest {
   @Test
   void shouldReportClusterIdButNoActiveControllerForBroker() throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);
-        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+        var adminClients = TestAdminClients.plaintext(broker.address(), Optional.empty())) {
       var node = node(broker.address());
 
       var result = newProbe(adminClients, "generated", node).probe(node);
@@ -99,7 +103,7 @@ class NodeListenerProbeTest {
   @Test
   void shouldReportVersionAndOfflineLogDirectories() throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);
-        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+        var adminClients = TestAdminClients.plaintext(broker.address(), Optional.empty())) {
       var node = node(broker.address());
       var probe = newProbe(adminClients, "generated", node);
       broker.kafka39 = true;
@@ -118,7 +122,7 @@ class NodeListenerProbeTest {
   @Test
   void shouldRejectNodeOfAnotherCluster() throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);
-        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+        var adminClients = TestAdminClients.plaintext(broker.address(), Optional.empty())) {
       var node = node(broker.address());
 
       assertThatThrownBy(() -> newProbe(adminClients, "ours", node).probe(node))
@@ -130,7 +134,7 @@ class NodeListenerProbeTest {
   @Test
   void shouldRejectMembershipOfAnotherCluster() throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);
-        var adminClients = AdminClients.open(broker.address(), Optional.empty(), Map.of())) {
+        var adminClients = TestAdminClients.plaintext(broker.address(), Optional.empty())) {
       var options = new org.apache.kafka.clients.admin.DescribeClusterOptions();
 
       assertThat(
@@ -149,7 +153,7 @@ class NodeListenerProbeTest {
   void shouldReportRefusedWhenPortIsClosed() throws Exception {
     // Outside the ephemeral range, so that no other test can be assigned this port.
     var address = "127.0.0.1:1";
-    try (var adminClients = AdminClients.open(address, Optional.empty(), Map.of())) {
+    try (var adminClients = TestAdminClients.plaintext(address, Optional.empty())) {
       var node = node(address);
 
       assertThat(newProbe(adminClients, "ours", node).probe(node).handshake())
@@ -159,7 +163,7 @@ class NodeListenerProbeTest {
 
   @Test
   void shouldReportUnresponsiveOnlyAfterThreshold() throws Exception {
-    try (var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
+    try (var adminClients = TestAdminClients.plaintext("127.0.0.1:1", Optional.empty())) {
       var node = node("127.0.0.1:1");
       var probe = newProbe(adminClients, "ours", node);
       var longRunning = running(NOW.minus(Duration.ofHours(1)));
@@ -183,7 +187,7 @@ class NodeListenerProbeTest {
 
   @Test
   void shouldReportUnresponsiveImmediatelyDuringStartup() throws Exception {
-    try (var adminClients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
+    try (var adminClients = TestAdminClients.plaintext("127.0.0.1:1", Optional.empty())) {
       var node = node("127.0.0.1:1");
       var starting = running(NOW.minus(Duration.ofSeconds(10)));
 

@@ -13,10 +13,11 @@ import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollLoopConfig;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
-import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.TestAdminClients;
 import dev.sluice.roller.cluster.partition.SyntheticClusterServer;
 import dev.sluice.roller.platform.ReadOnlyPlatform;
 import dev.sluice.roller.store.FileRollStore;
+import dev.sluice.roller.verify.VerifySettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -84,7 +85,7 @@ class RollRunnerTest {
             Optional.of(reason), Set.of(), Optional.empty(), Optional.empty(), resume, true);
 
     try (var server = new SyntheticClusterServer(1, 1);
-        var clients = AdminClients.open(server.address(), Optional.empty(), Map.of())) {
+        var clients = TestAdminClients.plaintext(server.address(), Optional.empty())) {
       var context =
           new ClusterObserver.Context(
               "generated",
@@ -94,7 +95,9 @@ class RollRunnerTest {
               DesiredConfigSource.NONE,
               List.of(new RollNode(1, Set.of(NodeRole.BROKER), Optional.empty())),
               Optional.empty(),
-              Duration.ofMinutes(1));
+              Duration.ofMinutes(1),
+              Map.of(),
+              new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
       var runner =
           new RollRunner(
               () -> context, store, List.of(), RollPolicy.DEFAULT, RollLoopConfig.DEFAULT);

@@ -53,12 +53,14 @@ class CommandPlatformTest {
       String restart, String status, Optional<String> revision, Duration statusTimeout) {
     return new CommandPlatform(
         new Commands(
+            Optional.empty(),
             shell(restart),
             shell(status),
             revision.map(CommandPlatformTest::shell),
             Optional.of(shell("echo one; echo two; echo three")),
             statusTimeout,
-            TIMEOUT),
+            TIMEOUT,
+            Map.of()),
         new TreeMap<>(Map.of(3, Map.of("host", "kafka 3"))),
         dir);
   }
@@ -73,7 +75,14 @@ class CommandPlatformTest {
     var timeout = Duration.ofMinutes(1);
     var commands =
         new CommandPlatform.Commands(
-            command, command, Optional.empty(), Optional.empty(), timeout, timeout);
+            Optional.empty(),
+            command,
+            command,
+            Optional.empty(),
+            Optional.empty(),
+            timeout,
+            timeout,
+            Map.of());
     var brokers =
         Stream.of(1, 2)
             .map(id -> new RollNode(id, Set.of(NodeRole.BROKER), Optional.empty()))
@@ -368,12 +377,14 @@ class CommandPlatformTest {
 
   private static Commands commands(CommandTemplate restart, CommandTemplate status) {
     return new Commands(
+        Optional.empty(),
         restart,
         status,
         Optional.empty(),
         Optional.empty(),
         Duration.ofSeconds(1),
-        Duration.ofSeconds(1));
+        Duration.ofSeconds(1),
+        Map.of());
   }
 
   @Test
@@ -403,12 +414,14 @@ class CommandPlatformTest {
     var platform =
         new CommandPlatform(
             new Commands(
+                Optional.empty(),
                 new CommandTemplate(List.of("true")),
                 new CommandTemplate(List.of("echo", "{rack}")),
                 Optional.empty(),
                 Optional.empty(),
                 Duration.ofSeconds(1),
-                Duration.ofSeconds(1)),
+                Duration.ofSeconds(1),
+                Map.of()),
             new TreeMap<>(),
             dir);
 

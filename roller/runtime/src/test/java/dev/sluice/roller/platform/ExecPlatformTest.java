@@ -85,7 +85,14 @@ class ExecPlatformTest {
     var cat = new CommandTemplate(List.of("cat", status.toString()));
     var commands =
         new CommandPlatform.Commands(
-            cat, cat, Optional.empty(), Optional.empty(), TIMEOUT, TIMEOUT);
+            Optional.empty(),
+            cat,
+            cat,
+            Optional.empty(),
+            Optional.empty(),
+            TIMEOUT,
+            TIMEOUT,
+            Map.of());
     var platform = platform(new CommandPlatform(commands, new TreeMap<>(), dir), "true");
     Instant startedAt = platform.status(NODE).since();
 
@@ -152,12 +159,14 @@ class ExecPlatformTest {
   private Platform commandPlatform() {
     return new CommandPlatform(
         new CommandPlatform.Commands(
+            Optional.empty(),
             new CommandTemplate(List.of("false")),
             new CommandTemplate(List.of("echo", "state=running\nsince=7")),
             Optional.empty(),
             Optional.empty(),
             TIMEOUT,
-            TIMEOUT),
+            TIMEOUT,
+            Map.of()),
         new TreeMap<>(),
         dir);
   }

@@ -32,6 +32,9 @@ import org.junit.jupiter.api.Timeout;
 
 class LogRecoveryProbeTest {
 
+  private static final ProbeCredentials.Source NO_CREDENTIALS =
+      () -> new ProbeCredentials(Optional.empty(), Optional.empty(), Optional.empty());
+
   private static final RollNode BROKER = new RollNode(1, Set.of(NodeRole.BROKER), Optional.empty());
   private static final RollNode CONTROLLER =
       new RollNode(2, Set.of(NodeRole.CONTROLLER), Optional.empty());
@@ -58,7 +61,7 @@ class LogRecoveryProbeTest {
     agent.start();
     try {
       var uri = URI.create("http://127.0.0.1:" + agent.getAddress().getPort());
-      return new HttpAgentProbe(_ -> uri, TIMEOUT).probe(node);
+      return new HttpAgentProbe(_ -> uri, TIMEOUT, NO_CREDENTIALS).probe(node);
     } finally {
       agent.stop(0);
     }
@@ -118,7 +121,8 @@ class LogRecoveryProbeTest {
     try (var unresponsive = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       var uri = URI.create("http://127.0.0.1:" + unresponsive.getLocalPort());
 
-      assertThatThrownBy(() -> new HttpAgentProbe(_ -> uri, SHORT_TIMEOUT).probe(BROKER))
+      assertThatThrownBy(
+              () -> new HttpAgentProbe(_ -> uri, SHORT_TIMEOUT, NO_CREDENTIALS).probe(BROKER))
           .isInstanceOf(IOException.class);
     }
   }
@@ -158,7 +162,7 @@ class LogRecoveryProbeTest {
                 "kafka.log:type=LogManager,name=remainingSegmentsToRecover,dir=\"/a\",threadNum=1",
                 NO_VALUE));
     try {
-      var probe = new JmxProbe(_ -> server.getAddress(), TIMEOUT);
+      var probe = new JmxProbe(_ -> server.getAddress(), TIMEOUT, NO_CREDENTIALS, false);
       assertThat(probe.probe(BROKER)).isEqualTo(new LogRecoveryStatus(true, 7, 50));
       assertThat(probe.probe(BROKER)).isEqualTo(new LogRecoveryStatus(true, 7, 50));
     } finally {
@@ -171,7 +175,10 @@ class LogRecoveryProbeTest {
   void shouldRejectUnexpectedClassesOnlyInProbe() throws Exception {
     var server = startJmxServer(Map.of(BROKER_STATE, new AtomicInteger(3)));
     try (var otherClient = JMXConnectorFactory.connect(server.getAddress())) {
-      assertThatThrownBy(() -> new JmxProbe(_ -> server.getAddress(), TIMEOUT).probe(BROKER))
+      assertThatThrownBy(
+              () ->
+                  new JmxProbe(_ -> server.getAddress(), TIMEOUT, NO_CREDENTIALS, false)
+                      .probe(BROKER))
           .hasMessageContaining("REJECTED");
       assertThat(
               otherClient
@@ -189,7 +196,7 @@ class LogRecoveryProbeTest {
       var url =
           new JMXServiceURL(
               "service:jmx:rmi:///jndi/rmi://127.0.0.1:" + unresponsive.getLocalPort() + "/jmxrmi");
-      var probe = new JmxProbe(_ -> url, SHORT_TIMEOUT);
+      var probe = new JmxProbe(_ -> url, SHORT_TIMEOUT, NO_CREDENTIALS, false);
 
       assertThatThrownBy(() -> probe.probe(BROKER)).hasMessageContaining("timed out after");
       assertThatThrownBy(() -> probe.probe(BROKER))

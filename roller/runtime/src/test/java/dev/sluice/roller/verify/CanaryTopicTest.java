@@ -4,10 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollNode;
-import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.TestAdminClients;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -44,7 +43,7 @@ class CanaryTopicTest {
                   return new TopicPartitionInfo(partition, Node.noNode(), replicas, List.of());
                 })
             .toList();
-    try (var clients = AdminClients.open("127.0.0.1:1", Optional.empty(), Map.of())) {
+    try (var clients = TestAdminClients.plaintext("127.0.0.1:1", Optional.empty())) {
       var topic = new CanaryTopic("probe", clients, List.of(), Duration.ofMinutes(1));
 
       for (int brokerId = 0; brokerId < 7; brokerId++) {

@@ -46,14 +46,6 @@ public final class AdminClients implements AutoCloseable {
     this.controllers = controllers;
   }
 
-  /** Opens clients that use the same fixed properties for brokers and controllers. */
-  public static AdminClients open(
-      String brokers, Optional<String> controllers, Map<String, String> properties)
-      throws IOException {
-    ClientSettings.Source settings = () -> new ClientSettings(properties, Optional.empty());
-    return open(brokers, controllers, settings, settings);
-  }
-
   /**
    * Creates the clients without waiting for a connection.
    *

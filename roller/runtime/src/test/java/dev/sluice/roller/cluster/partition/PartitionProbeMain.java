@@ -1,6 +1,7 @@
 package dev.sluice.roller.cluster.partition;
 
 import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.TestAdminClients;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -14,7 +15,7 @@ final class PartitionProbeMain {
   private PartitionProbeMain() {}
 
   public static void main(String[] arguments) throws Exception {
-    try (AdminClients adminClients = AdminClients.open(arguments[0], Optional.empty(), Map.of())) {
+    try (AdminClients adminClients = TestAdminClients.plaintext(arguments[0], Optional.empty())) {
       var brokers = adminClients.brokers().describeCluster().nodes().get();
       var scope =
           new PartitionProbe.Scope(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.planner.observe.PartitionTable;
-import dev.sluice.roller.cluster.client.AdminClients;
+import dev.sluice.roller.cluster.client.TestAdminClients;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -110,7 +110,7 @@ class PartitionProbeTest {
     var scope =
         new PartitionProbe.Scope(
             List.of(brokers), Set.of(0, 1), desiredMinIsrs, Optional.empty(), Map.of());
-    try (var clients = AdminClients.open(bootstrap.address(), Optional.empty(), Map.of())) {
+    try (var clients = TestAdminClients.plaintext(bootstrap.address(), Optional.empty())) {
       return PartitionProbe.describe(clients, scope, Duration.ofSeconds(60));
     }
   }
@@ -134,7 +134,7 @@ class PartitionProbeTest {
   void shouldListTopicSizesWhileAnyBrokerResponds() throws Exception {
     try (var server = new SyntheticClusterServer(2, 3);
         var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        var clients = AdminClients.open(server.address(), Optional.empty(), Map.of())) {
+        var clients = TestAdminClients.plaintext(server.address(), Optional.empty())) {
       Node live = clients.brokers().describeCluster().nodes().get().iterator().next();
       var refusing = new Node(98, "127.0.0.1", 0);
       var frozen = new Node(99, "127.0.0.1", silent.getLocalPort());
