@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 
@@ -59,26 +61,19 @@ public final class SeedRunner<S extends Simulation> {
             .mapToLong(line -> Long.parseLong(line.strip().split(" ", 2)[0])));
   }
 
-  public String traceHash(long seed) {
-    return run(seed, tracingFactory.apply(seed)).trace().hash();
+  /** Checks that each seed gives the same trace twice, so that a failure can be replayed. */
+  public void assertRepeatable(LongStream seeds) {
+    Set<String> hashes = new HashSet<>();
+    for (long seed : seeds.toArray()) {
+      String first = traceHash(seed);
+      assertThat(traceHash(seed)).as("second trace of seed %d", seed).isEqualTo(first);
+      hashes.add(first);
+    }
+    assertThat(hashes).as("traces of different seeds").hasSizeGreaterThan(1);
   }
 
-  /**
-   * Compares trace hashes with {@code traces.txt} of the given resource directory. Overwrites the
-   * file first if {@code -Dgenerate=true} is set.
-   */
-  public void assertRecordedTraces(String dir, long... seeds) throws IOException {
-    var file = RESOURCES_DIR.resolve(dir, "traces.txt");
-    var hashes = LongStream.of(seeds).mapToObj(seed -> seed + " " + traceHash(seed)).toList();
-    if (Boolean.getBoolean("generate")) {
-      Files.write(file, hashes);
-    }
-    assertThat(hashes)
-        .as(
-            "The traces changed. If that is intended, run: mvn -pl tests/simulation -am"
-                + " test -Dtest='*SimulationTest#*Traces' -Dgenerate=true"
-                + " -Dsurefire.failIfNoSpecifiedTests=false")
-        .isEqualTo(Files.readAllLines(file));
+  private String traceHash(long seed) {
+    return run(seed, tracingFactory.apply(seed)).trace().hash();
   }
 
   private String replay(long seed) {

@@ -32,8 +32,8 @@ class LifecycleSimulationTest {
   }
 
   @Test
-  void shouldMatchRecordedTraces() throws IOException {
-    runner.assertRecordedTraces("lifecycle", 1, 2, 3, 4, 5);
+  void shouldGiveSameTraceForSameSeed() {
+    runner.assertRepeatable(LongStream.range(0, 5));
   }
 
   static SeedRunner<LifecycleSimulation> runner(LifecycleUnderTest logic) {

@@ -1,7 +1,5 @@
 package dev.sluice.simulation.quiesce;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.sluice.simulation.Mutant;
 import dev.sluice.simulation.SeedRunner;
 import java.util.EnumSet;
@@ -47,10 +45,8 @@ class QuiesceSimulationTest {
   }
 
   @Test
-  void shouldBeDeterministicForSameSeed() {
-    for (long seed = 0; seed < 20; seed++) {
-      assertThat(runner.traceHash(seed)).isEqualTo(runner.traceHash(seed));
-    }
+  void shouldGiveSameTraceForSameSeed() {
+    runner.assertRepeatable(LongStream.range(0, 20));
   }
 
   static SeedRunner<QuiesceSimulation> runner(QuiesceUnderTest logic) {

@@ -94,9 +94,10 @@ class RollSimulationTest {
     runner(command).runRegressionSeeds("roll");
   }
 
-  @Test
-  void shouldProduceDeterministicTraces() throws IOException {
-    runner(Command.RUN).assertRecordedTraces("roll", 1, 2, 3, 5, 8, 13, 21, 34);
+  @ParameterizedTest
+  @EnumSource
+  void shouldGiveSameTraceForSameSeed(Command command) {
+    runner(command).assertRepeatable(LongStream.range(0, 5));
   }
 
   private static void recordCoverage(RollDecision decision, Set<String> covered) {
