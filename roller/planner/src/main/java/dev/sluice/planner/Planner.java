@@ -9,12 +9,14 @@ import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StepDecision;
 import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.plan.DecisionExplainer;
 import dev.sluice.planner.plan.NextStepPlanner;
 import dev.sluice.planner.plan.RollPlanBuilder;
 import dev.sluice.planner.policy.RollPolicy;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeSet;
 
 /**
@@ -85,6 +87,19 @@ public final class Planner {
   public static RollDecision decide(
       ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
     return new NextStepPlanner(snapshot, history, policy).decide();
+  }
+
+  /**
+   * Says for every node why a decision does or does not act on it. This costs as much as a
+   * decision.
+   *
+   * @param decision the decision that was made from the other arguments
+   * @return a phrase that can follow "Node 1", by node ID
+   */
+  public static SortedMap<Integer, String> explain(
+      RollDecision decision, ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    var planner = new NextStepPlanner(snapshot, history, policy);
+    return new DecisionExplainer(planner, decision, history.direction()).explain();
   }
 
   /**

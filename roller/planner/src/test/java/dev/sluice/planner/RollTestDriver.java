@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 
 /** Rolls a {@link MockCluster} in virtual time and records the decisions. */
@@ -30,6 +31,7 @@ final class RollTestDriver {
   final List<List<Integer>> reconfigurations = new ArrayList<>();
   final List<RollDecision.Execute> actions = new ArrayList<>();
   final List<RollDecision> decisions = new ArrayList<>();
+  final List<String> explanations = new ArrayList<>();
   final MockCluster cluster;
   RollHistory history;
   private final RollPolicy policy;
@@ -121,6 +123,9 @@ final class RollTestDriver {
     RollHistory tracked = Planner.track(snapshot, history, policy);
     RollDecision decision = Planner.decide(snapshot, tracked, policy);
     decisions.add(decision);
+    Map<Integer, String> reasons = Planner.explain(decision, snapshot, tracked, policy);
+    assertThat(reasons.keySet()).containsAll(snapshot.nodes().keySet());
+    reasons.forEach((nodeId, reason) -> explanations.add("Node " + nodeId + " " + reason));
     history = tracked.after(decision);
     onDecision.accept(cluster, decision);
     if (decision instanceof RollDecision.Execute action) {

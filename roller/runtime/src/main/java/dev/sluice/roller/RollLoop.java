@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -52,6 +53,7 @@ public final class RollLoop {
   private final RollLoopConfig config;
   private final StepExecutor stepExecutor;
   private final StepRunner steps;
+  private final DecisionLog decisionLog = new DecisionLog(LOG);
   private final ExternalRestartDetector externalRestartDetector = new ExternalRestartDetector();
   private final CountDownLatch stopLatch = new CountDownLatch(1);
 
@@ -131,6 +133,7 @@ public final class RollLoop {
         }
         case RollDecision.Execute batch -> {
           if (shouldStop(now, followsSchedule(batch, history))) {
+            decisionLog.onBatchDropped(batch, stopReason);
             save(history, now);
             return complete(stopped(history), now);
           }
@@ -194,7 +197,7 @@ public final class RollLoop {
 
   private void reportDecision(
       Observation observation, RollDecision decision, RollHistory history, RollPolicy policy) {
-    LOG.debug("{}", decision.message());
+    decisionLog.onDecision(decision, observation.snapshot(), history, policy);
     listener.onPlan(() -> Planner.plan(observation.snapshot(), history, policy));
     listener.onDecision(observation, decision);
   }
@@ -217,19 +220,27 @@ public final class RollLoop {
    */
   private boolean isStillAllowed(
       RollDecision.Execute batch, ClusterSnapshot fresh, RollHistory history, RollPolicy policy) {
-    if (fresh.obstacles().concurrentRoll().isPresent()) {
+    Optional<String> otherRoll = fresh.obstacles().concurrentRoll();
+    if (otherRoll.isPresent()) {
+      decisionLog.onBatchDropped(batch, new WaitReason.ConcurrentRoll(otherRoll.get()).message());
       return false;
     }
     boolean scheduled = followsSchedule(batch, history);
     if (scheduled && !MaintenanceWindow.permits(policy.maintenanceWindows(), fresh.now())) {
+      decisionLog.onBatchDropped(batch, "the maintenance window has closed");
       return false;
     }
     List<BlockedNode> blockedNodes = Planner.recheck(batch, fresh, history, policy);
     if (!blockedNodes.isEmpty()) {
+      decisionLog.onBatchDropped(batch, BlockedNode.summarize(blockedNodes));
       listener.onBatchDropped(batch, blockedNodes);
       return false;
     }
-    return !shouldStop(fresh.now(), scheduled);
+    if (shouldStop(fresh.now(), scheduled)) {
+      decisionLog.onBatchDropped(batch, stopReason);
+      return false;
+    }
+    return true;
   }
 
   /** Journals the batch and then starts its actions, unless beforeStop hooks must run first. */

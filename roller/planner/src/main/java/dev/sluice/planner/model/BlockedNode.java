@@ -16,7 +16,7 @@ public record BlockedNode(int nodeId, BlockReason reason) {
   }
 
   /** Gives each cause once, however many nodes and partitions it affects. */
-  private static String summarize(List<BlockedNode> blockedNodes) {
+  public static String summarize(List<BlockedNode> blockedNodes) {
     Map<String, List<BlockedNode>> byCause = new LinkedHashMap<>();
     List<PartitionIsrStatus> partitions = new ArrayList<>();
     for (BlockedNode node : blockedNodes) {

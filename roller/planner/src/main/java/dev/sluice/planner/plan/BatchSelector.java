@@ -51,6 +51,23 @@ final class BatchSelector {
     };
   }
 
+  /** Says why a batch has no room for another node of its stage that is safe to change alone. */
+  String explainLimit(RollStage stage, int batchSize) {
+    if (stage == RollStage.NOT_RUNNING) {
+      return "controllers start first, and then at most maxParallel brokers at a time";
+    }
+    if (stage != RollStage.BROKER) {
+      return "the nodes of this stage take turns";
+    }
+    if (batchSize == maxParallel) {
+      return "maxParallel is " + maxParallel;
+    }
+    if (needsTrialBroker()) {
+      return "the first broker tries the change alone";
+    }
+    return "its partitions may not be able to spare it together with that batch";
+  }
+
   /**
    * Returns whether no dedicated broker has tried the change yet. The first broker restarts alone,
    * so that a bad change cannot break a whole batch.

@@ -9,7 +9,9 @@ import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -52,6 +54,17 @@ final class CandidateFilter {
       return Optional.empty(); // The remaining rules hold back only healthy nodes.
     }
     return deferToUnverifiedUpdates(stage, node).or(() -> deferToUnfinishedSteps(stage, node));
+  }
+
+  /** Returns why each deferred candidate of any stage has to wait, by node ID. */
+  Map<Integer, String> reasonsToDefer(StageAssigner stages) {
+    Map<Integer, String> reasons = new HashMap<>();
+    for (RollStage stage : RollStage.values()) {
+      for (NodeAssessment node : stages.candidatesFor(stage)) {
+        findReasonToDefer(stage, node).ifPresent(reason -> reasons.put(node.nodeId(), reason));
+      }
+    }
+    return reasons;
   }
 
   /** Returns whether the node is down, or has a bad change that the roll is allowed to repair. */

@@ -73,8 +73,12 @@ public final class NextStepPlanner {
    *
    * @param batch empty if no action is safe now
    * @param blocked the nodes that a rule blocks, in the stages that were searched
+   * @param deferred why other nodes must go first, by the ID of the node that has to wait
    */
-  private record BatchSearch(Optional<RollDecision.Execute> batch, List<BlockedNode> blocked) {}
+  record BatchSearch(
+      Optional<RollDecision.Execute> batch,
+      List<BlockedNode> blocked,
+      Map<Integer, String> deferred) {}
 
   public NextStepPlanner(ClusterSnapshot observed, RollHistory history, RollPolicy configured) {
     this.history = history;
@@ -260,21 +264,27 @@ public final class NextStepPlanner {
   }
 
   /** Finds the first stage that has a safe batch. A blocked stage does not delay later stages. */
-  private BatchSearch findNextBatch() {
+  BatchSearch findNextBatch() {
     List<BlockedNode> blocked = new ArrayList<>(stages.blocked());
     blocked.addAll(unmanagedNodes());
     var filter = new CandidateFilter(nodes, history);
+    Map<Integer, String> deferred = new HashMap<>(filter.reasonsToDefer(stages));
     for (RollStage stage : RollStage.values()) {
       List<NodeAssessment> candidates = new ArrayList<>(stages.candidatesFor(stage));
       candidates.removeIf(node -> filter.findReasonToDefer(stage, node).isPresent());
       List<BlockedNode> blockedInStage = withoutExempt(actionChecks.checkEach(stage, candidates));
       blocked.addAll(blockedInStage);
       List<NodeAssessment> allowed = withoutBlocked(candidates, blockedInStage);
-      if (!allowed.isEmpty() && !mustWaitForControllers(allowed.getFirst(), blockedInStage)) {
-        return new BatchSearch(Optional.of(createBatch(stage, allowed, blocked)), blocked);
+      if (allowed.isEmpty()) {
+        continue;
       }
+      if (mustWaitForControllers(allowed.getFirst(), blockedInStage)) {
+        allowed.forEach(node -> deferred.put(node.nodeId(), "the controllers must start first"));
+        continue;
+      }
+      return new BatchSearch(Optional.of(createBatch(stage, allowed, blocked)), blocked, deferred);
     }
-    return new BatchSearch(Optional.empty(), blocked);
+    return new BatchSearch(Optional.empty(), blocked, deferred);
   }
 
   /** A broker cannot become ready while most controllers are down and not allowed to start. */
