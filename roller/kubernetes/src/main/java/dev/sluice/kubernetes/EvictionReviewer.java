@@ -331,7 +331,8 @@ public final class EvictionReviewer implements AutoCloseable {
     }
     Instant cutoff = clock.instant().minus(policy.timeouts().maxObservationAge());
     ClusterSnapshot snapshot = observation.snapshot().expireBefore(cutoff);
-    return EvictionPlanner.check(nodeId, approvals, snapshot, policy).map(reason -> reason + notes);
+    return EvictionPlanner.findReasonToDeny(nodeId, approvals, snapshot, policy)
+        .map(reason -> reason + notes);
   }
 
   private static Approval newApproval(int nodeId, PodInfo pod) {

@@ -99,7 +99,7 @@ final class Reconciler {
 
   /** Returns whether a roll that begins with this decision would only repeat the last halt. */
   private boolean leadsToKnownHalt(RollDecision preview) {
-    return knownHalt.isPresent() && knownHalt.get().follows(preview);
+    return knownHalt.isPresent() && knownHalt.get().wouldRecurAfter(preview);
   }
 
   private void roll(Roller roller, RollOptions options) throws IOException, InterruptedException {

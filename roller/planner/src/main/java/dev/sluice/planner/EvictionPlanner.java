@@ -83,7 +83,7 @@ public final class EvictionPlanner {
    *
    * @return why the node must not be evicted now, or empty if it may be
    */
-  public static Optional<String> check(
+  public static Optional<String> findReasonToDeny(
       int nodeId, EvictionApprovals approvals, ClusterSnapshot snapshot, RollPolicy policy) {
     if (!snapshot.nodes().containsKey(nodeId)) {
       return Optional.of("node " + nodeId + " has not been observed yet");

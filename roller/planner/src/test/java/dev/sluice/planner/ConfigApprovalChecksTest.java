@@ -191,9 +191,9 @@ class ConfigApprovalChecksTest {
     file.put(HOURS, "1");
     var halt = (RollDecision.Halt) decide();
     var known = new KnownHalt(halt.reason());
-    assertThat(known.follows(decide())).isTrue();
+    assertThat(known.wouldRecurAfter(decide())).isTrue();
     approve(Set.of(), Set.of(HOURS));
-    assertThat(known.follows(decide())).isFalse();
+    assertThat(known.wouldRecurAfter(decide())).isFalse();
   }
 
   @ParameterizedTest

@@ -58,7 +58,7 @@ class OneActorTest {
   }
 
   private Optional<String> checkEviction(int nodeId) {
-    return EvictionPlanner.check(
+    return EvictionPlanner.findReasonToDeny(
         nodeId, EvictionApprovals.NONE, cluster.snapshot(), RollPolicy.DEFAULT);
   }
 }

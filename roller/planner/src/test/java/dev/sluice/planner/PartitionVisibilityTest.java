@@ -81,8 +81,8 @@ class PartitionVisibilityTest {
   void shouldStayHaltedUntilAclsAreGranted() {
     var halt = (RollDecision.Halt) decide(DENIED);
     var known = new KnownHalt(halt.reason());
-    assertThat(known.follows(decide(DENIED))).isTrue();
-    assertThat(known.follows(decide(PartitionVisibility.COMPLETE))).isFalse();
+    assertThat(known.wouldRecurAfter(decide(DENIED))).isTrue();
+    assertThat(known.wouldRecurAfter(decide(PartitionVisibility.COMPLETE))).isFalse();
   }
 
   private RollDecision decide(PartitionVisibility visibility) {

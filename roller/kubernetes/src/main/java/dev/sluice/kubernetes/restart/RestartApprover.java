@@ -46,7 +46,7 @@ public final class RestartApprover {
     }
     String token = observedApprovals.lastEvictionToken();
     observedEvictionTokens.put(nodeId, token);
-    return observedApprovals.checkRestart(nodeId, token);
+    return observedApprovals.findReasonToDelayRestart(nodeId, token);
   }
 
   /**
@@ -64,7 +64,7 @@ public final class RestartApprover {
       var approvals = current.approvals();
       String lastObservedToken =
           observedEvictionTokens.getOrDefault(nodeId, approvals.lastEvictionToken());
-      var reason = approvals.checkRestart(nodeId, lastObservedToken);
+      var reason = approvals.findReasonToDelayRestart(nodeId, lastObservedToken);
       if (pod.isRunning() && reason.isPresent()) {
         throw new IOException("Did not restart pod " + pod.name() + " because " + reason.get());
       }

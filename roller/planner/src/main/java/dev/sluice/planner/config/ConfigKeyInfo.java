@@ -60,23 +60,23 @@ public record ConfigKeyInfo(
     }
 
     /** Returns what Kafka expects instead of the value, or empty if Kafka can parse the value. */
-    Optional<String> findExpectation(String value) {
+    Optional<String> findUnmetExpectation(String value) {
       return switch (this) {
-        case BOOLEAN -> expectBoolean(value);
-        case SHORT -> expectNumber(value, Short::valueOf, "a 16-bit integer");
-        case INT -> expectNumber(value, Integer::valueOf, "a 32-bit integer");
-        case LONG -> expectNumber(value, Long::valueOf, "a 64-bit integer");
-        case DOUBLE -> expectNumber(value, Double::valueOf, "a number");
+        case BOOLEAN -> findBooleanError(value);
+        case SHORT -> findNumberError(value, Short::valueOf, "a 16-bit integer");
+        case INT -> findNumberError(value, Integer::valueOf, "a 32-bit integer");
+        case LONG -> findNumberError(value, Long::valueOf, "a 64-bit integer");
+        case DOUBLE -> findNumberError(value, Double::valueOf, "a number");
         case LIST, TEXT, SECRET -> Optional.empty();
       };
     }
 
-    private static Optional<String> expectBoolean(String value) {
+    private static Optional<String> findBooleanError(String value) {
       boolean valid = value.equalsIgnoreCase("true") || value.equalsIgnoreCase("false");
       return valid ? Optional.empty() : Optional.of("true or false");
     }
 
-    private static Optional<String> expectNumber(
+    private static Optional<String> findNumberError(
         String value, Function<String, Number> parser, String type) {
       try {
         var _ = parser.apply(value);

@@ -90,7 +90,7 @@ public record DesiredConfig(
       Optional<ConfigKeyInfo> info = catalog.find(key);
       Optional<String> value = managedValue(key);
       if (info.isPresent() && value.isPresent()) {
-        Optional<String> expected = info.get().valueType().findExpectation(value.get());
+        Optional<String> expected = info.get().valueType().findUnmetExpectation(value.get());
         expected.ifPresent(type -> errors.add(key + " must be " + type));
       }
     }

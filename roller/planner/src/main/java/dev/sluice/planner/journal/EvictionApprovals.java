@@ -92,7 +92,7 @@ public record EvictionApprovals(List<Approval> approvals, String lastEvictionTok
    *
    * @param observedEvictionToken the {@link #lastEvictionToken} when the roll observed the cluster
    */
-  public Optional<String> checkRestart(int nodeId, String observedEvictionToken) {
+  public Optional<String> findReasonToDelayRestart(int nodeId, String observedEvictionToken) {
     if (!hasEviction(nodeId) && !evictions().isEmpty()) {
       return Optional.of(evictions().getFirst().message() + " is in progress");
     }

@@ -11,23 +11,32 @@ public record KnownHalt(HaltReason reason) {
    *
    * @param preview the run's first decision, which is made without timers and without the canary
    */
-  public boolean follows(RollDecision preview) {
+  public boolean wouldRecurAfter(RollDecision preview) {
     HaltReason known = reason.condition();
-    return switch (preview) {
-      case RollDecision.Halt(_, _, HaltReason next) -> key(next.condition()).equals(key(known));
-      case RollDecision.Wait(_, _, WaitReason wait) when wait.isBlocked() ->
-          known instanceof HaltReason.BlockedTimeout || known instanceof HaltReason.ClusterDegraded;
-      // A node whose restart did harm is verified again by every run, until the harm is waived.
-      case RollDecision.Wait(_, var nodes, WaitReason.RestartInProgress _) ->
-          known instanceof HaltReason.Incidents
-              && nodes.stream().noneMatch(node -> node.needsRepair() || node.isConfirmedDown());
-      default -> false;
-    };
+    if (preview instanceof RollDecision.Halt halt) {
+      return identity(halt.reason().condition()).equals(identity(known));
+    }
+    if (!(preview instanceof RollDecision.Wait wait)) {
+      return false;
+    }
+    if (wait.reason().isBlocked()) {
+      // These are the halts in which such a wait ends when it times out.
+      return known instanceof HaltReason.BlockedTimeout
+          || known instanceof HaltReason.ClusterDegraded;
+    }
+    // Until an incident is waived, every run verifies the node that caused it, and halts again.
+    // Such a run is useful only if it can repair a node.
+    boolean verifiesNode = wait.reason() instanceof WaitReason.RestartInProgress;
+    boolean nothingToRepair =
+        wait.nodes().stream().noneMatch(node -> node.needsRepair() || node.isConfirmedDown());
+    return known instanceof HaltReason.Incidents && verifiesNode && nothingToRepair;
   }
 
-  private static String key(HaltReason reason) {
-    return reason instanceof HaltReason.ConfigRejected || reason instanceof HaltReason.MissingAcls
-        ? reason.message()
-        : reason.getClass().getSimpleName() + reason.nodeIds() + reason.remedies();
+  /** Returns what makes two halts the same. Most messages do not, because they include times. */
+  private static String identity(HaltReason reason) {
+    if (reason instanceof HaltReason.ConfigRejected || reason instanceof HaltReason.MissingAcls) {
+      return reason.message();
+    }
+    return reason.getClass().getSimpleName() + reason.nodeIds() + reason.remedies();
   }
 }

@@ -238,7 +238,8 @@ final class EvictionSimulation implements Simulation {
             var counted =
                 mutation == Mutation.WEBHOOK_IGNORES_APPROVALS ? EvictionApprovals.NONE : pending;
             if (!podUid(node).equals(podUid)
-                || EvictionPlanner.check(node.id, counted, snapshot, policy).isPresent()) {
+                || EvictionPlanner.findReasonToDeny(node.id, counted, snapshot, policy)
+                    .isPresent()) {
               return;
             }
             afterDelay(
@@ -335,7 +336,7 @@ final class EvictionSimulation implements Simulation {
               : observedToken;
       return mutation != Mutation.ROLL_IGNORES_EVICTIONS
           && cluster.nodes.get(nodeId).state != State.DOWN
-          && approvals.checkRestart(nodeId, token).isPresent();
+          && approvals.findReasonToDelayRestart(nodeId, token).isPresent();
     }
 
     private void execute(

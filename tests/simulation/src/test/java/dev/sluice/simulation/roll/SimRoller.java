@@ -549,7 +549,7 @@ final class SimRoller {
     if (polls == 19) {
       cluster.trace.append(time.now() + " still halted: " + preview.message());
     }
-    if (!knownHalt.orElseThrow().follows(preview)) {
+    if (!knownHalt.orElseThrow().wouldRecurAfter(preview)) {
       startRun(Resolution.NONE);
       return;
     }
