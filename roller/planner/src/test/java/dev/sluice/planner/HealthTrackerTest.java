@@ -4,6 +4,7 @@ import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
@@ -79,6 +80,21 @@ class HealthTrackerTest {
         .singleElement()
         .asString()
         .contains("handed over", "its exit status is unknown");
+  }
+
+  @Test
+  void shouldRecordExemptedKillAsFailedCheck() {
+    var policy = TestPolicies.exempting(1, SafetyRule.CONTROLLED_SHUTDOWN);
+
+    var roll = restartNode1(policy, () -> cluster.shutdown(1, KILLED));
+
+    var accepted = (NodeChange.Accepted) roll.history.forNode(1).change();
+    assertThat(accepted.unverified()).isEmpty();
+    assertThat(accepted.toleratedFailures()).containsOnlyKeys(Check.SHUTDOWN);
+    assertThat(UnverifiedChecks.describeSkippedChecks(roll.lastDecision().nodes()))
+        .singleElement()
+        .asString()
+        .contains("the shutdown check of node 1: it FAILED", "killed by signal 9");
   }
 
   @Test

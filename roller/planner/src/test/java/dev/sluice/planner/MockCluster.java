@@ -571,7 +571,7 @@ public final class MockCluster {
     var restart = new Restart(START, Optional.empty(), List.of(reason), true);
     var passed =
         new NodeHistory(
-            new NodeChange.Accepted(new TreeMap<>()),
+            new NodeChange.Accepted(new TreeMap<>(), new TreeMap<>()),
             new NodeHistory.Attempts(new TreeMap<>(Map.of(reason.kind(), 1)), 0, Optional.empty()),
             Progress.NONE,
             Optional.of(restart),

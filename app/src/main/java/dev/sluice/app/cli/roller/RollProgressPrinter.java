@@ -167,10 +167,10 @@ public final class RollProgressPrinter implements RollListener {
     String elapsed = PlannerMessageFormat.duration(Duration.between(timing.startedAt(), now));
     if (causedHalt || node.change() instanceof NodeChange.Failed) {
       println(prefix + "FAILED after " + elapsed + formatPhases(timing));
-    } else if (node.change() instanceof NodeChange.Accepted(var unverified)) {
+    } else if (node.change() instanceof NodeChange.Accepted verdict) {
       String result = timing.change().isUpdate() ? "reconfigured, OK" : "OK";
       println(prefix + result + " in " + elapsed + formatPhases(timing));
-      printIfVerbose(describeAcceptance(node, unverified));
+      printIfVerbose(describeAcceptance(node, verdict.describeChecksNotPassed()));
     } else if (node.change() instanceof NodeChange.Untouched) {
       println(prefix + "did not restart");
     }

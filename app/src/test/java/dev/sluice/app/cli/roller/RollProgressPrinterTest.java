@@ -301,7 +301,7 @@ class RollProgressPrinterTest {
                           Instant.EPOCH,
                           Optional.empty())));
           case NEEDS_REPAIR -> new NodeChange.AwaitingRepair(change, Steps.NONE, Progress.NONE);
-          case COMPLETED -> new NodeChange.Accepted(new TreeMap<>());
+          case COMPLETED -> new NodeChange.Accepted(new TreeMap<>(), new TreeMap<>());
         },
         ServerInfo.UNKNOWN,
         NodeChecks.NONE,

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * What a roll is doing to one node. Restarts, dynamic config updates and rollbacks use the same
@@ -60,8 +61,21 @@ public sealed interface NodeChange {
    * The node is at least as good as its baseline.
    *
    * @param unverified for each check that could not be made, why not
+   * @param toleratedFailures for each check that failed without failing the node, the cause
    */
-  record Accepted(SortedMap<Check, String> unverified) implements NodeChange {}
+  record Accepted(SortedMap<Check, String> unverified, SortedMap<Check, String> toleratedFailures)
+      implements NodeChange {
+
+    /** Describes each check that the node has not passed, for the operator. */
+    public SortedMap<Check, String> describeChecksNotPassed() {
+      SortedMap<Check, String> descriptions = new TreeMap<>(unverified);
+      for (var failure : toleratedFailures.entrySet()) {
+        String prefix = "it FAILED, which a waiver or an exemption accepts: ";
+        descriptions.put(failure.getKey(), prefix + failure.getValue());
+      }
+      return descriptions;
+    }
+  }
 
   /** Returns the change that the node has yet to pass. */
   default Optional<Change> pending() {

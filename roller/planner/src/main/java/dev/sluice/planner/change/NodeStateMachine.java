@@ -176,7 +176,7 @@ public final class NodeStateMachine {
       // Allow another repair, so that the pod still gets replaced.
       change = change.withRetry();
     }
-    return applying(change, state.steps().after(new StepResult.Succeeded(), time));
+    return applying(change, state.steps().withoutCurrent(time));
   }
 
   /** The node runs although it should be down, so its restart goes back to a failed stop step. */

@@ -69,11 +69,16 @@ public record Steps(List<MaintenanceStep> remaining, Status status, Instant sinc
 
   Steps after(StepResult result, Instant time) {
     return switch (result) {
-      case StepResult.Succeeded _ -> pending(remaining.subList(1, remaining.size()), time);
+      case StepResult.Succeeded _ -> withoutCurrent(time);
       case StepResult.Failed(String reason) -> new Steps(remaining, Status.FAILED, time, reason);
       case StepResult.Lost _ -> pending(remaining, time);
       case StepResult.NotNeeded _ -> pending(List.of(), time);
     };
+  }
+
+  /** Moves on to the next step, which says nothing about how the current step ended. */
+  Steps withoutCurrent(Instant time) {
+    return pending(remaining.subList(1, remaining.size()), time);
   }
 
   Steps with(List<MaintenanceStep> steps) {

@@ -79,10 +79,10 @@ public final class UnverifiedChecks {
 
   private static Map<Finding, String> skippedChecks(NodeAssessment node) {
     Map<Finding, String> findings = new LinkedHashMap<>();
-    if (node.change() instanceof NodeChange.Accepted(var unverified)) {
-      unverified.forEach(
-          (check, reason) ->
-              findings.put(new Finding("the " + check.label() + " check", reason), ""));
+    if (node.change() instanceof NodeChange.Accepted accepted) {
+      for (var check : accepted.describeChecksNotPassed().entrySet()) {
+        findings.put(new Finding("the " + check.getKey().label() + " check", check.getValue()), "");
+      }
     }
     return findings;
   }

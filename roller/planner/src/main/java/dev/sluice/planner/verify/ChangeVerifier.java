@@ -38,8 +38,9 @@ import java.util.TreeMap;
  * Judges one observation of a node that has yet to pass a restart or a config update. It runs the
  * checks, updates the node's timers, and returns the event for the node's state machine.
  *
- * <p>A node passes only if every {@link Check} passes or is listed as not verifiable. It fails only
- * on a result that describes its current process, or after a time without any progress.
+ * <p>A node passes only if every {@link Check} passes or is reported to the operator as not
+ * verifiable or as a tolerated failure. It fails only on a result that describes its current
+ * process, or after a time without any progress.
  *
  * <p>A failed node is <em>repaired</em> by another restart, but only after the operator has
  * corrected the change or asked for a retry. Otherwise, the restart would fail in the same way.
@@ -84,12 +85,17 @@ public final class ChangeVerifier {
    * The result of the checks.
    *
    * @param check the first check that the node does not pass, or else the last one that ran
-   * @param unverified why each earlier check could not be made, if it could not
+   * @param unverified if no check holds the node back, the checks that could not be made
+   * @param toleratedFailures if no check holds the node back, the checks that failed nevertheless
    */
-  private record Findings(Check check, CheckResult result, SortedMap<Check, String> unverified) {
+  private record Findings(
+      Check check,
+      CheckResult result,
+      SortedMap<Check, String> unverified,
+      SortedMap<Check, String> toleratedFailures) {
 
     Findings(Check check, CheckResult result) {
-      this(check, result, new TreeMap<>());
+      this(check, result, new TreeMap<>(), new TreeMap<>());
     }
 
     boolean hasReached(Check other) {
@@ -227,7 +233,8 @@ public final class ChangeVerifier {
       return eventWhileStepsRemain(progress, failure);
     }
     if (isServing() && effect == Effect.FULL && findings.result().allowsNextCheck()) {
-      return new NodeEvent.Passed(change, new NodeChange.Accepted(findings.unverified()));
+      var accepted = new NodeChange.Accepted(findings.unverified(), findings.toleratedFailures());
+      return new NodeEvent.Passed(change, accepted);
     }
     if (isStorageLoss(failure)) {
       return new NodeEvent.CheckFailed(change, failure.orElseThrow());
@@ -417,6 +424,7 @@ public final class ChangeVerifier {
     var clients = new ClientChecks(node, change, policy);
     var replication = new ReplicationChecks(snapshot, history, policy, node, change);
     SortedMap<Check, String> unverified = new TreeMap<>();
+    SortedMap<Check, String> toleratedFailures = new TreeMap<>();
     for (Check check : checks) {
       if (change.waived().contains(check)) {
         unverified.put(check, "it was waived");
@@ -433,10 +441,16 @@ public final class ChangeVerifier {
       }
       if (result instanceof CheckResult.NotVerifiable(String reason)) {
         unverified.put(check, reason);
+      } else if (result instanceof CheckResult.ToleratedFailure(String cause)) {
+        toleratedFailures.put(check, cause);
       }
     }
     Check last = Collections.max(checks);
-    return new Findings(last, CheckResult.passed(), Collections.unmodifiableSortedMap(unverified));
+    return new Findings(
+        last,
+        CheckResult.passed(),
+        Collections.unmodifiableSortedMap(unverified),
+        Collections.unmodifiableSortedMap(toleratedFailures));
   }
 
   private CheckResult runCheck(
@@ -476,7 +490,7 @@ public final class ChangeVerifier {
           new NodeState.CatchingUp(check, condition, 0);
       case CheckResult.Failing(String cause) -> new NodeState.CatchingUp(check, cause, 0);
       case CheckResult.Failed failed -> new NodeState.Faulty(failed.asClause());
-      case CheckResult.Passed _, CheckResult.NotVerifiable _ ->
+      case CheckResult.Passed _, CheckResult.NotVerifiable _, CheckResult.ToleratedFailure _ ->
           effect == Effect.FULL ? new NodeState.Ready() : observed;
     };
   }
@@ -572,8 +586,7 @@ public final class ChangeVerifier {
           report.evidence()
               + ", but its exit status is unknown, so it may have been killed while it flushed its logs");
     }
-    return new CheckResult.NotVerifiable(
-        "it FAILED, which a waiver or an exemption accepts: " + report.evidence());
+    return new CheckResult.ToleratedFailure(report.evidence());
   }
 
   /** Returns how the process that a restart stopped has ended, by all the evidence so far. */

@@ -17,6 +17,12 @@ sealed interface CheckResult {
   record NotVerifiable(String reason) implements CheckResult {}
 
   /**
+   * The check has failed, but the node's current process is not at fault, so the other checks go
+   * on. The failure is an incident, which {@link Check#IMPACT} holds against the node instead.
+   */
+  record ToleratedFailure(String cause) implements CheckResult {}
+
+  /**
    * The node has yet to meet the condition, and fails if it makes no progress.
    *
    * @param remaining the work that is left, in a unit of the check's choice
@@ -53,6 +59,8 @@ sealed interface CheckResult {
   }
 
   default boolean allowsNextCheck() {
-    return this instanceof Passed || this instanceof NotVerifiable;
+    return this instanceof Passed
+        || this instanceof NotVerifiable
+        || this instanceof ToleratedFailure;
   }
 }

@@ -299,7 +299,10 @@ class FileJournalTest {
 
   private static List<JournalEntry> everyKindOfEntry() {
     var steps = new Steps(List.of(MaintenanceStep.STOP), Steps.Status.FAILED, NOW, "timed out");
-    var accepted = new NodeChange.Accepted(new TreeMap<>(Map.of(Check.SHUTDOWN, "not seen")));
+    var accepted =
+        new NodeChange.Accepted(
+            new TreeMap<>(Map.of(Check.STORAGE, "not seen")),
+            new TreeMap<>(Map.of(Check.SHUTDOWN, "killed")));
     List<NodeChange> states =
         List.of(
             new NodeChange.Untouched(),

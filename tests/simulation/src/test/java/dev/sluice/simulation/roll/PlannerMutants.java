@@ -553,7 +553,7 @@ final class PlannerMutants {
     var restart = new Restart(Instant.EPOCH, Optional.empty(), List.of(), true);
     var passed =
         new NodeHistory(
-            new NodeChange.Accepted(new TreeMap<>()),
+            new NodeChange.Accepted(new TreeMap<>(), new TreeMap<>()),
             new NodeHistory.Attempts(new TreeMap<>(Map.of("imagined", 1)), 0, Optional.empty()),
             Progress.NONE,
             Optional.of(restart),

@@ -72,7 +72,7 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
     var restart = new Restart(NOW, Optional.empty(), List.of(reason), true);
     var passed =
         new NodeHistory(
-            new NodeChange.Accepted(new TreeMap<>()),
+            new NodeChange.Accepted(new TreeMap<>(), new TreeMap<>()),
             new NodeHistory.Attempts(new TreeMap<>(Map.of(reason.kind(), 1)), 0, Optional.empty()),
             Progress.NONE,
             Optional.of(restart),
