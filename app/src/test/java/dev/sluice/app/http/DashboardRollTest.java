@@ -339,7 +339,7 @@ class DashboardRollTest {
             nodes,
             Observed.known(quorum, now),
             Observed.known(partitions(downNodeIds), now),
-            Observed.known(Reassignments.NONE, now),
+            Observed.known(Reassignments.of(Map.of()), now),
             Obstacles.NONE),
         clusterNodes());
   }
@@ -374,10 +374,14 @@ class DashboardRollTest {
             new ListenerProperty("EXTERNAL", ListenerProperty.Kind.CONNECTS, ""),
             "kafka:9094",
             Optional.of("Connection refused").filter(_ -> deadListenerIds.contains(id)));
-    return NodeChecks.NONE.withClients(
+    return new NodeChecks(
         Observed.known(new ListenerReport(List.of(check), Optional.empty(), Optional.empty()), now),
         List.of(),
-        Optional.empty());
+        Optional.empty(),
+        NodeChecks.NONE.storage(),
+        Optional.empty(),
+        Optional.empty(),
+        NodeChecks.NONE.coordinatorsLoaded());
   }
 
   private static RollPolicy withSoak(RollPolicy base, Duration soak) {
@@ -407,7 +411,7 @@ class DashboardRollTest {
           Arrays.stream(replicas)
               .filter(id -> !downNodeIds.contains(id) && !laggingNodeIds.contains(id))
               .toArray();
-      builder.partition(partition, replicas, isr);
+      builder.partition(partition, isr.length == 0 ? -1 : isr[0], replicas, isr, new int[0]);
     }
     return builder.build();
   }

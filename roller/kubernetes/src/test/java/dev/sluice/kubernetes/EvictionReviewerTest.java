@@ -43,6 +43,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -474,9 +475,13 @@ class EvictionReviewerTest {
             new QuorumStatus(OptionalInt.of(100), List.of(voter), List.of(), Duration.ofSeconds(2)),
             at),
         Observed.known(
-            PartitionTable.builder().topic("t", 2).partition(0, new int[] {0, 1, 2}, isr).build(),
+            PartitionTable.builder()
+                .topic("t", 2)
+                .partition(
+                    0, Arrays.stream(isr).min().orElse(-1), new int[] {0, 1, 2}, isr, new int[0])
+                .build(),
             at),
-        Observed.known(Reassignments.NONE, at),
+        Observed.known(Reassignments.of(Map.of()), at),
         Obstacles.NONE);
   }
 }

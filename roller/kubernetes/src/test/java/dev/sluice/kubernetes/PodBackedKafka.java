@@ -84,7 +84,7 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
             nodeStatuses,
             Observed.known(quorum(now), now),
             Observed.known(partitions(), now),
-            Observed.known(Reassignments.NONE, now),
+            Observed.known(Reassignments.of(Map.of()), now),
             Obstacles.NONE),
         List.of());
   }
@@ -119,7 +119,7 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
             .toArray();
     return PartitionTable.builder()
         .topic("t", replicas.length - 1)
-        .partition(0, replicas, isr)
+        .partition(0, isr.length == 0 ? -1 : isr[0], replicas, isr, new int[0])
         .build();
   }
 

@@ -292,14 +292,17 @@ class RollControllerHaltTest {
         new QuorumStatus(
             OptionalInt.of(CONTROLLER_ID), List.of(voter), List.of(), Duration.ofSeconds(2));
     var partitions =
-        PartitionTable.builder().topic("t", 2).partition(0, BROKER_IDS, BROKER_IDS).build();
+        PartitionTable.builder()
+            .topic("t", 2)
+            .partition(0, BROKER_IDS[0], BROKER_IDS, BROKER_IDS, new int[0])
+            .build();
     return new Observation(
         new ClusterSnapshot(
             now,
             nodes,
             Observed.known(quorum, now),
             Observed.known(partitions, now),
-            Observed.known(Reassignments.NONE, now),
+            Observed.known(Reassignments.of(Map.of()), now),
             Obstacles.NONE),
         List.of());
   }
@@ -329,26 +332,22 @@ class RollControllerHaltTest {
     var storage =
         Observed.known(new StorageReport(List.of(directory), List.of(), 0, Map.of()), now);
     return new NodeChecks(
-            NodeChecks.NONE.listeners(),
-            List.of(),
-            Optional.empty(),
-            storage,
-            Optional.empty(),
-            Optional.empty(),
-            NodeChecks.NONE.coordinatorsLoaded())
-        .withClients(
-            Observed.known(
-                new ListenerReport(List.of(listener), Optional.empty(), Optional.empty()), now),
-            List.of(
-                new CanaryStatus(
-                    "client.properties",
-                    now,
-                    CanaryStatus.Route.OWN_BROKER,
-                    new CanaryStatus.Counts(canaryDenied ? 0 : 4 * now.getEpochSecond(), 0, false),
-                    error,
-                    since)),
-            Optional.of(
-                Observed.known(new NodeChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)));
+        Observed.known(
+            new ListenerReport(List.of(listener), Optional.empty(), Optional.empty()), now),
+        List.of(
+            new CanaryStatus(
+                "client.properties",
+                now,
+                CanaryStatus.Route.OWN_BROKER,
+                new CanaryStatus.Counts(canaryDenied ? 0 : 4 * now.getEpochSecond(), 0, false),
+                error,
+                since)),
+        Optional.of(
+            Observed.known(new NodeChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)),
+        storage,
+        Optional.empty(),
+        Optional.empty(),
+        NodeChecks.NONE.coordinatorsLoaded());
   }
 
   private ConfigDiff configDiff(int id) {

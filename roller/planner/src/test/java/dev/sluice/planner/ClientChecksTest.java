@@ -41,7 +41,7 @@ class ClientChecksTest {
   private static final Duration BLIP = CHECK_TIMEOUT.minus(RollTestDriver.POLL_INTERVAL);
   private static final Duration SOAK = Duration.ofMinutes(30);
   private static final RollPolicy SOAKING =
-      RollPolicy.DEFAULT.withVerify(new VerifyPolicy(SOAK, Set.of(), false));
+      TestPolicies.withVerify(RollPolicy.DEFAULT, new VerifyPolicy(SOAK, Set.of(), false));
 
   private static final NodeHistory REVERTED =
       new NodeHistory(
@@ -134,7 +134,8 @@ class ClientChecksTest {
   @Test
   void shouldIgnoreOnlyNamedListener() {
     var policy =
-        RollPolicy.DEFAULT.withVerify(new VerifyPolicy(Duration.ZERO, Set.of("client"), false));
+        TestPolicies.withVerify(
+            RollPolicy.DEFAULT, new VerifyPolicy(Duration.ZERO, Set.of("client"), false));
     var roll = RollTestDriver.begin(cluster, policy);
     cluster.brokenListeners(1, "CLIENT", "INTERNAL");
 
@@ -157,10 +158,14 @@ class ClientChecksTest {
         snapshot
             .node(1)
             .withChecks(
-                fresh.withClients(
+                new NodeChecks(
                     (check == Check.LISTENERS ? stale : fresh).listeners(),
                     (check == Check.CANARY ? stale : fresh).canaries(),
-                    (check == Check.HOOK ? stale : fresh).hook())));
+                    (check == Check.HOOK ? stale : fresh).hook(),
+                    fresh.storage(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    fresh.coordinatorsLoaded())));
     var mixed =
         new ClusterSnapshot(
             snapshot.now(),

@@ -13,7 +13,6 @@ import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
-import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.KnownHalt;
@@ -67,7 +66,7 @@ class ConfigApprovalChecksTest {
   })
   void shouldRequireApprovalOnlyForDestructiveChange(
       String oldKey, String oldValue, String newKey, String newValue, boolean destructive) {
-    actual.put(oldKey, new CurrentConfigEntry(oldValue, Source.STATIC));
+    actual.put(oldKey, TestConfigs.entry(oldValue, Source.STATIC));
     file.put(newKey, newValue);
     approve(Set.of(oldKey), Set.of(THREADS));
     assertThat(decide())
@@ -80,7 +79,7 @@ class ConfigApprovalChecksTest {
   void shouldReportOverriddenSynonymAsDrift() {
     // Kafka reports the default as the value of a synonym that is overridden.
     actual.put(HOURS, new CurrentConfigEntry("168", Map.of(Source.STATIC, "24"), false));
-    actual.put(RETENTION, new CurrentConfigEntry("-1", Source.DYNAMIC_CLUSTER));
+    actual.put(RETENTION, TestConfigs.entry("-1", Source.DYNAMIC_CLUSTER));
     file.put(HOURS, "24");
     assertThat(compare().changes())
         .containsExactly(
@@ -100,7 +99,7 @@ class ConfigApprovalChecksTest {
 
   @Test
   void shouldNotSucceedWhenClusterDefaultHidesEditedValue() {
-    actual.put(THREADS, new CurrentConfigEntry("12", Source.DYNAMIC_CLUSTER));
+    actual.put(THREADS, TestConfigs.entry("12", Source.DYNAMIC_CLUSTER));
     file.put(THREADS, "16");
     assertThat(decide().message())
         .startsWith("halt")
@@ -109,14 +108,14 @@ class ConfigApprovalChecksTest {
 
   @Test
   void shouldNotShadowOperatorValueWithListenerConfig() {
-    actual.put("num.network.threads", new CurrentConfigEntry("4", Source.DYNAMIC_CLUSTER));
+    actual.put("num.network.threads", TestConfigs.entry("4", Source.DYNAMIC_CLUSTER));
     file.put("listener.name.client.num.network.threads", "6");
     assertThat(decide()).isInstanceOf(RollDecision.Halt.class);
   }
 
   @Test
   void shouldRequireApprovalToDeleteOverrideThatRetainsData() {
-    actual.put(RETENTION, new CurrentConfigEntry("-1", Source.DYNAMIC_BROKER));
+    actual.put(RETENTION, TestConfigs.entry("-1", Source.DYNAMIC_BROKER));
     approve(Set.of(HOURS), Set.of());
     assertThat(compare().operations())
         .containsExactly(new ConfigOperation.Delete(RETENTION, ConfigUpdateMode.PER_BROKER));
@@ -128,17 +127,17 @@ class ConfigApprovalChecksTest {
     for (String value : new String[] {"12", "16"}) {
       file.put(THREADS, value);
       assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
-      actual.put(THREADS, new CurrentConfigEntry(value, Source.DYNAMIC_BROKER));
+      actual.put(THREADS, TestConfigs.entry(value, Source.DYNAMIC_BROKER));
       assertThat(decide()).isInstanceOf(RollDecision.Done.class);
     }
-    actual.put(THREADS, new CurrentConfigEntry("12", Source.DYNAMIC_BROKER));
+    actual.put(THREADS, TestConfigs.entry("12", Source.DYNAMIC_BROKER));
     assertThat(decide()).isInstanceOf(RollDecision.Halt.class);
     assertThat(managed).isEqualTo(ManagedConfigs.NONE);
   }
 
   @Test
   void shouldChangeClusterMinIsrOnlyIfAllBrokersAreSelectedAndAgree() {
-    actual.put(MIN_ISR, new CurrentConfigEntry("1", Source.DYNAMIC_CLUSTER));
+    actual.put(MIN_ISR, TestConfigs.entry("1", Source.DYNAMIC_CLUSTER));
     approve(Set.of(MIN_ISR), Set.of());
     file.put(MIN_ISR, "1");
     cluster.configDiff(2, compare());
@@ -155,7 +154,7 @@ class ConfigApprovalChecksTest {
   @Test
   void shouldRequireApprovalToRestartWithPlaceholderForRetention() {
     file.put(HOURS, "${env:HOURS}");
-    actual.put(HOURS, new CurrentConfigEntry("1", Source.STATIC));
+    actual.put(HOURS, TestConfigs.entry("1", Source.STATIC));
     assertThat(decide()).isInstanceOf(RollDecision.Done.class);
     assertThat(compare().toString()).doesNotContain("3600000");
     cluster.allOutdated();
@@ -200,7 +199,7 @@ class ConfigApprovalChecksTest {
   @CsvSource({"DYNAMIC_BROKER, 32, true", "DYNAMIC_CLUSTER, 3, true", "DYNAMIC_BROKER, 16, false"})
   void shouldNotRestartNodeThatWouldRejectItsDynamicConfigs(
       Source source, String threads, boolean halts) {
-    actual.put(THREADS, new CurrentConfigEntry(threads, source));
+    actual.put(THREADS, TestConfigs.entry(threads, source));
     assertThat(decide()).isInstanceOf(RollDecision.Done.class);
     cluster.allOutdated();
     assertThat(decide()).isInstanceOf(halts ? RollDecision.Halt.class : RollDecision.Execute.class);
@@ -208,7 +207,7 @@ class ConfigApprovalChecksTest {
 
   @Test
   void shouldMoveThreadCountOverrideInSteps() {
-    actual.put(THREADS, new CurrentConfigEntry("16", Source.DYNAMIC_BROKER));
+    actual.put(THREADS, TestConfigs.entry("16", Source.DYNAMIC_BROKER));
     approve(Set.of(THREADS), Set.of());
     file.put(THREADS, "64");
     assertThat(compare().operations())
@@ -218,10 +217,10 @@ class ConfigApprovalChecksTest {
 
   @Test
   void shouldCompareStoppedNodeWithItsPeers() {
-    var desired = DesiredConfig.of(Map.of(HOURS, "1", "log.dirs", "/own"));
+    var desired = TestConfigs.desired(Map.of(HOURS, "1", "log.dirs", "/own"));
     var defaults = CurrentConfig.of(Map.of(), true, false);
     var updated =
-        CurrentConfig.of(Map.of(HOURS, new CurrentConfigEntry("1", Source.STATIC)), true, false);
+        CurrentConfig.of(Map.of(HOURS, TestConfigs.entry("1", Source.STATIC)), true, false);
     assertThat(ConfigDiff.destructiveOnPeers(desired, List.of(defaults), KEYS))
         .extracting(ConfigChange::key)
         .containsExactly(RETENTION);
@@ -246,7 +245,7 @@ class ConfigApprovalChecksTest {
 
   private ConfigDiff compare() {
     return ConfigDiff.between(
-        DesiredConfig.of(file),
+        TestConfigs.desired(file),
         CurrentConfig.of(actual, true, false),
         KEYS,
         managed.forNode(1),

@@ -11,7 +11,6 @@ import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
-import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.model.RequiredAction;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,7 +50,7 @@ class ConfigParityTest {
   }
 
   private ConfigParityTest withCurrent(String key, String value, Source source) {
-    actual.put(key, new CurrentConfigEntry(value, source));
+    actual.put(key, TestConfigs.entry(value, source));
     return this;
   }
 
@@ -61,7 +60,7 @@ class ConfigParityTest {
 
   private ConfigDiff diff(boolean broker, boolean controller) {
     return ConfigDiff.between(
-        DesiredConfig.of(desired),
+        TestConfigs.desired(desired),
         CurrentConfig.of(actual, broker, controller),
         loadCatalog(),
         Set.of(),
@@ -317,8 +316,9 @@ class ConfigParityTest {
     assertThat(diff.restartKeys()).containsExactly("ssl.keystore.password");
     ConfigOperation set =
         new ConfigOperation.Set("ssl.keystore.password", ConfigUpdateMode.PER_BROKER, secret, true);
-    List<Object> printed = new ArrayList<>(List.of(set, set.message(), DesiredConfig.of(desired)));
-    printed.add(new CurrentConfigEntry(secret, Source.STATIC));
+    List<Object> printed =
+        new ArrayList<>(List.of(set, set.message(), TestConfigs.desired(desired)));
+    printed.add(TestConfigs.entry(secret, Source.STATIC));
     printed.add(new RequiredAction.Reconfigure(List.of(set)));
     printed.add(diff);
     assertThat(printed).allSatisfy(value -> assertThat(value.toString()).doesNotContain(secret));

@@ -751,11 +751,10 @@ public final class MockCluster {
         (name, topic) -> {
           int[] isr = topic.isr.stream().mapToInt(Integer::intValue).toArray();
           builder.topic(name, topic.minIsrs);
-          if (topic.leader.isPresent()) {
-            builder.partition(0, topic.leader.getAsInt(), topic.replicas, isr, topic.eligible);
-          } else {
-            builder.partition(0, topic.replicas, isr, topic.eligible);
-          }
+          int firstInSync =
+              Arrays.stream(topic.replicas).filter(topic.isr::contains).findFirst().orElse(-1);
+          builder.partition(
+              0, topic.leader.orElse(firstInSync), topic.replicas, isr, topic.eligible);
         });
     nodes.forEach((id, node) -> builder.replication(id, node.replication));
     return builder.build();

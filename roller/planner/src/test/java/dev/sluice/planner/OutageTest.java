@@ -52,7 +52,7 @@ class OutageTest {
 
   @Test
   void shouldReportExemptOutage() {
-    var policy = FORBID.withExemptions(Set.of(new Exemption(1, SafetyRule.OUTAGE)));
+    var policy = TestPolicies.withExemptions(FORBID, Set.of(new Exemption(1, SafetyRule.OUTAGE)));
     var roll = RollTestDriver.run(cluster.outdated(1), policy);
 
     assertThat(roll.isDone()).isTrue();

@@ -23,12 +23,9 @@ class PartitionVisibilityTest {
   private static final PartitionVisibility DENIED =
       new PartitionVisibility(List.of("Describe on Topic payments"), Map.of());
   private static final RollPolicy EXEMPT =
-      RollPolicy.DEFAULT
-          .withMaxParallel(2)
-          .withExemptions(
-              Set.of(
-                  new Exemption(0, SafetyRule.VISIBILITY),
-                  new Exemption(1, SafetyRule.VISIBILITY)));
+      TestPolicies.withExemptions(
+          RollPolicy.DEFAULT.withMaxParallel(2),
+          Set.of(new Exemption(0, SafetyRule.VISIBILITY), new Exemption(1, SafetyRule.VISIBILITY)));
 
   private final MockCluster cluster = MockCluster.create().brokers(0, 1, 2).outdated(0, 1);
 
@@ -72,7 +69,7 @@ class PartitionVisibilityTest {
 
   @Test
   void shouldProtectVisiblePartitionsOfExemptBrokers() {
-    partitions.topic("app", 2).partition(0, replicas(0, 1, 2), replicas(0, 1));
+    partitions.topic("app", 2).partition(0, 0, replicas(0, 1, 2), replicas(0, 1), new int[0]);
     assertThat(Planner.decide(snapshot(DENIED), RollHistory.EMPTY, EXEMPT))
         .isInstanceOf(RollDecision.Wait.class);
   }

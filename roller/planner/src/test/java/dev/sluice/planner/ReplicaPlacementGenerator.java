@@ -18,6 +18,7 @@ import dev.sluice.planner.observe.StartupConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -54,12 +55,12 @@ final class ReplicaPlacementGenerator {
       for (int r = 0; r < replicationFactor; r++) {
         replicas[r] += racks * random.nextInt((brokerCount - replicas[r] + racks - 1) / racks);
       }
-      builder.partition(i % PARTITIONS_PER_TOPIC, replicas, replicas);
+      builder.partition(i % PARTITIONS_PER_TOPIC, replicas[0], replicas, replicas, new int[0]);
     }
     builder.topic(RACK_UNAWARE_TOPIC, minIsr);
     for (int i = 0; i < rackUnawareCount; i++) {
       int[] replicas = randomDistinct(brokerCount, replicationFactor);
-      builder.partition(i, replicas, replicas);
+      builder.partition(i, replicas[0], replicas, replicas, new int[0]);
     }
     return builder.build();
   }
@@ -69,7 +70,7 @@ final class ReplicaPlacementGenerator {
     for (int i = 0; i < partitions; i++) {
       maybeStartTopic(builder, i, "topic-", minIsr);
       int[] replicas = randomDistinct(brokerCount, replicationFactor);
-      builder.partition(i % PARTITIONS_PER_TOPIC, replicas, replicas);
+      builder.partition(i % PARTITIONS_PER_TOPIC, replicas[0], replicas, replicas, new int[0]);
     }
     return builder.build();
   }
@@ -102,7 +103,7 @@ final class ReplicaPlacementGenerator {
                 OptionalInt.of(voter.id()), List.of(voter), List.of(), Duration.ofSeconds(2)),
             NOW),
         Observed.known(partitions, NOW),
-        Observed.known(Reassignments.NONE, NOW),
+        Observed.known(Reassignments.of(Map.of()), NOW),
         Obstacles.NONE);
   }
 

@@ -290,7 +290,8 @@ class RollOrderParityTest {
     assertThat(RollTestDriver.run(brokers().configUnreadable(true, 1)).restartOrder())
         .containsExactly(0, 2, 3, 4);
     RollPolicy exempt =
-        RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(1, SafetyRule.UNKNOWN)));
+        TestPolicies.withExemptions(
+            RollPolicy.DEFAULT, Set.of(new Exemption(1, SafetyRule.UNKNOWN)));
     assertThat(RollTestDriver.run(brokers().configUnreadable(true, 1), exempt).restartOrder())
         .containsExactly(0, 1, 2, 3, 4);
     assertThat(RollTestDriver.run(combined().configUnreadable(true, 1), exempt).restartOrder())

@@ -88,7 +88,10 @@ class RollPlanTest {
             .collect(Collectors.toSet());
 
     RollPlan plan =
-        Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL.withExemptions(exemptions));
+        Planner.plan(
+            cluster.snapshot(),
+            RollHistory.EMPTY,
+            TestPolicies.withExemptions(PARALLEL, exemptions));
 
     assertThat(((RollDecision.Execute) plan.nextDecision()).targets()).containsOnlyKeys(0);
     assertThat(batches(plan)).containsExactly(List.of(0));

@@ -15,7 +15,6 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.config.CurrentConfig;
 import dev.sluice.planner.config.CurrentConfigEntry;
-import dev.sluice.planner.config.DesiredConfig;
 import dev.sluice.planner.config.ManagedConfig;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
@@ -244,9 +243,8 @@ class RollbackTest {
             LocalTime.MIDNIGHT,
             Duration.ofSeconds(20),
             ZoneOffset.UTC);
-    policy =
-        TestPolicies.withMaintenanceWindows(policy, List.of(window))
-            .withVerify(new VerifyPolicy(Duration.ofDays(1), Set.of(), false));
+    policy = TestPolicies.withMaintenanceWindows(policy, List.of(window));
+    policy = TestPolicies.withVerify(policy, new VerifyPolicy(Duration.ofDays(1), Set.of(), false));
     breakUntilRollback(cluster -> cluster.brokenListeners(1, "CLIENT"));
 
     rolledBack();
@@ -256,7 +254,8 @@ class RollbackTest {
 
   @Test
   void shouldFinishSoakWhenAfterReadyHookIsRetried() {
-    policy = policy.withVerify(new VerifyPolicy(Duration.ofMinutes(1), Set.of(), false));
+    policy =
+        TestPolicies.withVerify(policy, new VerifyPolicy(Duration.ofMinutes(1), Set.of(), false));
     failingCommands.add("AFTER_READY 1");
     assertThat(halt()).isInstanceOf(HaltReason.StepsFailed.class);
     failingCommands.clear();
@@ -476,17 +475,16 @@ class RollbackTest {
       clusterDefaults.forEach(
           (key, value) ->
               entries.put(
-                  key, new CurrentConfigEntry(value, CurrentConfigEntry.Source.DYNAMIC_CLUSTER)));
+                  key, TestConfigs.entry(value, CurrentConfigEntry.Source.DYNAMIC_CLUSTER)));
       overridesOf(id)
           .forEach(
               (key, value) ->
                   entries.put(
-                      key,
-                      new CurrentConfigEntry(value, CurrentConfigEntry.Source.DYNAMIC_BROKER)));
+                      key, TestConfigs.entry(value, CurrentConfigEntry.Source.DYNAMIC_BROKER)));
       cluster.configDiff(
           id,
           ConfigDiff.between(
-              DesiredConfig.of(desired),
+              TestConfigs.desired(desired),
               CurrentConfig.of(entries, true, false),
               KEYS,
               history.managedConfigs().forNode(id),

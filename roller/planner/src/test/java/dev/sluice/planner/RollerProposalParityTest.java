@@ -434,7 +434,8 @@ class RollerProposalParityTest {
     MockCluster cluster =
         MockCluster.create().brokers(0, 1).allOutdated().topic("a", 1, replicas(0, 1), 0);
     RollPolicy policy =
-        RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(0, SafetyRule.MIN_ISR)));
+        TestPolicies.withExemptions(
+            RollPolicy.DEFAULT, Set.of(new Exemption(0, SafetyRule.MIN_ISR)));
     RollDecision.Execute action =
         (RollDecision.Execute) Planner.decide(cluster.snapshot(), RollHistory.EMPTY, policy);
     assertThat(action.targets()).containsOnlyKeys(0);

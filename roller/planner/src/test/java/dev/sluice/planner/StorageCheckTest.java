@@ -30,7 +30,7 @@ class StorageCheckTest {
   private static final Log ONLY_COPY = new Log("single", "id1", 0, 4, 100, true);
   private static final Log REPLICATED = new Log("a", "id2", 0, 4, 500, false);
   private static final RollPolicy EPHEMERAL =
-      RollPolicy.DEFAULT.withVerify(new VerifyPolicy(Duration.ZERO, Set.of(), true));
+      TestPolicies.withVerify(RollPolicy.DEFAULT, new VerifyPolicy(Duration.ZERO, Set.of(), true));
 
   private final MockCluster cluster =
       MockCluster.create()

@@ -4,6 +4,7 @@ import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.VerifyPolicy;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -44,9 +45,40 @@ final class TestPolicies {
         policy.verify());
   }
 
+  static RollPolicy withExemptions(RollPolicy policy, Set<Exemption> exemptions) {
+    return new RollPolicy(
+        policy.timeouts(),
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.continueWithNodesDown(),
+        policy.forbidOutages(),
+        policy.skippedNodes(),
+        exemptions,
+        policy.maintenanceWindows(),
+        policy.configApprovals(),
+        policy.expectedVersion(),
+        policy.verify());
+  }
+
+  static RollPolicy withVerify(RollPolicy policy, VerifyPolicy verify) {
+    return new RollPolicy(
+        policy.timeouts(),
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.continueWithNodesDown(),
+        policy.forbidOutages(),
+        policy.skippedNodes(),
+        policy.exemptions(),
+        policy.maintenanceWindows(),
+        policy.configApprovals(),
+        policy.expectedVersion(),
+        verify);
+  }
+
   /** Returns a policy that lets a roll start a majority of the controllers. */
   static RollPolicy metadataLogExempt() {
-    return RollPolicy.DEFAULT.withExemptions(
+    return withExemptions(
+        RollPolicy.DEFAULT,
         IntStream.range(0, 10)
             .mapToObj(id -> new Exemption(id, SafetyRule.METADATA_LOG))
             .collect(Collectors.toSet()));
@@ -69,6 +101,6 @@ final class TestPolicies {
   }
 
   static RollPolicy exempting(int nodeId, SafetyRule rule) {
-    return RollPolicy.DEFAULT.withExemptions(Set.of(new Exemption(nodeId, rule)));
+    return withExemptions(RollPolicy.DEFAULT, Set.of(new Exemption(nodeId, rule)));
   }
 }

@@ -62,7 +62,8 @@ class UpdateVerificationTest {
 
     var roll =
         RollTestDriver.run(
-            cluster, RollPolicy.DEFAULT.withVerify(new VerifyPolicy(soak, Set.of(), false)));
+            cluster,
+            TestPolicies.withVerify(RollPolicy.DEFAULT, new VerifyPolicy(soak, Set.of(), false)));
 
     assertThat(roll.isDone()).isTrue();
     assertThat(List.of(roll.actions.getLast().time(), cluster.now))

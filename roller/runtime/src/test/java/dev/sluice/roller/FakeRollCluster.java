@@ -28,6 +28,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
@@ -88,7 +89,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
                 nodes,
                 Observed.known(quorum(), now),
                 Observed.known(partitions(), now),
-                Observed.known(Reassignments.NONE, now),
+                Observed.known(Reassignments.of(Map.of()), now),
                 Obstacles.NONE),
             List.of());
     afterObserve.run();

@@ -72,7 +72,14 @@ class CertificateSummaryTest {
         new ListenerReport(
             List.of(), Optional.empty(), Optional.empty(), Map.of(), List.of(certificates));
     var checks =
-        NodeChecks.NONE.withClients(Observed.known(report, NOW), List.of(), Optional.empty());
+        new NodeChecks(
+            Observed.known(report, NOW),
+            List.of(),
+            Optional.empty(),
+            NodeChecks.NONE.storage(),
+            Optional.empty(),
+            Optional.empty(),
+            NodeChecks.NONE.coordinatorsLoaded());
     return RollTableTest.readyNode(id).withChecks(checks);
   }
 }

@@ -94,7 +94,7 @@ class RollStatusServerTest {
         new TreeMap<>(Map.of(3, node)),
         Observed.known(quorum, NOW),
         Observed.known(PartitionTable.EMPTY, NOW),
-        Observed.known(Reassignments.NONE, NOW),
+        Observed.known(Reassignments.of(Map.of()), NOW),
         Obstacles.NONE);
   }
 

@@ -19,11 +19,6 @@ public record CurrentConfigEntry(
     bySource = Map.copyOf(bySource);
   }
 
-  /** Creates an entry that has a value from a single source. */
-  public CurrentConfigEntry(String value, Source source) {
-    this(value, Map.of(source, value), false);
-  }
-
   /** Config sources in order of precedence. */
   public enum Source {
     DYNAMIC_BROKER,

@@ -40,10 +40,6 @@ public record DesiredConfig(
     ignoredKeys = Collections.unmodifiableSet(new TreeSet<>(ignoredKeys));
   }
 
-  public static DesiredConfig of(Map<String, String> values) {
-    return new DesiredConfig(new TreeMap<>(values), Set.of(), Optional.empty());
-  }
-
   /**
    * Returns the values whose edit or removal DescribeConfigs might not reveal. For a dedicated
    * controller that is all of them, because a later roll may have no access to its listener.

@@ -10,7 +10,6 @@ import java.util.Set;
  */
 public record Resolution(boolean retry, Set<String> waivers) {
 
-  public static final Resolution NONE = new Resolution(false, Set.of());
   public static final Resolution RETRY = new Resolution(true, Set.of());
 
   public Resolution {

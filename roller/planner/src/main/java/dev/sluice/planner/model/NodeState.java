@@ -87,9 +87,6 @@ public sealed interface NodeState {
    */
   record Starting(Instant since, String platformReason, String recoveryProbeFailure)
       implements NodeState {
-    public Starting(Instant since) {
-      this(since, "", "");
-    }
 
     @Override
     public String message() {

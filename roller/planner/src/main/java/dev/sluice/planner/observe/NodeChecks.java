@@ -61,13 +61,4 @@ public record NodeChecks(
     canaries.forEach(canary -> counts.put(canary.name(), canary.counts()));
     return Collections.unmodifiableSortedMap(counts);
   }
-
-  /** Returns a copy with other results of the checks that clients make. */
-  public NodeChecks withClients(
-      Observed<ListenerReport> newListeners,
-      List<CanaryStatus> newCanaries,
-      Optional<Observed<HookResult>> newHook) {
-    return new NodeChecks(
-        newListeners, newCanaries, newHook, storage, shutdown, lag, coordinatorsLoaded);
-  }
 }

@@ -222,16 +222,6 @@ public final class PartitionTable {
       return this;
     }
 
-    /** Adds a partition that is led by its first in-sync replica. */
-    public Builder partition(int partition, int[] replicas, int[] isr, int[] eligible) {
-      int leader = Arrays.stream(replicas).filter(id -> contains(isr, id)).findFirst().orElse(-1);
-      return partition(partition, leader, replicas, isr, eligible);
-    }
-
-    public Builder partition(int partition, int[] replicas, int[] isr) {
-      return partition(partition, replicas, isr, new int[0]);
-    }
-
     public Builder visibility(PartitionVisibility visibility) {
       this.visibility = visibility;
       return this;

@@ -12,8 +12,6 @@ import java.util.TreeMap;
  */
 public record Reassignments(SortedMap<Integer, String> byNode) {
 
-  public static final Reassignments NONE = new Reassignments(new TreeMap<>());
-
   public Reassignments {
     byNode = Collections.unmodifiableSortedMap(new TreeMap<>(byNode));
   }

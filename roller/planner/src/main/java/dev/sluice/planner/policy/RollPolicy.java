@@ -96,21 +96,6 @@ public record RollPolicy(
         verify);
   }
 
-  public RollPolicy withExemptions(Set<Exemption> all) {
-    return new RollPolicy(
-        timeouts,
-        maxParallel,
-        minIsrMargin,
-        continueWithNodesDown,
-        forbidOutages,
-        skippedNodes,
-        all,
-        maintenanceWindows,
-        configApprovals,
-        expectedVersion,
-        verify);
-  }
-
   public RollPolicy withConfigApprovals(ConfigApprovals approvals) {
     return new RollPolicy(
         timeouts,
@@ -154,21 +139,6 @@ public record RollPolicy(
         configApprovals,
         version,
         verify);
-  }
-
-  public RollPolicy withVerify(VerifyPolicy newVerify) {
-    return new RollPolicy(
-        timeouts,
-        maxParallel,
-        minIsrMargin,
-        continueWithNodesDown,
-        forbidOutages,
-        skippedNodes,
-        exemptions,
-        maintenanceWindows,
-        configApprovals,
-        expectedVersion,
-        newVerify);
   }
 
   /** Returns a copy without maintenance windows and soak, that continues while nodes are down. */

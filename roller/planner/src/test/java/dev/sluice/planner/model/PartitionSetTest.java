@@ -41,7 +41,9 @@ class PartitionSetTest {
   private static PartitionSet range(int from, int to) {
     int[] replicas = {1};
     PartitionTable.Builder table = PartitionTable.builder().topic("t", 1);
-    IntStream.range(0, to).forEach(partition -> table.partition(partition, replicas, replicas));
+    IntStream.range(0, to)
+        .forEach(
+            partition -> table.partition(partition, replicas[0], replicas, replicas, new int[0]));
     return PartitionSet.of(table.build(), partition -> partition.partition() >= from);
   }
 }

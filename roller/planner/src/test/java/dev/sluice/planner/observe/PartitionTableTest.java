@@ -26,7 +26,7 @@ class PartitionTableTest {
         int[] replicas =
             random.ints(0, 1_000_000).distinct().limit(random.nextInt(1, 20)).toArray();
         int[] isr = Arrays.copyOf(replicas, random.nextInt(replicas.length + 1));
-        builder.partition(partition, replicas, isr);
+        builder.partition(partition, isr.length == 0 ? -1 : isr[0], replicas, isr, new int[0]);
         expected.add(describe("t" + topic, partition, minIsr, replicas, isr));
       }
     }
@@ -51,7 +51,10 @@ class PartitionTableTest {
       int[] replicas = new int[replicationFactor];
       Arrays.setAll(replicas, i -> i);
       PartitionTable table =
-          PartitionTable.builder().topic("t", 1).partition(0, replicas, replicas).build();
+          PartitionTable.builder()
+              .topic("t", 1)
+              .partition(0, replicas[0], replicas, replicas, new int[0])
+              .build();
       assertThat(table.sizeInBytes()).isLessThanOrEqualTo(16);
     }
   }
@@ -61,7 +64,7 @@ class PartitionTableTest {
     PartitionTable table =
         PartitionTable.builder()
             .topic("t", 2)
-            .partition(0, new int[] {4, 5, 6}, new int[] {4}, new int[] {4, 6})
+            .partition(0, 4, new int[] {4, 5, 6}, new int[] {4}, new int[] {4, 6})
             .build();
     table.forEach(
         cursor -> {
@@ -77,7 +80,7 @@ class PartitionTableTest {
   @Test
   void shouldRejectTooManyReplicas() {
     PartitionTable.Builder builder = PartitionTable.builder().topic("wide", 1);
-    assertThatThrownBy(() -> builder.partition(3, new int[128], new int[0]))
+    assertThatThrownBy(() -> builder.partition(3, -1, new int[128], new int[0], new int[0]))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("128 replicas in wide-3");
   }

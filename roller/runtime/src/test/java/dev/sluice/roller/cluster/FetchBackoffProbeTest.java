@@ -23,6 +23,7 @@ class FetchBackoffProbeTest {
   }
 
   private static Map<String, CurrentConfigEntry> backoff(Source source) {
-    return Map.of("replica.fetch.backoff.ms", new CurrentConfigEntry("1000", source));
+    return Map.of(
+        "replica.fetch.backoff.ms", new CurrentConfigEntry("1000", Map.of(source, "1000"), false));
   }
 }

@@ -86,7 +86,9 @@ class NodeConfigComparerTest {
 
   @Test
   void shouldWarnOnlyAboutUnknownKeysThatRestartNode() {
-    entries.put("log.message.format.version", new CurrentConfigEntry("3.0", Source.STATIC));
+    entries.put(
+        "log.message.format.version",
+        new CurrentConfigEntry("3.0", Map.of(Source.STATIC, "3.0"), false));
     entries.put("removed.typo", HIDDEN);
     entries.put("unchanged.plugin", HIDDEN);
     for (String key :
@@ -165,7 +167,9 @@ class NodeConfigComparerTest {
     entries.put(
         "num.recovery.threads.per.data.dir",
         new CurrentConfigEntry("1", Map.of(Source.STATIC, "1", Source.DEFAULT, "1"), false));
-    entries.put("log.message.format.version", new CurrentConfigEntry("3.0", Source.STATIC));
+    entries.put(
+        "log.message.format.version",
+        new CurrentConfigEntry("3.0", Map.of(Source.STATIC, "3.0"), false));
     file.put("log.message.format.version", "2.8");
     file.put("cordoned.log.dirs", "/a");
     assertThat(compare().restartKeys())
@@ -175,7 +179,7 @@ class NodeConfigComparerTest {
 
   @Test
   void shouldRestartOnlyForEditedPlaceholder() {
-    entries.put("num.partitions", new CurrentConfigEntry("3", Source.STATIC));
+    entries.put("num.partitions", new CurrentConfigEntry("3", Map.of(Source.STATIC, "3"), false));
     file.put("num.partitions", "${env:A}");
     finishRoll();
     assertThat(compare().restartKeys()).isEmpty();
@@ -185,7 +189,9 @@ class NodeConfigComparerTest {
 
   @Test
   void shouldNotSetKeystoreWithoutItsNewPassword() {
-    entries.put("ssl.keystore.location", new CurrentConfigEntry("/old", Source.STATIC));
+    entries.put(
+        "ssl.keystore.location",
+        new CurrentConfigEntry("/old", Map.of(Source.STATIC, "/old"), false));
     file.put("ssl.keystore.location", "/new");
     assertThat(compare().operations()).hasSize(1);
     file.put("ssl.keystore.password", "secret");

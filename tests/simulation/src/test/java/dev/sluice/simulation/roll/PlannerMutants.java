@@ -195,7 +195,8 @@ final class PlannerMutants {
             () ->
                 mutateChecks(
                     checks ->
-                        checks.withClients(
+                        SimRecords.withClients(
+                            checks,
                             checks.listeners(),
                             checks.canaries().stream().map(PlannerMutants::withoutRetries).toList(),
                             checks.hook()))),
@@ -221,7 +222,8 @@ final class PlannerMutants {
             () ->
                 mutatePolicy(
                     policy ->
-                        policy.withVerify(
+                        SimRecords.withVerify(
+                            policy,
                             new VerifyPolicy(
                                 policy.verify().soak(), Set.of(SimClients.LISTENER), false)))),
         new Mutant<>(
@@ -231,13 +233,13 @@ final class PlannerMutants {
                 mutateNodes(
                     node ->
                         node.withChecks(
-                            node.checks()
-                                .withClients(
-                                    node.checks().listeners(),
-                                    node.checks().canaries().stream()
-                                        .map(PlannerMutants::healthy)
-                                        .toList(),
-                                    Optional.empty())))),
+                            SimRecords.withClients(
+                                node.checks(),
+                                node.checks().listeners(),
+                                node.checks().canaries().stream()
+                                    .map(PlannerMutants::healthy)
+                                    .toList(),
+                                Optional.empty())))),
         new Mutant<>(
             "does not verify dynamic updates",
             Set.of(RollInvariant.BAD_CHANGE_REACHES_ONE_NODE),

@@ -202,7 +202,8 @@ final class SimClients {
               CONNECTS,
               "kafka-" + node.id + ":9092",
               Optional.of("connection refused").filter(_ -> has(node, Symptom.LISTENER_REFUSES)));
-      return NodeChecks.NONE.withClients(
+      return SimRecords.withClients(
+          NodeChecks.NONE,
           node.isServing()
               ? Observed.known(
                   new ListenerReport(

@@ -149,7 +149,7 @@ final class SimConfigs {
     Map<String, String> loaded = new TreeMap<>();
     nodeConfig.loaded.forEach((key, value) -> loaded.put(key, value.toString()));
     return ConfigDiff.between(
-        DesiredConfig.of(desired),
+        new DesiredConfig(new TreeMap<>(desired), Set.of(), Optional.empty()),
         CurrentConfig.of(entries, node.broker, node.controller),
         KEYS,
         history.managedConfigs().forNode(node.id),

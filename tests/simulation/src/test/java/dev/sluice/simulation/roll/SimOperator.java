@@ -18,6 +18,9 @@ import java.util.Set;
  */
 final class SimOperator {
 
+  /** Asks for neither a retry nor a waiver. */
+  static final Resolution NO_ANSWER = new Resolution(false, Set.of());
+
   private final SimKafkaCluster cluster;
 
   SimOperator(SimKafkaCluster cluster) {
@@ -32,14 +35,14 @@ final class SimOperator {
       case Remedy.Waive(List<String> ids) -> new Resolution(true, Set.copyOf(ids));
       case Remedy.Correct _ -> {
         cluster.setDesiredRevision(cluster.desiredRevision + "c");
-        yield Resolution.NONE;
+        yield NO_ANSWER;
       }
       case Remedy.RestoreStorage(int nodeId) -> {
         cluster.restartByHand(cluster.nodes.get(nodeId)); // What was lost stays lost.
-        yield Resolution.NONE;
+        yield NO_ANSWER;
       }
       case Remedy.EndCause _, Remedy.NewRoll _, Remedy.SelectNode _, Remedy.RequestRestart _ ->
-          Resolution.NONE;
+          NO_ANSWER;
     };
   }
 
@@ -66,7 +69,7 @@ final class SimOperator {
                 && cluster.nodes.get(exemption.nodeId()).state == SimNode.State.UP);
     cluster.hasUnmanagedNode &= !(reason instanceof HaltReason.UnmanagedNodes);
     cluster.rejectsCredentials &= !(reason instanceof HaltReason.PermanentErrors);
-    return policy.withExemptions(exemptions);
+    return SimRecords.withExemptions(policy, exemptions);
   }
 
   /** A roll repairs only the nodes that it has yet to verify. The operator restarts the others. */

@@ -109,7 +109,7 @@ final class SimRoller {
   }
 
   void soakFor(Duration duration) {
-    policy = policy.withVerify(new VerifyPolicy(duration, Set.of(), false));
+    policy = SimRecords.withVerify(policy, new VerifyPolicy(duration, Set.of(), false));
   }
 
   void repeatOnly() {
@@ -140,7 +140,7 @@ final class SimRoller {
     policy = policy.withSkippedNodes(Set.of());
     cluster.configs.ifPresent(model -> policy = model.finalRequest(policy));
     if (!resumes) {
-      resolve(serves ? Resolution.NONE : Resolution.RETRY);
+      resolve(serves ? SimOperator.NO_ANSWER : Resolution.RETRY);
       newRequest(cluster.faults.restartRequests() && random.oneIn(2));
     }
     schedule(1_000, 1_000, this::startRun);
@@ -175,7 +175,7 @@ final class SimRoller {
             ? List.of(new RestartRequest(RestartTrigger.ROLL, "OS patch", time.now()))
             : List.of();
     cluster.trace.append(time.now() + " new request, skipping " + policy.skippedNodes());
-    RollHistory inherited = journal.historyFor(false, Resolution.NONE, Set.of());
+    RollHistory inherited = journal.historyFor(false, SimOperator.NO_ANSWER, Set.of());
     Set<Integer> selected = new TreeSet<>();
     if (!policy.skippedNodes().isEmpty()) {
       cluster.nodes.forEach(node -> selected.add(node.id));
@@ -192,7 +192,7 @@ final class SimRoller {
   /** Starts {@code roll run}, which always asks for a retry, or {@code roll serve}. */
   private void startRun() {
     knownHalt = Optional.empty();
-    startRun(serves ? Resolution.NONE : Resolution.RETRY);
+    startRun(serves ? SimOperator.NO_ANSWER : Resolution.RETRY);
   }
 
   private void startRun(Resolution resolution) {
@@ -550,7 +550,7 @@ final class SimRoller {
       cluster.trace.append(time.now() + " still halted: " + preview.message());
     }
     if (!knownHalt.orElseThrow().wouldRecurAfter(preview)) {
-      startRun(Resolution.NONE);
+      startRun(SimOperator.NO_ANSWER);
       return;
     }
     // The status shows what blocks the roll now, which may be more than the halt said.

@@ -62,7 +62,7 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
         statuses,
         Observed.known(quorum, NOW),
         Observed.known(assignReplicas(), NOW),
-        Observed.known(Reassignments.NONE, NOW),
+        Observed.known(Reassignments.of(Map.of()), NOW),
         Obstacles.NONE);
   }
 
@@ -117,7 +117,7 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
         int brokersInRack = (brokers - rack + RACKS - 1) / RACKS;
         replicas[r] = rack + RACKS * random.nextInt(brokersInRack);
       }
-      builder.partition(i % PARTITIONS_PER_TOPIC, replicas, replicas);
+      builder.partition(i % PARTITIONS_PER_TOPIC, replicas[0], replicas, replicas, new int[0]);
     }
     return builder.build();
   }

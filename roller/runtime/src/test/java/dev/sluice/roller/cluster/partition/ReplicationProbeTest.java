@@ -53,7 +53,11 @@ class ReplicationProbeTest {
   @Test
   void shouldReadHighWatermarkAndLogEndFromLeader() throws Exception {
     int[] replicas = {1, 2};
-    var table = PartitionTable.builder().topic("t", 1).partition(0, replicas, replicas).build();
+    var table =
+        PartitionTable.builder()
+            .topic("t", 1)
+            .partition(0, replicas[0], replicas, replicas, new int[0])
+            .build();
     try (var server = new SyntheticClusterServer(1, 1)) {
       Map<String, Object> config = Map.of("bootstrap.servers", server.address());
       server.offsets = new Offsets(5, 9);

@@ -1,0 +1,63 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.planner.observe.CanaryStatus;
+import dev.sluice.planner.observe.ListenerReport;
+import dev.sluice.planner.observe.NodeChecks;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.policy.Exemption;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.VerifyPolicy;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Copies the planner's records with changes that only the simulation makes. */
+final class SimRecords {
+
+  private SimRecords() {}
+
+  static RollPolicy withExemptions(RollPolicy policy, Set<Exemption> exemptions) {
+    return new RollPolicy(
+        policy.timeouts(),
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.continueWithNodesDown(),
+        policy.forbidOutages(),
+        policy.skippedNodes(),
+        exemptions,
+        policy.maintenanceWindows(),
+        policy.configApprovals(),
+        policy.expectedVersion(),
+        policy.verify());
+  }
+
+  static RollPolicy withVerify(RollPolicy policy, VerifyPolicy verify) {
+    return new RollPolicy(
+        policy.timeouts(),
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.continueWithNodesDown(),
+        policy.forbidOutages(),
+        policy.skippedNodes(),
+        policy.exemptions(),
+        policy.maintenanceWindows(),
+        policy.configApprovals(),
+        policy.expectedVersion(),
+        verify);
+  }
+
+  static NodeChecks withClients(
+      NodeChecks checks,
+      Observed<ListenerReport> listeners,
+      List<CanaryStatus> canaries,
+      Optional<Observed<NodeChecks.HookResult>> hook) {
+    return new NodeChecks(
+        listeners,
+        canaries,
+        hook,
+        checks.storage(),
+        checks.shutdown(),
+        checks.lag(),
+        checks.coordinatorsLoaded());
+  }
+}
