@@ -89,7 +89,9 @@ public record Change(
     return retried || isSuperseded();
   }
 
-  /** Compares the desired state that an observation shows with the one that was applied. */
+  /**
+   * Returns a copy that is superseded if the node's desired state is not what this change applied.
+   */
   public Change withDesiredStateOf(NodeStatus node) {
     return new Change(
         restart, since, baseline, target.after(node, this), shutdown, failure, retried, waived);
@@ -122,7 +124,7 @@ public record Change(
         restart, since, baseline, target, shutdown, Optional.of(latest), retried, waived);
   }
 
-  /** Forgets the commands up to the start, because another roll may have different ones. */
+  /** Drops the restart's commands, for a new roll that may be configured with other commands. */
   Change withoutCommands() {
     return new Change(
         restart.map(Restart::withoutCommands),

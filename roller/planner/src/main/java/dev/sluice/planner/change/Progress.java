@@ -33,10 +33,10 @@ public record Progress(
   }
 
   /**
-   * A point on the way to being accepted.
+   * A point on a node's way from starting, through log recovery and each check, to being accepted.
    *
-   * @param rank higher is closer
-   * @param remaining the work that is left at this rank
+   * @param rank the phase; a later phase has a higher rank
+   * @param remaining the work that is left in this phase, such as partitions to catch up on
    */
   public record Milestone(int rank, long remaining) {
 

@@ -50,6 +50,7 @@ public record Restart(
     return !platform.localSince().isBefore(startedAt);
   }
 
+  /** Returns whether the node restarts because it has failed a change. A rollback counts too. */
   public boolean isRepair() {
     return reasons.contains(new RestartReason.Repair())
         || reasons.contains(new RestartReason.Rollback());

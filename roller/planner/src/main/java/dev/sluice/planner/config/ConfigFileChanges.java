@@ -65,7 +65,10 @@ public sealed interface ConfigFileChanges {
         startedAt.equals(startedAt.truncatedTo(ChronoUnit.SECONDS))
             ? startedAt.plusSeconds(1)
             : startedAt;
-    Instant loadedAt = restartedAt.filter(latestStart::isBefore).orElse(latestStart);
+    Instant loadedAt = latestStart;
+    if (restartedAt.isPresent() && restartedAt.get().isAfter(latestStart)) {
+      loadedAt = restartedAt.get(); // The node's clock is behind the roller's clock.
+    }
     return modifiedAt.get().isBefore(loadedAt) ? unchanged : new Modified();
   }
 

@@ -42,8 +42,8 @@ public record ClusterHealth(
   }
 
   /**
-   * Returns the partitions that have a leader, pass the filter, and lack one of the nodes in their
-   * ISR.
+   * Returns, for each node that lags, the partitions whose ISR it is missing from. Leaves out
+   * offline partitions and those that the filter rejects.
    */
   public static Map<Integer, PartitionSet> findOutOfSync(
       PartitionTable table, Set<Integer> nodeIds, Predicate<PartitionCursor> filter) {

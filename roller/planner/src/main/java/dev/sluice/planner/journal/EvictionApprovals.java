@@ -57,7 +57,8 @@ public record EvictionApprovals(List<Approval> approvals, String lastEvictionTok
 
   /** Returns a copy in which the approval replaces any earlier one for its node. */
   public EvictionApprovals with(Approval approval) {
-    // A roll's request may fail while the earlier eviction still takes effect.
+    // If the webhook has approved this node, keep it marked as evicted. The roll's own request may
+    // fail while that eviction still takes effect.
     var approver = hasEviction(approval.nodeId()) ? Approver.WEBHOOK : approval.approver();
     var updated = new ArrayList<>(approvals);
     updated.removeIf(earlier -> earlier.nodeId() == approval.nodeId());

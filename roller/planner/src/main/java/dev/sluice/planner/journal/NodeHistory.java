@@ -23,12 +23,12 @@ import java.util.stream.Stream;
 /**
  * The history of one node in a roll.
  *
- * @param startup how far a node without a change has come since it was last ready; not journaled
+ * @param startup how far the node has come in a start that the roll did not cause; not journaled
  * @param lastRestart the last restart that was accepted
- * @param reverted whether it was rolled back, so that it may lack a change that other nodes still
- *     have in their files. Such a node proves nothing for them until a roll of all nodes has
+ * @param reverted whether the node was rolled back. The other nodes may still have the bad change
+ *     in their files, so this node cannot try a change for them until a roll of all nodes has
  *     finished.
- * @param originalConfigs the dynamic configs that this roll changed, for a rollback
+ * @param originalConfigs the earlier values of the dynamic configs that this roll changed
  */
 public record NodeHistory(
     NodeChange change,

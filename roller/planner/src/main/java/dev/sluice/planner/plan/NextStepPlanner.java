@@ -140,10 +140,12 @@ public final class NextStepPlanner {
     return health;
   }
 
+  /** Returns whether a broker may be about to stop, or a changed node is being verified. */
   public boolean needsPartitions() {
     return stages.restartsBrokers() || !nodesToWaitFor().isEmpty();
   }
 
+  /** Returns why the desired configuration forbids every action, or empty if it is acceptable. */
   public Optional<HaltReason> configRejection() {
     return configChecks.findRejection();
   }

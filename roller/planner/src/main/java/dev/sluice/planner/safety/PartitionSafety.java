@@ -166,8 +166,8 @@ public final class PartitionSafety {
   }
 
   /**
-   * Returns whether stopping the candidates takes a replica that the partition cannot spare, and
-   * that it never could: it has too few replicas, or its broken leader must restart.
+   * Returns whether stopping the candidates causes an outage that waiting cannot avoid, because the
+   * partition's broken leader must restart, or because its replication factor is too low.
    */
   private boolean suffersOutage(PartitionCursor partition, int[] candidateIndexes) {
     if (awaitsLeaderRepair(partition)) {
@@ -203,7 +203,13 @@ public final class PartitionSafety {
     return false;
   }
 
-  /** Stores the indexes of the candidates in the partition's live ISR and returns their number. */
+  /**
+   * Finds the candidates that are in the partition's live ISR, without allocating memory.
+   *
+   * @param candidateIndexes see {@link #candidateIndexes}
+   * @param result receives the place of each such node in the list of candidates
+   * @return the number of nodes found
+   */
   public int collectIsrCandidates(PartitionCursor partition, int[] candidateIndexes, int[] result) {
     int count = 0;
     for (int i = 0; i < partition.replicaCount(); i++) {

@@ -130,6 +130,7 @@ public final class QuorumSafety {
         && findVoter(status, node.nodeId()).isPresent();
   }
 
+  /** Blocks a voter unless a majority of the voters stays caught up without its batch. */
   private Optional<BlockReason> checkMajority(
       QuorumStatus status, NodeAssessment node, Set<Integer> batch) {
     Optional<Replica> voter = findVoter(status, node.nodeId());
@@ -181,8 +182,9 @@ public final class QuorumSafety {
   }
 
   /**
-   * A combined node can vote while its broker is in log recovery. Only its metrics show that it is
-   * alive, because a frozen process has recovery threads too.
+   * Returns whether a controller is healthy enough to count toward the majority. A combined node
+   * votes during its broker's log recovery, but counts only if its metrics show the recovery.
+   * Recovery threads are not enough, because a frozen process has them too.
    */
   private boolean canVote(int nodeId) {
     NodeAssessment node = nodes.get(nodeId);
@@ -191,6 +193,7 @@ public final class QuorumSafety {
             || node.state() instanceof NodeState.Recovering(RecoveryEvidence.Metrics _, _));
   }
 
+  /** Returns the node's entry among the voters, unless the node has lost that voter's directory. */
   private static Optional<Replica> findVoter(QuorumStatus status, int nodeId) {
     return status.voters().stream()
         .filter(voter -> voter.id() == nodeId && !hasReplacedDirectory(status, voter))

@@ -128,7 +128,7 @@ public final class SafetyChecks {
         .toList();
   }
 
-  /** Starting a stopped node cannot reduce availability. */
+  /** The rules skip a node that is known to be stopped, because starting it harms nothing. */
   private static boolean mayBeRunning(NodeAssessment node) {
     return !(node.state() instanceof NodeState.NotRunning);
   }
@@ -153,6 +153,7 @@ public final class SafetyChecks {
     return quorum.checkVoterChange(desiredVoters.get(), batchIds);
   }
 
+  /** Blocks a broker that is part of a reassignment, or every broker if that is unknown. */
   private Optional<BlockReason> checkReassignments(NodeAssessment node) {
     return switch (snapshot.reassignments()) {
       case Missing<Reassignments>(String reason) ->
@@ -164,6 +165,7 @@ public final class SafetyChecks {
     };
   }
 
+  /** Blocks a broker unless all of its partitions could be described. */
   private Optional<BlockReason> checkPartitionsKnown(int brokerId) {
     return switch (snapshot.partitions()) {
       case Missing<PartitionTable>(String reason) ->

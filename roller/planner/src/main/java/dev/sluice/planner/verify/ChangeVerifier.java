@@ -723,8 +723,8 @@ public final class ChangeVerifier {
   /** Returns the node's milestones and timers after this observation. */
   private Progress trackProgress(Findings findings, NodeState state) {
     Progress earlier = previous.progress();
-    // Ignore the milestones of the old process, which the new process would have to pass before it
-    // could show any progress.
+    // Ignore the old process. If its milestones counted, the new process would seem to make no
+    // progress until it had overtaken them.
     Progress.Milestone milestone =
         effect == Effect.FULL ? state.milestone() : Progress.Milestone.NONE;
     long fetchedRecords = earlier.fetched();

@@ -38,7 +38,8 @@ import java.util.stream.Collectors;
  * Watches the health of the whole cluster during a roll.
  *
  * <p>An <em>incident</em> is harm that has appeared since the previous observation and that the
- * roll did not announce, such as an offline partition. It halts the roll even if it passes.
+ * roll did not announce, such as an offline partition. It halts the roll even if it is over by
+ * then.
  *
  * <p>A <em>regression</em> is a way in which the cluster is less healthy than its baseline from
  * before the first action. The roll does not finish while there is a regression.
@@ -279,8 +280,9 @@ public final class HealthTracker {
   }
 
   /**
-   * Names the nodes that an outage may be due to, because they are often back when the roll halts.
-   * A broker that is shutting down leaves the ISR while it still responds.
+   * Returns a suffix that names the nodes that may have caused an outage, because they are often
+   * back by the time the roll halts. It includes nodes that are only out of sync, because a broker
+   * that is shutting down leaves the ISR while it still responds.
    */
   private String describeMissingNodes() {
     PartitionTable table = partitions.orElse(PartitionTable.EMPTY);

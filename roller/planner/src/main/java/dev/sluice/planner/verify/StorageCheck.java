@@ -29,7 +29,7 @@ final class StorageCheck {
 
   private StorageCheck() {}
 
-  /** Checks that the node has all its log directories and records, and will not delete more. */
+  /** Checks that the node has all its log directories and records, and no shorter retention. */
   static CheckResult check(
       NodeStatus node, Change change, Instant processStartedAt, RollPolicy policy) {
     if (change.hasLostStorage() && !policy.verify().ephemeralStorage()) {
