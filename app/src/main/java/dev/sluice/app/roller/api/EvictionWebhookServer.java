@@ -25,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import javax.net.ssl.SSLContext;
@@ -252,14 +253,14 @@ public final class EvictionWebhookServer implements AutoCloseable {
                   AllowDenyList.DEFAULT))
           .jdkContext();
     } catch (TlsMaterialException e) {
+      var optionNames =
+          Map.of(
+              "tls.key", "--webhook-key-file",
+              "tls.key.certificateFile", "--webhook-cert-file",
+              "tls.key.privateKeyFile", "--webhook-key-file",
+              "tls.key.keyPassword", "A password, which the webhook does not support,");
       throw new IOException(
-          "Cannot load the webhook certificate or key: "
-              + e.message()
-                  .replace("tls.key.keyPassword", "A password, which the webhook does not support,")
-                  .replace("tls.key.certificateFile", "--webhook-cert-file")
-                  .replace("tls.key.privateKeyFile", "--webhook-key-file")
-                  .replaceFirst("^tls.key: ", ""),
-          e);
+          "Cannot load the webhook certificate or key: " + e.message(optionNames), e);
     }
   }
 
