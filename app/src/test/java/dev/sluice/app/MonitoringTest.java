@@ -137,7 +137,9 @@ class MonitoringTest {
   }
 
   private static Optional<MetricDefinition> metric(String series) {
-    return metrics().stream().filter(metric -> metric.seriesNames().contains(series)).findFirst();
+    return metrics().stream()
+        .filter(metric -> MetricSeries.namesOf(metric).contains(series))
+        .findFirst();
   }
 
   private static boolean canMatch(MetricDefinition metric, MatchResult matcher) {

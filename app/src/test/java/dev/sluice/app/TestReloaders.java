@@ -7,6 +7,7 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.ReloadConfig;
 import dev.sluice.app.proxy.reload.ConfigReloader;
+import dev.sluice.app.proxy.reload.ManagementTlsReloader;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.proxy.Proxy;
@@ -18,6 +19,21 @@ import java.util.Optional;
 
 /** Creates reloaders for tests that need a management server but never reload. */
 public final class TestReloaders {
+
+  /** Accepts every configuration and does nothing. */
+  public static final ManagementTlsReloader NO_MANAGEMENT_TLS =
+      new ManagementTlsReloader() {
+        @Override
+        public Optional<String> findProblem(ManagementConfig next) {
+          return Optional.empty();
+        }
+
+        @Override
+        public void reconfigure(ManagementConfig next) {}
+
+        @Override
+        public void reloadCrls() {}
+      };
 
   private TestReloaders() {}
 
@@ -31,6 +47,6 @@ public final class TestReloaders {
             ReloadConfig.DEFAULT,
             ConfigDigests.NONE);
     var configFile = new ReloadableConfigFile(loader, Optional.empty());
-    return new ConfigReloader(proxy, configFile, config, Clock.systemUTC());
+    return new ConfigReloader(proxy, configFile, config, Clock.systemUTC(), NO_MANAGEMENT_TLS);
   }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.TestReloaders;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.PortInUseException;
 import dev.sluice.app.proxy.ProxyServer;
@@ -252,13 +253,14 @@ class TakeOverTest {
   void shouldKeepServingWhenNewProcessIsKilledOrHangsAtAnyStep() throws Exception {
     var config = config("", cluster("orders", orders));
     var clock = Clock.systemUTC();
-    var proxy = Proxy.start(config.proxy(), new SimpleMeterRegistry(), clock, (_, _, _) -> {});
+    var proxy =
+        Proxy.start(config.proxy(), new SimpleMeterRegistry(), clock, List.of(), Optional.empty());
     try (var management =
             ManagementServer.start(
                 ManagementConnector.create(config.management()),
                 Duration.ZERO,
                 proxy,
-                new ConfigReloader(proxy, noFile, config, clock),
+                new ConfigReloader(proxy, noFile, config, clock, TestReloaders.NO_MANAGEMENT_TLS),
                 () -> "");
         var server =
             new TakeOverServer(proxy, management, "127.0.0.1", _ -> true, Duration.ofMillis(500))) {
@@ -484,7 +486,8 @@ class TakeOverTest {
             old.proxy(),
             new ReloadableConfigFile(loader, Optional.of(file)),
             config,
-            Clock.systemUTC());
+            Clock.systemUTC(),
+            TestReloaders.NO_MANAGEMENT_TLS);
 
     try (var _ = awaitOffer(false)) {
       Files.writeString(file, yaml("", cluster("orders", orders), cluster("audit", audit)));

@@ -2,6 +2,7 @@ package dev.sluice.app.http;
 
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.TestReloaders;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -39,7 +41,7 @@ final class DashboardFixture {
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
     var config = ((Accepted) loader.load(file)).config();
     var registry = new SimpleMeterRegistry();
-    proxy = Proxy.start(config.proxy(), registry, Clock.systemUTC(), (_, _, _) -> {});
+    proxy = Proxy.start(config.proxy(), registry, Clock.systemUTC(), List.of(), Optional.empty());
     server =
         ManagementServer.start(
             ManagementConnector.create(config.management()),
@@ -49,7 +51,8 @@ final class DashboardFixture {
                 proxy,
                 new ReloadableConfigFile(loader, Optional.of(file)),
                 config,
-                Clock.systemUTC()),
+                Clock.systemUTC(),
+                TestReloaders.NO_MANAGEMENT_TLS),
             () -> "");
   }
 

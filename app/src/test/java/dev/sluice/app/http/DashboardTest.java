@@ -268,7 +268,8 @@ class DashboardTest {
                 clusters),
             registry,
             Clock.systemUTC(),
-            (_, _, _) -> {});
+            List.of(),
+            Optional.empty());
     resources.add(
         () -> proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS));
     var server =

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.TestReloaders;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
@@ -64,10 +65,19 @@ class ManagementAuthorizerTest {
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of(SECRET));
     var config = ((Accepted) loader.load(file)).config();
     proxy =
-        Proxy.start(config.proxy(), new SimpleMeterRegistry(), Clock.systemUTC(), (_, _, _) -> {});
+        Proxy.start(
+            config.proxy(),
+            new SimpleMeterRegistry(),
+            Clock.systemUTC(),
+            List.of(),
+            Optional.empty());
     reloader =
         new ConfigReloader(
-            proxy, new ReloadableConfigFile(loader, Optional.of(file)), config, Clock.systemUTC());
+            proxy,
+            new ReloadableConfigFile(loader, Optional.of(file)),
+            config,
+            Clock.systemUTC(),
+            TestReloaders.NO_MANAGEMENT_TLS);
     server = startServer(config.management().tokenFile());
     await().atMost(Duration.ofMinutes(1)).until(() -> status("GET", "/readyz") == 200);
   }

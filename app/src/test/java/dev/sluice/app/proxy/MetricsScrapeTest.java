@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import dev.sluice.app.ExposedMetrics;
 import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.MetricSeries;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
@@ -172,7 +173,7 @@ class MetricsScrapeTest {
     var names = SAMPLE.matcher(scraped).results().map(m -> m.group(1)).collect(Collectors.toSet());
     return ExposedMetrics.ofProxy().stream()
         .filter(metric -> !TESTED_ELSEWHERE.contains(metric.prometheusName()))
-        .flatMap(metric -> metric.seriesNames().stream())
+        .flatMap(metric -> MetricSeries.namesOf(metric).stream())
         .filter(name -> !names.contains(name))
         .collect(Collectors.toSet());
   }
@@ -192,7 +193,7 @@ class MetricsScrapeTest {
 
   private static boolean matches(
       MetricDefinition metric, String name, List<MetricDefinition.Label> sampleLabels) {
-    return metric.seriesNames().contains(name)
+    return MetricSeries.namesOf(metric).contains(name)
         && sampleLabels.stream()
             .filter(label -> !label.name().equals("le"))
             .allMatch(

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.protocol.rewrite.BrokerAddressRewriter;
 import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
-import dev.sluice.protocol.rewrite.ThrottleSupport;
+import dev.sluice.protocol.rewrite.ThrottleFields;
 import dev.sluice.protocol.rewrite.ThrottleTimeWriter;
 import io.netty.buffer.ByteBuf;
 import java.util.Set;
@@ -30,7 +30,8 @@ final class FrameProcessingHarness {
       new NodeEndpointsRewriter(
           FrameProcessingHarness::advertisedAddress, (_, _, _, _) -> {}, buffers.allocator);
   private final BrokerAddressRewriter addressRewriter =
-      new BrokerAddressRewriter(FrameProcessingHarness::advertisedAddress, (_, _, _, _) -> {});
+      new BrokerAddressRewriter(
+          FrameProcessingHarness::advertisedAddress, (_, _, _, _) -> {}, _ -> {});
   private final RandomGenerator random;
 
   private long acceptedCount;
@@ -103,7 +104,7 @@ final class FrameProcessingHarness {
     int from = FrameValidator.LENGTH_BYTES;
     int bytes = frame.writerIndex() - from;
     try {
-      if (ThrottleSupport.hasThrottleTime(key, version)) {
+      if (ThrottleFields.hasThrottleTime(key, version)) {
         throttleWriter.start(key, version, bytes, THROTTLE_TIME_MS);
         // Use a copy so that later steps see the original bytes.
         throttleWriter.feed(frame.copy(), from, frame.writerIndex());

@@ -138,18 +138,9 @@ public final class Proxy {
    * Starts all virtual clusters, and returns without waiting for them to serve.
    *
    * @param registry the registry for the data path metrics
-   * @param listener receives all lifecycle events, starting with the first
-   */
-  public static Proxy start(
-      ProxyConfig config, MeterRegistry registry, Clock clock, LifecycleListener listener) {
-    return start(config, registry, clock, List.of(listener), Optional.empty());
-  }
-
-  /**
-   * Starts a proxy that may take over from another process.
-   *
-   * @param inherited that process's state, whose sockets this proxy then owns; if present, no
-   *     connection is accepted before {@link TakeOverControl#startAccepting}
+   * @param listeners receive all lifecycle events, starting with the first
+   * @param inherited in a take-over, the state of the previous process, whose sockets this proxy
+   *     then owns; no connection is then accepted before {@link TakeOverControl#startAccepting}
    */
   public static Proxy start(
       ProxyConfig config,

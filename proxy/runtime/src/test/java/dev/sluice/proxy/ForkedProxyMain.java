@@ -14,6 +14,7 @@ import java.io.OutputStream;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.LoggerFactory;
@@ -57,7 +58,8 @@ final class ForkedProxyMain {
             new ProxyConfig(network, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
             new SimpleMeterRegistry(),
             Clock.systemUTC(),
-            (_, _, result) -> System.out.println(result));
+            List.of((_, _, result) -> System.out.println(result)),
+            Optional.empty());
     System.in.transferTo(OutputStream.nullOutputStream());
     proxy.stop("Test finished.").toCompletableFuture().join();
   }

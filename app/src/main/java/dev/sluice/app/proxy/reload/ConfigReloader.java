@@ -93,12 +93,6 @@ public final class ConfigReloader {
   private volatile BiConsumer<SortedMap<Path, String>, CompletionStage<?>> loadListener =
       (_, _) -> {};
 
-  /** Creates a reloader that does not reload management TLS settings. */
-  public ConfigReloader(
-      Proxy proxy, ReloadableConfigFile configFile, ProxyServerConfig initialConfig, Clock clock) {
-    this(proxy, configFile, initialConfig, clock, ManagementTlsReloader.NONE);
-  }
-
   /**
    * Creates a reloader.
    *

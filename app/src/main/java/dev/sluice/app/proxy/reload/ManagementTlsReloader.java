@@ -8,21 +8,6 @@ import java.util.Optional;
  */
 public interface ManagementTlsReloader {
 
-  /** Accepts every configuration and does nothing. */
-  ManagementTlsReloader NONE =
-      new ManagementTlsReloader() {
-        @Override
-        public Optional<String> findProblem(ManagementConfig next) {
-          return Optional.empty();
-        }
-
-        @Override
-        public void reconfigure(ManagementConfig next) {}
-
-        @Override
-        public void reloadCrls() {}
-      };
-
   /** Returns an error message if the new TLS settings are unusable. Blocks on file I/O. */
   Optional<String> findProblem(ManagementConfig next);
 

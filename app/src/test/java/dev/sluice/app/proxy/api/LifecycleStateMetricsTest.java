@@ -37,7 +37,8 @@ class LifecycleStateMetricsTest {
     var config =
         new ProxyConfig(
             NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(orders));
-    var proxy = Proxy.start(config, registry, Clock.systemUTC(), metrics);
+    var proxy =
+        Proxy.start(config, registry, Clock.systemUTC(), List.of(metrics), Optional.empty());
     try {
       metrics.bindTo(proxy, Clock.systemUTC());
       await().atMost(TIMEOUT).until(() -> hasClusterSeries(registry));

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.OpenApiValidator;
+import dev.sluice.app.TestReloaders;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
@@ -63,9 +64,11 @@ class ReloadRoutesTest {
         writeConfig(cluster("orders", basePort, "10s") + cluster("payments", basePort + 2, "10s"));
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
     var config = ((Accepted) loader.load(file)).config();
-    proxy = Proxy.start(config.proxy(), registry, Clock.systemUTC(), (_, _, _) -> {});
+    proxy = Proxy.start(config.proxy(), registry, Clock.systemUTC(), List.of(), Optional.empty());
     var configFile = new ReloadableConfigFile(loader, Optional.of(file));
-    var reloader = new ConfigReloader(proxy, configFile, config, Clock.systemUTC());
+    var reloader =
+        new ConfigReloader(
+            proxy, configFile, config, Clock.systemUTC(), TestReloaders.NO_MANAGEMENT_TLS);
     reloader.addListener(new ReloadMetrics(registry, reloader)::onReloadCompleted);
     server =
         ManagementServer.start(

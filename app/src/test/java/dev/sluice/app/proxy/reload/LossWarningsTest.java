@@ -37,7 +37,8 @@ class LossWarningsTest {
       """
           .formatted(port + 2, port);
   private final Proxy proxy =
-      Proxy.start(load(yaml), new SimpleMeterRegistry(), Clock.systemUTC(), (_, _, _) -> {});
+      Proxy.start(
+          load(yaml), new SimpleMeterRegistry(), Clock.systemUTC(), List.of(), Optional.empty());
 
   @BeforeEach
   void awaitServing() {

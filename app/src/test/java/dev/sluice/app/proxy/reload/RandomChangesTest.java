@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.LoopbackPorts;
+import dev.sluice.app.TestReloaders;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
@@ -282,8 +283,14 @@ class RandomChangesTest {
       var config = ((Accepted) source.load()).config();
       proxy =
           Proxy.start(
-              config.proxy(), new SimpleMeterRegistry(), Clock.systemUTC(), (_, _, _) -> {});
-      reloader = new ConfigReloader(proxy, source, config, Clock.systemUTC());
+              config.proxy(),
+              new SimpleMeterRegistry(),
+              Clock.systemUTC(),
+              List.of(),
+              Optional.empty());
+      reloader =
+          new ConfigReloader(
+              proxy, source, config, Clock.systemUTC(), TestReloaders.NO_MANAGEMENT_TLS);
       awaitSettled();
     }
 

@@ -52,19 +52,11 @@ public final class BrokerAddressRewriter {
   private final LongConsumer memory;
 
   /**
-   * Creates a rewriter.
+   * Creates a rewriter that reports the heap for decoding to {@code memory}, which throws an error
+   * to refuse it. A client decides how many coordinators a response has.
    *
    * @param addresses the addresses to advertise to clients
    * @param addressListener receives the original addresses
-   */
-  public BrokerAddressRewriter(
-      AdvertisedAddresses addresses, BrokerAddressListener addressListener) {
-    this(addresses, addressListener, _ -> {});
-  }
-
-  /**
-   * Creates a rewriter that reports the heap for decoding to {@code memory}, which throws an error
-   * to refuse it. A client decides how many coordinators a response has.
    */
   public BrokerAddressRewriter(
       AdvertisedAddresses addresses, BrokerAddressListener addressListener, LongConsumer memory) {

@@ -27,11 +27,6 @@ public final class ThrottleSupport {
 
   private ThrottleSupport() {}
 
-  /** Returns whether the response has a throttle time field. */
-  public static boolean hasThrottleTime(short key, short version) {
-    return scanPlan(key, version) != null;
-  }
-
   /** Returns whether the response has a throttle time that all Java clients since 2.0 honor. */
   public static boolean shouldClientThrottle(short key, short version) {
     var api = find(key, version);

@@ -35,8 +35,7 @@ public final class ThrottleTimeWriter {
   /**
    * Starts a response, discarding any unfinished one.
    *
-   * @param version the request version, for which {@link ThrottleSupport#hasThrottleTime} must be
-   *     true
+   * @param version the request version, whose response must have a throttle time
    * @param bodyBytes the response size without the length prefix
    * @param throttleTimeMs the minimum throttle time; not negative
    */

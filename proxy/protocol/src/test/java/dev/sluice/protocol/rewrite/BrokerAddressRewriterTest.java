@@ -34,7 +34,8 @@ class BrokerAddressRewriterTest {
   private final BufferLeakTracker buffers = new BufferLeakTracker();
   private final List<String> reportedAddresses = new ArrayList<>();
   private final BrokerAddressRewriter rewriter =
-      new BrokerAddressRewriter(BrokerAddressRewriterTest::advertisedAddress, this::recordAddress);
+      new BrokerAddressRewriter(
+          BrokerAddressRewriterTest::advertisedAddress, this::recordAddress, _ -> {});
 
   @AfterEach
   void tearDown() {

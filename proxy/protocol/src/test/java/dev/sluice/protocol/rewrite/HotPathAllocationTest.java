@@ -105,7 +105,7 @@ class HotPathAllocationTest {
     assertThat(
             allocatedBytes(
                 () -> {
-                  ThrottleSupport.hasThrottleTime((short) 1, (short) 16);
+                  ThrottleFields.hasThrottleTime((short) 1, (short) 16);
                   ThrottleSupport.shouldClientThrottle((short) 1, (short) 16);
                 }))
         .isLessThan(TOLERATED_BYTES);

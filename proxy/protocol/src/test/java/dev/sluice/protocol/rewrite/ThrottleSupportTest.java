@@ -37,14 +37,14 @@ class ThrottleSupportTest {
   void shouldReportThrottleTimeWhenSchemaHasField() throws MalformedFrameException {
     forEachVersion(
         (key, version) ->
-            assertThat(ThrottleSupport.hasThrottleTime(key.id, version))
+            assertThat(ThrottleFields.hasThrottleTime(key.id, version))
                 .as(key + " v" + version)
                 .isEqualTo(ReferenceCodec.responseSchema(key, version).get(FIELD) != null));
-    assertThat(ThrottleSupport.hasThrottleTime(ApiKeys.METADATA.id, (short) 99)).isFalse();
-    assertThat(ThrottleSupport.hasThrottleTime(ApiKeys.METADATA.id, (short) -1)).isFalse();
-    assertThat(ThrottleSupport.hasThrottleTime((short) 4, (short) 0)).isFalse();
-    assertThat(ThrottleSupport.hasThrottleTime((short) -1, (short) 0)).isFalse();
-    assertThat(ThrottleSupport.hasThrottleTime((short) 999, (short) 0)).isFalse();
+    assertThat(ThrottleFields.hasThrottleTime(ApiKeys.METADATA.id, (short) 99)).isFalse();
+    assertThat(ThrottleFields.hasThrottleTime(ApiKeys.METADATA.id, (short) -1)).isFalse();
+    assertThat(ThrottleFields.hasThrottleTime((short) 4, (short) 0)).isFalse();
+    assertThat(ThrottleFields.hasThrottleTime((short) -1, (short) 0)).isFalse();
+    assertThat(ThrottleFields.hasThrottleTime((short) 999, (short) 0)).isFalse();
   }
 
   /**
@@ -61,7 +61,7 @@ class ThrottleSupportTest {
               overridesShouldClientThrottle(response) && response.shouldClientThrottle(version);
           assertThat(ThrottleSupport.shouldClientThrottle(key.id, version))
               .as(key + " v" + version)
-              .isEqualTo(expected && ThrottleSupport.hasThrottleTime(key.id, version));
+              .isEqualTo(expected && ThrottleFields.hasThrottleTime(key.id, version));
           if (expected) {
             honoredApis.add(key);
           }
@@ -191,7 +191,7 @@ class ThrottleSupportTest {
     var random = new SplittableRandom(SEED);
     forEachVersion(
         (key, version) -> {
-          if (ThrottleSupport.hasThrottleTime(key.id, version)) {
+          if (ThrottleFields.hasThrottleTime(key.id, version)) {
             for (var i = 0; i < iterations; i++) {
               assertChangesOnlyThrottleTime(random, key, version);
             }

@@ -97,20 +97,6 @@ public record MetricDefinition(
     return type == Type.COUNTER ? nameWithUnit + "_total" : nameWithUnit;
   }
 
-  /** Returns the names of the time series. Summaries and histograms have several. */
-  public List<String> seriesNames() {
-    var names = new ArrayList<String>();
-    if (type == Type.SUMMARY || type == Type.HISTOGRAM) {
-      Stream.of("_count", "_sum", "_max").map(prometheusName()::concat).forEach(names::add);
-    } else {
-      names.add(prometheusName());
-    }
-    if (type == Type.HISTOGRAM) {
-      names.add(prometheusName() + "_bucket");
-    }
-    return names;
-  }
-
   /**
    * Registers a gauge.
    *
