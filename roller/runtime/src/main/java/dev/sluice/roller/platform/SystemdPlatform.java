@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,6 +66,7 @@ public final class SystemdPlatform implements Platform {
   public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
       throws IOException, InterruptedException {
     SortedMap<Integer, Map<String, String>> deniedByNode = new ConcurrentSkipListMap<>();
+    Set<Integer> outdatedUnitNodeIds = new ConcurrentSkipListSet<>();
     commandPlatform.verify(
         nodes,
         skippedIds,
@@ -73,6 +75,9 @@ public final class SystemdPlatform implements Platform {
           if (!skippedIds.contains(node.id())) {
             deniedByNode.put(
                 node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", List.of())));
+            if (status.needsDaemonReload()) {
+              outdatedUnitNodeIds.add(node.id());
+            }
           }
           return status;
         });
@@ -87,6 +92,11 @@ public final class SystemdPlatform implements Platform {
       throw new IOException(
           "The SSH user is not allowed to stop and start Kafka. Allow these commands in sudoers, with NOPASSWD:\n  "
               + String.join("\n  ", required));
+    }
+    if (!outdatedUnitNodeIds.isEmpty()) {
+      throw new IOException(
+          "systemd has not loaded the edited unit files of %s, so Kafka would restart with the old settings. Run 'systemctl daemon-reload' there as root."
+              .formatted(PlannerMessageFormat.nodes(List.copyOf(outdatedUnitNodeIds))));
     }
   }
 

@@ -113,6 +113,18 @@ class SystemdFaultsIT {
   }
 
   @Test
+  void shouldRestartNothingUntilSystemdHasLoadedEditedUnit() throws Exception {
+    var starts = cluster.startCounts();
+    host.write(DROP_IN, "[Service]\nEnvironment=PATCHED=1\n");
+
+    assertThat(operator.run(RUN, 1)).contains("unit files of node 2", "systemctl daemon-reload");
+    assertThat(cluster.startsSince(starts)).isEmpty();
+
+    host.run("systemctl daemon-reload");
+    assertThat(operator.run(PLAN)).doesNotContain("daemon-reload");
+  }
+
+  @Test
   void shouldNameEachMissingPermissionInPlan() throws Exception {
     assertThat(operator.run(PLAN)).doesNotContain("sudoers");
 
