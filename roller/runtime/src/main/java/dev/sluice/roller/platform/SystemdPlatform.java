@@ -36,6 +36,10 @@ import org.slf4j.LoggerFactory;
 public final class SystemdPlatform implements Platform {
 
   private static final String LOG_PREFIX = "log=";
+
+  /** Only this line of the journal shows the start limit; the unit keeps its earlier result. */
+  private static final String START_LIMIT_HIT = "Start request repeated too quickly";
+
   private static final String SCRIPT = loadScript();
   private static final Logger LOG = LoggerFactory.getLogger(SystemdPlatform.class);
 
@@ -174,6 +178,11 @@ public final class SystemdPlatform implements Platform {
       lines.add(
           "(These are the journal's last errors and lines. If Kafka logs to files, read server.log on %s.)"
               .formatted(expand("{host}", node)));
+      if (output.contains(START_LIMIT_HIT)) {
+        lines.add(
+            "(The unit has reached its StartLimitBurst, so systemd may refuse to start it even after the error is fixed. Run 'systemctl reset-failed %s' on %s as root.)"
+                .formatted(expand(unit.name(), node), expand("{host}", node)));
+      }
       return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
     } catch (IOException e) {
       return List.of("(failed to read the log: " + e.getMessage() + ")");

@@ -125,6 +125,21 @@ class SystemdFaultsIT {
   }
 
   @Test
+  void shouldNameRemedyForStartLimit() throws Exception {
+    configureUnit(
+        host,
+        "ExecStartPre=/bin/test ! -e /run/broken\n[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1");
+    host.run("systemctl reset-failed kafka; touch /run/broken");
+    assertThat(operator.run(RUN, HALTED)).doesNotContain("reset-failed");
+
+    host.run("rm /run/broken");
+    assertThat(operator.run(RUN, HALTED)).contains("'systemctl reset-failed kafka' on kafka-2");
+
+    host.run("systemctl reset-failed kafka");
+    assertThat(operator.run(RUN)).contains("OK in");
+  }
+
+  @Test
   void shouldNameEachMissingPermissionInPlan() throws Exception {
     assertThat(operator.run(PLAN)).doesNotContain("sudoers");
 
