@@ -293,7 +293,11 @@ public final class RollLoop {
     journal.checkpoint(history, now);
   }
 
-  /** Moves leadership back to the changed brokers that cannot pass their checks without it. */
+  /**
+   * Moves leadership back to the changed brokers that cannot pass their checks without it. An
+   * election also brings back a single-replica partition that Kafka leaves offline after its
+   * directory ID has changed.
+   */
   private void electPreferredLeaders(ClusterSnapshot snapshot, RollDecision.Wait wait)
       throws InterruptedException {
     Set<Integer> awaitingLeadership = nodesAwaiting(wait, Check.LEADERSHIP);

@@ -631,6 +631,7 @@ final class GenerationFactory {
         return error;
       }
     }
+    // A move to a SASL listener is accepted, although the cluster ID cannot be read there yet.
     boolean wasAnonymous = serving.isPresent() && serving.get().upstream().allowsAnonymousClients();
     return upstream.findTargetError(servingRouting, wasAnonymous);
   }

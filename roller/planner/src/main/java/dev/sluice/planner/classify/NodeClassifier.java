@@ -86,7 +86,7 @@ public final class NodeClassifier {
             : rollbackAction(node, state, configDiff, needsRepair);
     boolean selected = !policy.skippedNodes().contains(node.id());
     if (!selected) {
-      configDiff = configDiff.map(ConfigDiff::skipped);
+      configDiff = configDiff.map(ConfigDiff::withChangesMarkedSkipped);
     }
     Optional<Instant> processStartedAt = node.platform().toOptional().map(PlatformStatus::since);
     PartitionTable partitions = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
@@ -254,14 +254,14 @@ public final class NodeClassifier {
       return classifyRecovering(node, recovery.get());
     }
     if (!platform.ready()) {
-      return classifyNotServing(node, platform, "readiness check failed");
+      return classifyUnreadyOrUnresponsive(node, platform, "readiness check failed");
     }
     if (node.responsive() instanceof Missing<Boolean>(String reason)) {
       String hint = node.isFenced() ? "it may be stopped or in log recovery; " : "";
       return new NodeState.Unknown(hint + "cannot confirm that it responds to requests: " + reason);
     }
     if (!node.responds()) {
-      return classifyNotServing(node, platform, "no response to Kafka requests");
+      return classifyUnreadyOrUnresponsive(node, platform, "no response to Kafka requests");
     }
     return classifyResponding(node, platform);
   }
@@ -295,10 +295,12 @@ public final class NodeClassifier {
   }
 
   /**
-   * Classifies a process that runs but does not serve. The roll restarts a node that is not ready,
-   * so that state requires evidence that the node is not in log recovery.
+   * Classifies a running process that fails its readiness check or does not answer requests. The
+   * roll restarts a node that is not ready, so that state requires evidence that the node is not in
+   * log recovery.
    */
-  private NodeState classifyNotServing(NodeStatus node, PlatformStatus platform, String reason) {
+  private NodeState classifyUnreadyOrUnresponsive(
+      NodeStatus node, PlatformStatus platform, String reason) {
     Instant since = platform.localSince();
     String probeFailure =
         node.recovery() instanceof Missing<LogRecoveryStatus>(String failure) ? failure : "";

@@ -99,7 +99,7 @@ public record ConfigDiff(
   }
 
   /** Marks the changes as skipped, for a node that the roll excludes. */
-  public ConfigDiff skipped() {
+  public ConfigDiff withChangesMarkedSkipped() {
     return new ConfigDiff(
         operations,
         restartKeys,
