@@ -2,7 +2,6 @@ package dev.sluice.integration.roller;
 
 import static dev.sluice.integration.fixture.JavaClients.getResult;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.sluice.audit.Audit;
 import dev.sluice.audit.config.AuditConfig;
@@ -15,14 +14,12 @@ import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.IntervalIncidents;
 import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.KafkaVersion;
-import dev.sluice.integration.fixture.RollTestHarness;
+import dev.sluice.integration.fixture.RollScript;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SecuredRoller;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalNode;
-import java.io.IOException;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,17 +28,14 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
-import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -118,13 +112,8 @@ class RollImpactBenchmark {
         dir,
         _ -> version,
         config ->
-            config
-                .withProperty("replica.fetch.backoff.ms", backoffMs)
-                // Kafka's defaults, which the fixture shortens.
-                .withProperty("broker.heartbeat.interval.ms", "2000")
-                .withProperty("broker.session.timeout.ms", "9000")
-                // Kafka's own election, every five minutes, would fall into an arbitrary period.
-                .withProperty("auto.leader.rebalance.enable", "false"));
+            RollScript.withBenchmarkSettings(config)
+                .withProperty("replica.fetch.backoff.ms", backoffMs));
   }
 
   private AuditConfig auditConfig() throws Exception {
@@ -212,7 +201,7 @@ class RollImpactBenchmark {
     for (int id : BROKERS) {
       restart(id);
       awaitPort(id);
-      poll(this::isFullyReplicated);
+      RollScript.awaitFullIsr(cluster.admin());
     }
     watch();
     getResult(cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions());
@@ -224,24 +213,8 @@ class RollImpactBenchmark {
   }
 
   private void awaitPort(int id) {
-    var address = cluster.kafka().node(id).brokerAddress().orElseThrow();
-    poll(
-        () -> {
-          try (var _ = new Socket(Utils.getHost(address), Utils.getPort(address))) {
-            return true;
-          } catch (IOException _) {
-            return false;
-          }
-        });
+    RollScript.awaitPort(cluster.kafka().node(id).brokerAddress().orElseThrow());
     enter(Period.RETURN);
-  }
-
-  private boolean isFullyReplicated() throws Exception {
-    var admin = cluster.admin();
-    var names = getResult(admin.listTopics(new ListTopicsOptions().listInternal(true)).names());
-    return getResult(admin.describeTopics(names).allTopicNames()).values().stream()
-        .flatMap(topic -> topic.partitions().stream())
-        .allMatch(partition -> partition.isr().size() == partition.replicas().size());
   }
 
   /** Followers retry a dead leader once per backoff, until the controller has fenced it. */
@@ -275,10 +248,6 @@ class RollImpactBenchmark {
         .flatMap(process -> process.info().totalCpuDuration())
         .orElseThrow()
         .toMillis();
-  }
-
-  private static void poll(Callable<Boolean> condition) {
-    await().atMost(RollTestHarness.ROLL_TIMEOUT).until(condition);
   }
 
   private static void watch() throws InterruptedException {

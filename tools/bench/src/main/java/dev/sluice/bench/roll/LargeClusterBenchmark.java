@@ -5,6 +5,7 @@ import dev.sluice.bench.roll.StubCluster.ApiProfile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -94,7 +95,7 @@ final class LargeClusterBenchmark {
         cluster.brokerIds().stream()
             .collect(Collectors.groupingBy(StubCluster::rack, Collectors.toSet()));
     // The command also succeeds if it could not observe the partitions.
-    if (!RackRollBenchmark.isRolledByRack(result.plannedBatches(), racks.values())
+    if (!isRolledByRack(result.plannedBatches(), racks.values())
         || cluster.describedPartitions() < PARTITIONS) {
       throw new IOException(
           "expected one batch per rack from all partitions, but got %s from %d; first blocked node: %s"
@@ -140,5 +141,20 @@ final class LargeClusterBenchmark {
     } finally {
       Utils.delete(dir.toFile());
     }
+  }
+
+  /** Returns whether one broker goes first, and then the other brokers of each rack together. */
+  private static boolean isRolledByRack(
+      List<Set<Integer>> batches, Collection<Set<Integer>> racks) {
+    if (batches.size() != 1 + racks.size() || batches.getFirst().size() != 1) {
+      return false;
+    }
+    return racks.stream()
+        .map(
+            rack ->
+                rack.stream()
+                    .filter(id -> !batches.getFirst().contains(id))
+                    .collect(Collectors.toSet()))
+        .allMatch(batches::contains);
   }
 }
