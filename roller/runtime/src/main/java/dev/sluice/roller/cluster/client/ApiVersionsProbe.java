@@ -68,7 +68,12 @@ public final class ApiVersionsProbe {
     int colon = address.lastIndexOf(':');
     Node node =
         new Node(0, address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
-    if (!isConnectable(node, timeoutMs)) {
+    // Try a plain socket first, to avoid NetworkClient's warnings about a node that is starting.
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(node.host(), node.port()), timeoutMs);
+    } catch (SocketTimeoutException _) {
+      return new Result.TimedOut();
+    } catch (IOException _) {
       return new Result.Refused();
     }
     try {
@@ -147,21 +152,6 @@ public final class ApiVersionsProbe {
       return Observed.known(List.copyOf(offline), observedAt);
     } catch (IOException | UnsupportedVersionException e) {
       return Observed.missing(ParallelProbeRunner.errorMessage(e));
-    }
-  }
-
-  /**
-   * Tries a plain socket first, to avoid NetworkClient warnings about a node that is still
-   * starting.
-   */
-  private static boolean isConnectable(Node node, int timeoutMs) {
-    try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(node.host(), node.port()), timeoutMs);
-      return true;
-    } catch (SocketTimeoutException _) {
-      return true; // A timeout is not a refusal.
-    } catch (IOException _) {
-      return false;
     }
   }
 }
