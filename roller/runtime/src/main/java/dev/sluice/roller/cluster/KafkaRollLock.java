@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -107,6 +108,8 @@ final class KafkaRollLock implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final Sleeper sleeper;
   private final Consumer<String> notices;
+  private final CountDownLatch acquisitionEnded = new CountDownLatch(1);
+  private volatile Optional<LockHeldException> refusal = Optional.empty();
   private volatile OptionalLong heldUntilNanos = OptionalLong.empty();
 
   /** The explanation that {@link #whyNotHeld} gives whenever the lock is not held. */
@@ -152,28 +155,60 @@ final class KafkaRollLock implements AutoCloseable {
   }
 
   /**
-   * Tries to take the lock, and keeps taking or renewing it in the background. If Kafka is
-   * unavailable, this returns without the lock; see {@link #whyNotHeld}.
+   * Writes this roller's entry, and goes on taking and renewing the lock in the background.
    *
    * @param onLost called on another thread if another roller takes the lock later
    * @throws LockHeldException if another roller holds the lock now
    */
   void start(Consumer<String> onLost) throws LockHeldException, InterruptedException {
-    acquire();
+    if (tryRenew()) {
+      notices.accept(
+          "Taking the lock: waiting %ds for any other roller to show itself"
+              .formatted(VALIDITY.toSeconds()));
+    } else {
+      acquisitionEnded.countDown();
+    }
     renewer =
-        Optional.of(
-            Thread.ofPlatform().daemon().name("roll-lock").start(() -> keepRenewing(onLost)));
+        Optional.of(Thread.ofPlatform().daemon().name("roll-lock").start(() -> runRenewer(onLost)));
+  }
+
+  /** Returns whether {@link #awaitAcquisition} would block. */
+  boolean isAcquiring() {
+    return acquisitionEnded.getCount() > 0;
+  }
+
+  /**
+   * Waits until the lock is held. If Kafka is unavailable, this returns without the lock; see
+   * {@link #whyNotHeld}.
+   *
+   * @throws LockHeldException if another roller has shown itself since {@link #start}
+   */
+  void awaitAcquisition() throws LockHeldException, InterruptedException {
+    acquisitionEnded.await();
+    if (refusal.isPresent()) {
+      throw refusal.get();
+    }
+  }
+
+  private void runRenewer(Consumer<String> onLost) {
+    try {
+      if (isAcquiring()) {
+        renewUntilHeld();
+      }
+    } catch (LockHeldException e) {
+      refusal = Optional.of(e);
+      return;
+    } catch (InterruptedException _) {
+      return; // The lock was closed.
+    } finally {
+      acquisitionEnded.countDown();
+    }
+    keepRenewing(onLost);
   }
 
   /** Renews until the lock is held, unless Kafka fails or is too slow. */
-  void acquire() throws LockHeldException, InterruptedException {
+  void renewUntilHeld() throws LockHeldException, InterruptedException {
     long startNanos = nanoTime.getAsLong();
-    if (!tryRenew()) {
-      return;
-    }
-    notices.accept(
-        "Taking the lock: waiting %ds for any other roller to show itself"
-            .formatted(VALIDITY.toSeconds()));
     while (true) {
       sleeper.sleep(RENEW_INTERVAL);
       boolean kafkaResponded = tryRenew();

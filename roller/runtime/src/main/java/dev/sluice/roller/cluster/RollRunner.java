@@ -18,6 +18,7 @@ import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
+import dev.sluice.roller.LockHeldException;
 import dev.sluice.roller.Observation;
 import dev.sluice.roller.RemedyFormat;
 import dev.sluice.roller.RollCancellation;
@@ -255,9 +256,8 @@ public final class RollRunner {
     reportUnknownWaivers(options, journal, notices);
     RollLoopConfig config = loopConfig.withDeadline(options.until()).withRemedies(remedies);
     if (options.noLock()) {
-      Supplier<Optional<IOException>> noLockFailure = Optional::empty;
       return runLoop(
-          options, listener, startCallback, journal, cancellation, config, noLockFailure);
+          options, listener, startCallback, journal, cancellation, config, Optional.empty());
     }
     try (KafkaRollLock lock = newKafkaLock(notices)) {
       // Losing the lock in Kafka stops only this roll. Cancelling the caller's handle would also
@@ -270,7 +270,8 @@ public final class RollRunner {
             startCallback.onStart(request, resumed, loop);
           };
       try {
-        return runLoop(options, listener, onStart, journal, cancellation, config, lock::whyNotHeld);
+        return runLoop(
+            options, listener, onStart, journal, cancellation, config, Optional.of(lock));
       } finally {
         if (hasRunningStep(journal)) {
           // The step's command outlives this run, so other rollers must stay out for now.
@@ -312,7 +313,7 @@ public final class RollRunner {
   /**
    * Resumes the unfinished roll or journals a new roll, and runs it to its outcome.
    *
-   * @param lockFailure supplies the reason while this roller does not hold the lock in Kafka
+   * @param lock the started lock in Kafka, or empty to roll without it
    */
   private RollOutcome runLoop(
       RollOptions options,
@@ -321,7 +322,7 @@ public final class RollRunner {
       RollJournal journal,
       RollCancellation cancellation,
       RollLoopConfig config,
-      Supplier<Optional<IOException>> lockFailure)
+      Optional<KafkaRollLock> lock)
       throws IOException, InterruptedException {
     Optional<UnfinishedRoll> unfinished = journal.unfinishedRoll();
     Optional<UnfinishedRoll> resumed = rollToResume(unfinished, options);
@@ -334,15 +335,35 @@ public final class RollRunner {
 
     try (var cluster = new ClusterObserver(context.withRequest(request), clock);
         var checks = withChecks(cluster, /* changesNodes= */ true)) {
-      var observer = new LockCheckingObserver(checks, lockFailure);
+      var observer =
+          new LockCheckingObserver(checks, () -> lock.flatMap(KafkaRollLock::whyNotHeld));
       RollLoop loop = newLoop(observer, journal, listener, config);
       cancellation.register(loop);
       startCallback.onStart(request, resumed.isPresent(), loop);
+      RollPolicy policy = effectivePolicy(request, options);
+      if (lock.isPresent()) {
+        observeWhileAcquiring(
+            lock.get(), checks, history.withManagedConfigs(journal.managedConfigs()), policy);
+      }
       if (resumed.isEmpty()) {
         journal.append(JournalEntry.Request.of(request, history));
       }
-      return loop.run(history, effectivePolicy(request, options));
+      return loop.run(history, policy);
     }
+  }
+
+  /**
+   * Waits for the lock, and meanwhile makes the first observation, which is slow because it probes
+   * every listener and log directory. The observer remembers those results. No decision is based on
+   * the snapshot, because another roller may still be stopping a node.
+   */
+  static void observeWhileAcquiring(
+      KafkaRollLock lock, ClusterStateSource observer, RollHistory history, RollPolicy policy)
+      throws LockHeldException, InterruptedException {
+    if (lock.isAcquiring()) {
+      var _ = observer.observe(history, policy);
+    }
+    lock.awaitAcquisition();
   }
 
   private RollLoop newLoop(

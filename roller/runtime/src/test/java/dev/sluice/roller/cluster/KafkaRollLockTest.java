@@ -5,6 +5,10 @@ import static dev.sluice.roller.cluster.KafkaRollLock.VALIDITY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.ClusterStateSource;
+import dev.sluice.roller.FakeRollCluster;
 import dev.sluice.roller.LockHeldException;
 import java.io.IOException;
 import java.time.Duration;
@@ -21,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class KafkaRollLockTest {
   private static final int SEEDS = 100;
@@ -186,18 +191,11 @@ class KafkaRollLockTest {
 
   @Test
   void shouldReportLossFromBackground() throws Exception {
-    var starter = Thread.currentThread();
-    var wakeUp = new Semaphore(0);
+    var wakeUp = new Semaphore((int) VALIDITY.toSeconds());
     var lost = new CompletableFuture<String>();
-    KafkaRollLock.Sleeper sleeper =
-        duration -> {
-          if (!Thread.currentThread().equals(starter)) {
-            wakeUp.acquire();
-          }
-          cluster.advance(duration);
-        };
-    try (var first = newLock("alice", sleeper)) {
+    try (var first = newLock("alice", sleepingUntil(wakeUp))) {
       first.start(lost::complete);
+      first.awaitAcquisition();
       cluster.advance(LEASE);
       acquire("bob");
       wakeUp.release(60);
@@ -205,6 +203,49 @@ class KafkaRollLockTest {
       assertThat(lost.get(1, TimeUnit.MINUTES)).contains("lost the lock", "bob");
     }
     assertThat(cluster.read()).containsOnlyKeys("bob", "bob/marker");
+  }
+
+  @Test
+  @Timeout(60)
+  void shouldObserveClusterWhileWaitingForLock() throws Exception {
+    var wakeUp = new Semaphore(0);
+    // The lock's time stands still until the observation has begun.
+    ClusterStateSource observer =
+        (history, policy) -> {
+          wakeUp.release((int) VALIDITY.toSeconds());
+          return new FakeRollCluster().observe(history, policy);
+        };
+    try (var lock = newLock("alice", sleepingUntil(wakeUp))) {
+      lock.start(_ -> {});
+
+      RollRunner.observeWhileAcquiring(lock, observer, RollHistory.EMPTY, RollPolicy.DEFAULT);
+
+      assertThat(lock.whyNotHeld()).isEmpty();
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void shouldRefuseToBeginIfHolderShowsItselfDuringWait() throws Exception {
+    var holder = acquire("alice");
+    cluster.deleteAll();
+    try (var lock = newLock("bob", sleepingWhile(holder::tryRenew))) {
+      lock.start(_ -> {});
+
+      assertThatThrownBy(lock::awaitAcquisition).hasMessageContainingAll("alice", "holds the lock");
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void shouldBeginWithoutLockWhileKafkaIsDown() throws Exception {
+    cluster.available = false;
+    try (var lock = newLock("alice", sleepingUntil(new Semaphore(0)))) {
+      lock.start(_ -> {});
+      lock.awaitAcquisition();
+
+      assertThat(lock.whyNotHeld().orElseThrow()).hasMessage("Kafka is down");
+    }
   }
 
   @Test
@@ -266,12 +307,20 @@ class KafkaRollLockTest {
 
   private KafkaRollLock acquireWhileRenewing(String owner, Step duringEachSleep) throws Exception {
     var lock = newLock(owner, sleepingWhile(duringEachSleep));
-    lock.acquire();
+    lock.tryRenew();
+    lock.renewUntilHeld();
     return lock;
   }
 
   private KafkaRollLock newLock(String owner, KafkaRollLock.Sleeper sleeper) {
     return new KafkaRollLock(cluster, owner, cluster::nanos, sleeper, notices::add);
+  }
+
+  private KafkaRollLock.Sleeper sleepingUntil(Semaphore wakeUp) {
+    return duration -> {
+      wakeUp.acquire();
+      cluster.advance(duration);
+    };
   }
 
   private KafkaRollLock.Sleeper sleepingWhile(Step step) {
