@@ -21,13 +21,12 @@ import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -44,6 +43,9 @@ public final class RollLoop {
   /** The most leader elections in one request. Any others follow after the next observation. */
   private static final int MAX_ELECTIONS = 10_000;
 
+  /** How often a pause looks for the end of a step. That involves neither Kafka nor a host. */
+  private static final Duration STEP_POLL_INTERVAL = Duration.ofMillis(100);
+
   private static final Logger LOG = LoggerFactory.getLogger(RollLoop.class);
 
   private final ClusterStateSource observer;
@@ -55,12 +57,12 @@ public final class RollLoop {
   private final StepRunner steps;
   private final DecisionLog decisionLog = new DecisionLog(LOG);
   private final ExternalRestartDetector externalRestartDetector = new ExternalRestartDetector();
-  private final CountDownLatch stopLatch = new CountDownLatch(1);
 
   /** The logs of failed processes, from before their rollback replaced them. */
   private final SortedMap<Integer, List<String>> rolledBackLogs = new TreeMap<>();
 
   private volatile String stopReason = "";
+  private volatile boolean stopRequested;
 
   public RollLoop(
       ClusterStateSource observer,
@@ -80,7 +82,7 @@ public final class RollLoop {
   /** Stops the roll once the current batch has completed. */
   public void stopAfterBatch(String reason) {
     stopReason = reason;
-    stopLatch.countDown();
+    stopRequested = true;
   }
 
   /**
@@ -94,6 +96,7 @@ public final class RollLoop {
       throws InterruptedException {
     RollHistory history =
         initialHistory.withManagedConfigs(journal.managedConfigs()).withSteps(stepExecutor.steps());
+    var scheduler = new PollScheduler(config.pollInterval(), policy.timeouts().minReadyTime());
     while (true) {
       long startNanos = System.nanoTime();
       // Collect the results of commands first, so that the observation shows their effects.
@@ -129,7 +132,7 @@ public final class RollLoop {
           if (canStopDuring(wait) && shouldStop(now, followsSchedule(wait, history))) {
             return complete(stopped(history), now);
           }
-          awaitNextPoll(startNanos);
+          pause(scheduler.nextPause(wait, elapsedSince(startNanos)), history);
         }
         case RollDecision.Execute batch -> {
           if (shouldStop(now, followsSchedule(batch, history))) {
@@ -137,7 +140,7 @@ public final class RollLoop {
             save(history, now);
             return complete(stopped(history), now);
           }
-          history = recheckAndExecute(batch, history, policy, startNanos);
+          history = recheckAndExecute(batch, history, policy, scheduler);
         }
       }
     }
@@ -148,8 +151,9 @@ public final class RollLoop {
    * batch and waits for the next poll.
    */
   private RollHistory recheckAndExecute(
-      RollDecision.Execute batch, RollHistory before, RollPolicy policy, long pollStartNanos)
+      RollDecision.Execute batch, RollHistory before, RollPolicy policy, PollScheduler scheduler)
       throws InterruptedException {
+    long startNanos = System.nanoTime();
     // Journal the nodes that have just passed, so that they stay accepted if the batch is dropped.
     RollHistory history = before.afterObservation(batch.nodes(), batch.time());
     save(history, batch.time());
@@ -157,7 +161,7 @@ public final class RollLoop {
     ClusterSnapshot fresh = observe(history, policy).snapshot();
     history = Planner.track(fresh, history, policy);
     if (!isStillAllowed(batch, fresh, history, policy)) {
-      awaitNextPoll(pollStartNanos);
+      pause(scheduler.nextPause(batch, elapsedSince(startNanos)), history);
       return history;
     }
     return executeBatch(batch.withChecksFrom(fresh), history);
@@ -206,7 +210,7 @@ public final class RollLoop {
   private Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
     long startNanos = System.nanoTime();
     Observation observation = observer.observe(history, policy);
-    listener.onObservation(Duration.ofNanos(System.nanoTime() - startNanos));
+    listener.onObservation(elapsedSince(startNanos));
     observation.canary().ifPresent(listener::onCanaryStats);
     Duration cooldown = policy.timeouts().externalRestartCooldown();
     ClusterSnapshot snapshot =
@@ -357,7 +361,7 @@ public final class RollLoop {
 
   /** Returns whether a stop was requested or the deadline has passed, and notes the reason. */
   private boolean shouldStop(Instant now, boolean deadlineApplies) {
-    if (stopLatch.getCount() == 0) {
+    if (stopRequested) {
       return true;
     }
     if (config.deadline().isPresent()
@@ -370,17 +374,23 @@ public final class RollLoop {
   }
 
   /**
-   * Pauses for the poll interval, or for as long as this poll took if that is longer, so that a
-   * slow cluster is not observed without a break. A new stop request ends the pause early.
+   * Waits until the next observation is due. The end of a step cuts the wait short, so that a
+   * stopped node is started at once. So does a new request to stop the roll.
    */
-  private void awaitNextPoll(long startNanos) throws InterruptedException {
-    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-    Duration delay = elapsed.compareTo(config.pollInterval()) > 0 ? elapsed : config.pollInterval();
-    if (stopLatch.getCount() == 0) {
-      Thread.sleep(delay);
-    } else {
-      boolean _ = stopLatch.await(delay.toMillis(), TimeUnit.MILLISECONDS);
+  private void pause(Duration duration, RollHistory history) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    boolean wasStopRequested = stopRequested;
+    while (!steps.hasEndedStep(history) && stopRequested == wasStopRequested) {
+      Duration timeLeft = duration.minus(elapsedSince(startNanos));
+      if (!timeLeft.isPositive()) {
+        return;
+      }
+      Thread.sleep(Collections.min(List.of(timeLeft, STEP_POLL_INTERVAL)));
     }
+  }
+
+  private static Duration elapsedSince(long startNanos) {
+    return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
   /** Returns the last lines of Kafka's log for each node whose log may explain the halt. */

@@ -7,8 +7,7 @@ import java.util.Optional;
 /**
  * Settings of the roll loop.
  *
- * @param pollInterval the minimum delay between observations; a slower observation is followed by
- *     an equally long delay, to limit the load on large clusters
+ * @param pollInterval the usual pause between observations, which {@link PollScheduler} adjusts
  * @param deadline the time after which no batch starts
  */
 public record RollLoopConfig(

@@ -35,6 +35,9 @@ final class StepRunner {
   private final RollJournal journal;
   private final RollListener listener;
 
+  /** The results that {@link #poll} has yet to return. An executor reports a timeout only once. */
+  private final SortedMap<Integer, StepResult> pendingResults = new TreeMap<>();
+
   StepRunner(StepExecutor executor, RollJournal journal, RollListener listener) {
     this.executor = executor;
     this.journal = journal;
@@ -43,15 +46,26 @@ final class StepRunner {
 
   /** Returns the results of the running steps that have ended, by node ID. */
   SortedMap<Integer, StepResult> poll(RollHistory history) throws InterruptedException {
-    SortedMap<Integer, StepResult> results = new TreeMap<>();
+    collectResults(history);
+    SortedMap<Integer, StepResult> ended = new TreeMap<>(pendingResults);
+    pendingResults.clear();
+    return ended;
+  }
+
+  /** Returns whether the next {@link #poll} will have a result. */
+  boolean hasEndedStep(RollHistory history) throws InterruptedException {
+    collectResults(history);
+    return !pendingResults.isEmpty();
+  }
+
+  private void collectResults(RollHistory history) throws InterruptedException {
     for (var node : history.inMaintenance().entrySet()) {
       int nodeId = node.getKey();
       Steps steps = node.getValue().steps();
-      if (steps.isRunning()) {
-        pollStep(nodeId, steps).ifPresent(result -> results.put(nodeId, result));
+      if (steps.isRunning() && !pendingResults.containsKey(nodeId)) {
+        pollStep(nodeId, steps).ifPresent(result -> pendingResults.put(nodeId, result));
       }
     }
-    return results;
   }
 
   private Optional<StepResult> pollStep(int nodeId, Steps steps) throws InterruptedException {

@@ -63,6 +63,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   Runnable beforeExecute = () -> {};
   Runnable afterObserve = () -> {};
   int ignoredElections;
+  StepExecutor stepExecutor = new ImmediateStepExecutor(this::restart);
 
   /** Adds a partition on node 2 alone, which stays offline after a restart until an election. */
   boolean hasUnreplicatedPartition;
@@ -161,7 +162,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
 
   @Override
   public StepExecutor stepExecutor() {
-    return new ImmediateStepExecutor(this::restart);
+    return stepExecutor;
   }
 
   private StepResult restart(int id) {

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.StepResult;
+import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
@@ -28,7 +32,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class RollLoopTest {
@@ -74,6 +80,46 @@ class RollLoopTest {
     assertThat(roll()).isInstanceOf(RollOutcome.Finished.class);
     assertThat(cluster.actions.stream().filter(action -> action.startsWith("restart")))
         .containsExactly("restart 2", "restart 3", "restart 1");
+  }
+
+  @Test
+  @Timeout(60)
+  void shouldEndPauseWhenStepEnds() throws Exception {
+    cluster.stepExecutor =
+        new StepExecutor() {
+          private int polls;
+
+          @Override
+          public List<MaintenanceStep> steps() {
+            return List.of(MaintenanceStep.REPLACE_POD);
+          }
+
+          @Override
+          public void start(int nodeId, NodeChange state) {}
+
+          // Reports its result only once, like a command that is killed for its timeout.
+          @Override
+          public Optional<StepResult> poll(int nodeId, Steps steps) {
+            polls++;
+            return polls == 3 ? Optional.of(new StepResult.Failed("timed out")) : Optional.empty();
+          }
+        };
+    var endOnFailure =
+        new RollListener() {
+          @Override
+          public void onActionFailed(int nodeId, String reason) {
+            throw new CancellationException(reason);
+          }
+        };
+    var endlessPause =
+        new RollLoopConfig(Duration.ofDays(1), Optional.empty(), RemedyFormat.COMMAND_LINE);
+    try (var journal = FileJournal.open(file())) {
+      journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
+      var loop = new RollLoop(cluster, cluster, journal, endOnFailure, endlessPause);
+
+      assertThatThrownBy(() -> loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
+          .hasMessage("timed out");
+    }
   }
 
   @Test
