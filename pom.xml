@@ -55,8 +55,7 @@
     <kafka.version>4.4.0</kafka.version>
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <!-- 4.2.22 closes a socket that is reset after its EOF, which would drop the requests that still wait in the proxy. -->
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <!-- The version that Micrometer uses. -->

@@ -4,6 +4,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
@@ -37,7 +38,7 @@ public record Transport(
     return Epoll.isAvailable()
         ? new Transport(
             "epoll",
-            new EpollRegistrationWorkaround(),
+            EpollIoHandler.newFactory(),
             EpollServerSocketChannel.class,
             EpollSocketChannel.class,
             EpollChannelOption.SO_REUSEPORT)

@@ -91,17 +91,16 @@ public final class ConnectionCloser implements CloseController {
   }
 
   /**
-   * Handles the closed client channel. Requests already read are still forwarded, unless they wait
-   * behind a response. A broker drops those too, when it fails to write that response.
+   * Handles the closed client channel. Requests that were already read are still forwarded, because
+   * an {@code acks=0} producer considers them sent.
    */
   @Override
   public void onClientInactive() {
     state.markClientInputClosed();
     recordCause(DisconnectCause.CLIENT_CLOSED);
 
-    if (!isForwarding()) {
-      state.close(DisconnectCause.CLIENT_CLOSED, null);
-    }
+    closeIfClientInactive();
+    reads.updateBrokerReads();
     onProgress();
   }
 
@@ -115,8 +114,14 @@ public final class ConnectionCloser implements CloseController {
         || reads.isResumeScheduled();
   }
 
+  /** Ends the connection of a client that is gone, once none of its requests waits in the proxy. */
   void closeIfClientInactive() {
-    if (!clientChannel.isOpen() && !isForwarding()) {
+    if (clientChannel.isOpen() || isForwarding()) {
+      return;
+    }
+    // A client that left during its login cannot complete it, so its requests would wait forever.
+    boolean loggingIn = state.requiresSasl() && !state.hasEverAuthenticated();
+    if (loggingIn || !requestHandler.hasBufferedChunks()) {
       broker.flush();
       state.close(DisconnectCause.CLIENT_CLOSED, null);
     }

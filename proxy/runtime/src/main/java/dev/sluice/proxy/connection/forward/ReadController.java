@@ -186,11 +186,16 @@ public final class ReadController {
         && (filteringResponse || !state.clientChannel().isOpen());
   }
 
+  /**
+   * Responses for a closed client are read and discarded, because requests can wait behind them.
+   */
+  private boolean canPassResponses() {
+    return state.clientChannel().isWritable() || !state.clientChannel().isOpen();
+  }
+
   void updateBrokerReads() {
     boolean enabled =
-        state.isClosing()
-            || (state.clientChannel().isWritable() && !areResponsesBlocked())
-            || needsReadAhead();
+        state.isClosing() || (canPassResponses() && !areResponsesBlocked()) || needsReadAhead();
     if (brokerChannel != null && enabled != isReadingBroker()) {
       if (enabled) {
         timeouts.onBrokerReadResumed();

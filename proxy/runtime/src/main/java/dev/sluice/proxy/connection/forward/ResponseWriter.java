@@ -79,11 +79,25 @@ final class ResponseWriter {
     if (future.cause() instanceof OutOfMemoryError failure) {
       state.closer().onClientError(failure);
     }
-    // With BoringSSL or TLS 1.2, a client's close_notify also ends the output. Its remaining
-    // requests must not wait for responses that can never be written.
-    boolean discarded =
-        future.cause() instanceof SslClosedEngineException && state.isClientInputClosed();
-    if (!(future.isSuccess() || discarded) || state.isDeregistered()) {
+    if (future.isSuccess()) {
+      completeResponses(position, completedResponses);
+    } else if (hasClientLeft(future.cause())) {
+      // The client's remaining requests must not wait for responses that can never be written.
+      // A write to a closed channel fails at once, while the caller still handles the response.
+      state.eventLoop().execute(() -> completeResponses(position, completedResponses));
+    }
+  }
+
+  private boolean hasClientLeft(Throwable writeFailure) {
+    // With BoringSSL or TLS 1.2, a client's close_notify also ends the output.
+    boolean tlsClosed =
+        writeFailure instanceof SslClosedEngineException && state.isClientInputClosed();
+    boolean socketReset = !clientChannel.isOpen() && !state.isClosing();
+    return tlsClosed || socketReset;
+  }
+
+  private void completeResponses(long position, int completedResponses) {
+    if (state.isDeregistered()) {
       return;
     }
     inFlight.markWrittenUpTo(position);
