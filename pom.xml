@@ -44,6 +44,7 @@
     <maven.compiler.release>25</maven.compiler.release>
 
     <!-- Runtime dependencies -->
+    <bouncycastle.version>1.87</bouncycastle.version>
     <fabric8.version>8.0.0</fabric8.version>
     <jackson.version>2.23.1</jackson.version>
     <javalin.version>7.3.0</javalin.version>
@@ -71,7 +72,6 @@
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
-    <bouncycastle.version>1.87</bouncycastle.version>
     <jmh.version>1.37</jmh.version>
     <junit.version>6.1.3</junit.version>
 
@@ -364,7 +364,6 @@
         <artifactId>awaitility</artifactId>
         <version>${awaitility.version}</version>
       </dependency>
-      <!-- netty-pkitesting and Fabric8's mock server request different versions. -->
       <dependency>
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>

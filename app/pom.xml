@@ -370,6 +370,7 @@
                     <licenseMerge>Apache-2.0|Apache License 2.0|Apache License Version 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
                     <licenseMerge>BSD-2-Clause|BSD 2-Clause License</licenseMerge>
                     <licenseMerge>EPL-2.0|EPL 2.0</licenseMerge>
+                    <licenseMerge>MIT|Bouncy Castle Licence</licenseMerge>
                   </licenseMerges>
                   <includedLicenses>
                     <includedLicense>Apache-2.0</includedLicense>

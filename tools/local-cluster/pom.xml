@@ -63,7 +63,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- The provided scope keeps it and Bouncy Castle out of the tools archive. -->
+      <!-- The provided scope keeps it out of the tools archive. -->
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>
       <scope>provided</scope>

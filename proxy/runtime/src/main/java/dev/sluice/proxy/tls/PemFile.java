@@ -13,7 +13,6 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -27,10 +26,25 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
    * One block.
    *
    * @param label the label, such as {@code CERTIFICATE}
-   * @param legacyEncrypted whether the block uses OpenSSL's legacy header-based encryption
+   * @param body the text between the BEGIN and END lines
    */
-  @SuppressWarnings("ArrayRecordComponent") // Blocks are never compared.
-  record Block(String label, byte[] content, boolean legacyEncrypted) {
+  record Block(String label, String body) {
+    byte[] content() {
+      return Base64.getMimeDecoder().decode(body.replaceAll("\\s", ""));
+    }
+
+    /** Returns the block without indentation, which Bouncy Castle does not accept. */
+    String toPem() {
+      var lines = body.strip().replaceAll("(?m)^[ \\t]+", "");
+      return "-----BEGIN " + label + "-----\n" + lines + "\n-----END " + label + "-----\n";
+    }
+
+    /** Omits the body, which can be a private key. */
+    @Override
+    public String toString() {
+      return label;
+    }
+
     boolean isCrl() {
       return label.endsWith("CRL");
     }
@@ -52,26 +66,15 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
 
   /** Parses the content of a file. */
   static PemFile parse(String configKey, Path path, String text) throws TlsMaterialException {
-    try {
-      var blocks = new ArrayList<Block>();
-      for (var match : BLOCK.matcher(text).results().toList()) {
-        var body = match.group(2);
-        boolean legacyEncrypted = body.contains("Proc-Type: 4,ENCRYPTED");
-        var content =
-            legacyEncrypted
-                ? new byte[0]
-                : Base64.getMimeDecoder().decode(body.replaceAll("\\s", ""));
-        blocks.add(new Block(match.group(1), content, legacyEncrypted));
-      }
-      // Skipping a truncated CRL like other text would trust the certificates that it revokes.
-      if (CRL_START.matcher(text).results().count()
-          != blocks.stream().filter(Block::isCrl).count()) {
-        throw TlsMaterialException.of(configKey, "Incomplete CRL in " + path + ".");
-      }
-      return new PemFile(configKey, path, List.copyOf(blocks));
-    } catch (IllegalArgumentException _) {
-      throw TlsMaterialException.of(configKey, "Invalid Base64 in PEM file " + path + ".");
+    var blocks = new ArrayList<Block>();
+    for (var match : BLOCK.matcher(text).results().toList()) {
+      blocks.add(new Block(match.group(1), match.group(2)));
     }
+    // Skipping a truncated CRL like other text would trust the certificates that it revokes.
+    if (CRL_START.matcher(text).results().count() != blocks.stream().filter(Block::isCrl).count()) {
+      throw TlsMaterialException.of(configKey, "Incomplete CRL in " + path + ".");
+    }
+    return new PemFile(configKey, path, List.copyOf(blocks));
   }
 
   /** Returns the certificates in file order, and fails if there are none. */
@@ -85,7 +88,7 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
           certificates.add((X509Certificate) factory.generateCertificate(in));
         }
       }
-    } catch (CertificateException _) {
+    } catch (CertificateException | IllegalArgumentException _) {
       throw TlsMaterialException.of(configKey, "Malformed certificate in " + path + ".");
     }
     if (certificates.isEmpty()) {
@@ -107,14 +110,20 @@ record PemFile(String configKey, Path path, List<Block> blocks) {
           crls.add((X509CRL) crl);
         }
       }
-    } catch (CertificateException | CRLException _) {
+    } catch (CertificateException | CRLException | IllegalArgumentException _) {
       throw TlsMaterialException.of(configKey, "Malformed CRL in " + path + ".");
     }
     return crls;
   }
 
-  /** Returns the first private key block, if any. */
-  Optional<Block> privateKey() {
-    return blocks.stream().filter(block -> block.label().endsWith("PRIVATE KEY")).findFirst();
+  /** Returns the first private key block, and fails if there is none. */
+  Block privateKey() throws TlsMaterialException {
+    for (var block : blocks) {
+      if (block.label().endsWith("PRIVATE KEY")) {
+        return block;
+      }
+    }
+    throw TlsMaterialException.of(
+        configKey, "No private key in " + path + ". Check that it is a complete PEM key file.");
   }
 }

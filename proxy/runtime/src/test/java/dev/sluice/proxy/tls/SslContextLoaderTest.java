@@ -155,25 +155,16 @@ class SslContextLoaderTest {
         .doesNotContain(WRONG_PASSWORD);
   }
 
-  /** The key was generated with {@code openssl pkcs8 -topk8 -v2 des3}. */
   @Test
-  void shouldNotReportUnsupportedEncryptionAsWrongPassword() throws IOException {
-    var key =
-        Files.writeString(
-            path("triple.key"),
-            """
-            -----BEGIN ENCRYPTED PRIVATE KEY-----
-            MIHjME4GCSqGSIb3DQEFDTBBMCkGCSqGSIb3DQEFDDAcBAjY0JWmdW3XoAICCAAw
-            DAYIKoZIhvcNAgkFADAUBggqhkiG9w0DBwQIxQjYbxOu/hcEgZDtD0hPSvvF/DCX
-            YH70NvG2zQdiSVc8qBidyIF16pSxAvp5o9bU7BAzaRPG7XuIzLhzOkRPb5Z4/Rsn
-            6yWAj1wRPQmIOrSsBt36jsX5apDr0TvWWKSTmOzqVPGww6zn0iAsne1x6YU4pKuY
-            BhynTFIVkZ1iOWrCN+WhdoEkSbPHO/kQ927OkIHl/+MX/70KVh0=
-            -----END ENCRYPTED PRIVATE KEY-----
-            """);
+  void shouldReportMalformedKeyWithoutQuotingIt() throws IOException {
+    for (var label : List.of("PRIVATE KEY", "EC PRIVATE KEY", "OPENSSH PRIVATE KEY")) {
+      var text = "-----BEGIN %s-----\ncanary00\n-----END %1$s-----\n".formatted(label);
+      var key = Files.writeString(path("malformed.key"), text);
 
-    assertThat(loadError(pemKeyConfig(key, inlinePassword("not-secret"))))
-        .contains("tls.key.privateKeyFile", "Convert it to AES", "openssl pkcs8 -topk8 -v2 aes")
-        .doesNotContain("keyPassword");
+      assertThat(loadError(pemKeyConfig(key, inlinePassword(PASSWORD))))
+          .contains("tls.key.privateKeyFile", "malformed")
+          .doesNotContain("canary", "keyPassword");
+    }
   }
 
   @Test
@@ -205,7 +196,7 @@ class SslContextLoaderTest {
                     Optional.empty())))
         .contains("tls.key.storeFile", "PKCS12", "storeType");
     assertThat(loadError(pemKeyConfig(invalidFile, Optional.empty())))
-        .contains("tls.key.privateKeyFile", "PKCS#8", "openssl pkcs8");
+        .contains("tls.key.privateKeyFile", "No private key");
   }
 
   @Test
