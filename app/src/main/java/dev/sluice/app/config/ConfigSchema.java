@@ -134,9 +134,23 @@ public final class ConfigSchema {
         var type =
             error.getKeyword().equals("type") && node.value().isTextual() ? "the string " : "";
         var expected = node.schema().path("title").asText(error.getMessage());
-        node.error("must be " + expected + ", but is " + type + node.displayValue());
+        node.error(
+            "must be " + expected + ", but is " + type + node.displayValue() + emptyListHint(node));
       }
     }
+  }
+
+  /**
+   * A key without a value does not count as an empty list, because a truncated file can end in such
+   * a key.
+   */
+  private static String emptyListHint(ConfigNode node) {
+    boolean isList = node.schema().path("type").asText().equals("array");
+    boolean mayBeEmpty = node.schema().path("minItems").asInt() == 0;
+    if (node.value().isNull() && isList && mayBeEmpty) {
+      return "; write [] if you want none";
+    }
+    return "";
   }
 
   private static String presentAlternatives(ConfigNode node) {

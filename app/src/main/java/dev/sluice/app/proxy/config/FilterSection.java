@@ -28,7 +28,9 @@ record FilterSection(
           KroxyliciousKeys.describeFilter(type)
               .map(alternative -> "; " + alternative)
               .orElse(SpellingSuggester.hint(type, factories.typeNames(), "available"));
-      node.error("type", "filter type '" + type + "' is not on the classpath" + hint);
+      node.error(
+          "type",
+          "unknown filter type '" + type + "' (Sluice cannot run Kroxylicious filters)" + hint);
       return Optional.empty();
     }
     return toSettings(factory.get().settings())

@@ -28,7 +28,9 @@ final class KroxyliciousKeys {
     }
     ignored.ifPresent(reason -> node.warning("ignored; " + reason));
     // An empty list asks for nothing, as in "routerDefinitions: []".
-    if (!node.value().isArray() || !node.value().isEmpty()) {
+    boolean emptyList = node.value().isArray() && node.value().isEmpty();
+    boolean noRouters = path.equals("routerDefinitions") && node.value().isNull();
+    if (!emptyList && !noRouters) {
       refused.ifPresent(reason -> node.error("not supported: " + reason));
     }
     return ignored.isPresent() || refused.isPresent();

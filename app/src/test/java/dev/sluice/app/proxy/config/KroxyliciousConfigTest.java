@@ -111,7 +111,13 @@ class KroxyliciousConfigTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"root, routerDefinitions: []", "ports, nodeIdRanges: []"})
+  @CsvSource({
+    "root, routerDefinitions: []",
+    "ports, nodeIdRanges: []",
+    "root, filterDefinitions:",
+    "root, clusterDefinitions:",
+    "root, routerDefinitions:"
+  })
   void shouldTreatEmptyListAsOmitted(String place, String yaml) {
     var result = load(place, yaml);
 
@@ -143,6 +149,25 @@ class KroxyliciousConfigTest {
         .filteredOn(issue -> issue.severity() == Severity.ERROR)
         .extracting(ConfigIssue::message)
         .anyMatch(message -> message.contains("empty"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"cluster, filters:", "root, defaultFilters:"})
+  void shouldSuggestEmptyListForFiltersWithoutValue(String place, String yaml) {
+    assertThat(load(place, yaml).issues())
+        .extracting(ConfigIssue::message)
+        .singleElement()
+        .asString()
+        .endsWith("write [] if you want none");
+    assertThat(load(place, yaml + " []").issues()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"RecordEncryption", "io.kroxylicious.sample.Other", "SampleProduceRequest"})
+  void shouldSayThatKroxyliciousFiltersCannotRun(String type) {
+    assertThat(load("root", "filterDefinitions: [ { name: a, type: " + type + " } ]").issues())
+        .extracting(ConfigIssue::message)
+        .anyMatch(message -> message.contains("cannot run Kroxylicious filters"));
   }
 
   @Test

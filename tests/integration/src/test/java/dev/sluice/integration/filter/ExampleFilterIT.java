@@ -66,7 +66,7 @@ class ExampleFilterIT {
     var file = writeConfig(kafka, FreePorts.allocateRange(2 * PORTS));
     try (var validate = SluiceProcess.start("validate", "-c", file)) {
       assertThat(validate.awaitExit()).isEqualTo(1);
-      assertThat(validate.output()).contains("filter type 'TopicLimit' is not on the classpath");
+      assertThat(validate.output()).contains("unknown filter type 'TopicLimit'");
     }
   }
 
