@@ -1,11 +1,13 @@
 package dev.sluice.proxy.reload;
 
 import dev.sluice.proxy.config.AuthenticationConfig;
+import dev.sluice.proxy.config.ClientPrincipal;
 import dev.sluice.proxy.config.TruncatedListFormat;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.FileReference;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 
@@ -57,24 +59,32 @@ final class AccessChanges {
       VirtualClusterConfig running, VirtualClusterConfig desired) {
     var kept = desired.mappedClients().toList();
     var admitted = new ArrayList<String>();
-    // Without any logins, the brokers decide whom to admit.
-    if (!kept.isEmpty()) {
-      running
-          .mappedClients()
-          .filter(client -> !kept.contains(client))
-          .forEach(client -> admitted.add(client.toString()));
+    var types = EnumSet.noneOf(ClientPrincipal.Type.class);
+    for (var client : running.mappedClients().toList()) {
+      // Without any logins, the brokers decide whom to admit.
+      if (!kept.isEmpty() && !kept.contains(client)) {
+        admitted.add(client.toString());
+        types.add(client.type());
+      }
     }
     var usersFile = usersFileOf(running);
     if (usersFile.isPresent() && !usersFile.equals(usersFileOf(desired))) {
       admitted.add("the users of its previous users file");
+      types.add(ClientPrincipal.Type.USER);
     }
     if (admitted.isEmpty()) {
       return Optional.empty();
     }
-    var remedy = usersFile.map(file -> "remove its user from " + file + ", or ").orElse("");
-    return Optional.of(
-        "The reload failed, so virtual cluster %s still admits: %s. To lock a client out without a successful reload, %sadd its certificate to the CRL."
-            .formatted(running.name(), TruncatedListFormat.format(admitted), remedy));
+    var warning =
+        "The reload failed, so virtual cluster %s still admits: %s. Correct the error and reload again."
+            .formatted(running.name(), TruncatedListFormat.format(admitted));
+    if (types.contains(ClientPrincipal.Type.USER) && usersFile.isPresent()) {
+      warning += " To lock a user out without a reload, remove it from " + usersFile.get() + ".";
+    }
+    if (types.contains(ClientPrincipal.Type.CERTIFICATE)) {
+      warning += " If the gateway has a CRL, adding a certificate to it needs no reload.";
+    }
+    return Optional.of(warning);
   }
 
   private static Optional<Path> usersFileOf(VirtualClusterConfig config) {

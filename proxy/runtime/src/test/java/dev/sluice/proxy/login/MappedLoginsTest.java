@@ -538,7 +538,8 @@ class MappedLoginsTest {
         .anyMatch(
             it ->
                 it.contains("still admits: user bob, the users of its previous")
-                    && it.contains(dir.resolve("users").toString()));
+                    && it.contains(dir.resolve("users").toString())
+                    && !it.contains("CRL"));
     assertThat(bob.brokerUser()).isEqualTo("svc-b");
   }
 
