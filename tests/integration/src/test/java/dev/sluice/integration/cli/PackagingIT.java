@@ -35,7 +35,7 @@ class PackagingIT {
     "Jakarta EE other than servlets, jakarta\\.(?!servlet-).*",
     "native code for Windows, .*windows.*",
     "unused formats, prometheus-metrics-exposition-formats-.*|jackson-dataformat-yaml-2.*|itu-.*",
-    "test libraries, (junit|assertj|awaitility|bcprov|bcpkix|netty-pkitesting)-.*|.*-tests\\.jar"
+    "test libraries, (junit|assertj|awaitility|netty-pkitesting)-.*|.*-tests\\.jar"
   })
   void shouldShipOnlyProduct(String description, String unwantedNames) throws IOException {
     try (var files = Files.walk(SluiceProcess.home())) {
