@@ -272,12 +272,8 @@ final class Reload {
 
   private CompletableFuture<Optional<String>> findStartError(ClusterChange addition) {
     return dryRunStart(addition)
-        .handle((_, failure) -> Optional.ofNullable(failure).map(Reload::describeFailure))
+        .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getMessage))
         .toCompletableFuture();
-  }
-
-  private static String describeFailure(Throwable failure) {
-    return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
   }
 
   private ClusterReport notReplaced(ClusterChange change, ClusterChange successor) {

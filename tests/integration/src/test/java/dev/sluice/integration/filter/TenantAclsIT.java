@@ -42,8 +42,8 @@ class TenantAclsIT {
     try (var proxy =
         EmbeddedProxy.start(
             List.of(
-                TopicPrefixIT.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
-                TopicPrefixIT.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka)),
+                EmbeddedProxy.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
+                EmbeddedProxy.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka)),
                 EmbeddedProxy.virtualClusterConfig("all", kafka)),
             VirtualClusterFailurePolicy.DEFAULT)) {
       proxy.awaitServing();

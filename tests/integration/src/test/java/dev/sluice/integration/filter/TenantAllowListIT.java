@@ -66,7 +66,7 @@ class TenantAllowListIT {
   void startProxy(LocalCluster kafka) throws Exception {
     proxy =
         EmbeddedProxy.start(
-            List.of(TopicPrefixIT.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka))),
+            List.of(EmbeddedProxy.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka))),
             VirtualClusterFailurePolicy.DEFAULT);
     proxy.awaitServing();
     var clients = new JavaClients(proxy.bootstrapServers("a"));

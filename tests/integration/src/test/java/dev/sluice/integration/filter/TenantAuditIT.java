@@ -47,9 +47,9 @@ class TenantAuditIT {
     try (var proxy =
         EmbeddedProxy.start(
             List.of(
-                TopicPrefixIT.withPrefix(
+                EmbeddedProxy.withPrefix(
                     prefixes.getFirst(), EmbeddedProxy.virtualClusterConfig("a", kafka)),
-                TopicPrefixIT.withPrefix(
+                EmbeddedProxy.withPrefix(
                     prefixes.getLast(), EmbeddedProxy.virtualClusterConfig("b", kafka))),
             VirtualClusterFailurePolicy.DEFAULT)) {
       proxy.awaitServing();

@@ -63,8 +63,8 @@ class TenantIsolationIT {
     proxy =
         EmbeddedProxy.start(
             List.of(
-                TopicPrefixIT.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
-                TopicPrefixIT.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka))),
+                EmbeddedProxy.withPrefix("a.", EmbeddedProxy.virtualClusterConfig("a", kafka)),
+                EmbeddedProxy.withPrefix("b.", EmbeddedProxy.virtualClusterConfig("b", kafka))),
             VirtualClusterFailurePolicy.DEFAULT);
     proxy.awaitServing();
     direct = new JavaClients(kafka.bootstrapServers());

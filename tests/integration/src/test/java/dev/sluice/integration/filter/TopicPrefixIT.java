@@ -3,22 +3,17 @@ package dev.sluice.integration.filter;
 import static dev.sluice.integration.fixture.JavaClients.consume;
 import static dev.sluice.integration.fixture.JavaClients.getResult;
 import static dev.sluice.integration.fixture.JavaClients.produce;
-import static dev.sluice.proxy.ConfigOverrides.withFilters;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.filter.Settings;
-import dev.sluice.filters.prefix.TopicPrefixFilterFactory;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.proxy.config.FilterConfig;
-import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -92,21 +87,16 @@ class TopicPrefixIT {
     proxy =
         EmbeddedProxy.start(
             List.of(
-                withPrefix(PREFIX_A, EmbeddedProxy.virtualClusterConfig("tenant-a", kafka)),
-                withPrefix(PREFIX_B, EmbeddedProxy.virtualClusterConfig("tenant-b", kafka)),
+                EmbeddedProxy.withPrefix(
+                    PREFIX_A, EmbeddedProxy.virtualClusterConfig("tenant-a", kafka)),
+                EmbeddedProxy.withPrefix(
+                    PREFIX_B, EmbeddedProxy.virtualClusterConfig("tenant-b", kafka)),
                 EmbeddedProxy.virtualClusterConfig("all", kafka)),
             VirtualClusterFailurePolicy.DEFAULT);
     proxy.awaitServing();
     tenantA = new JavaClients(proxy.bootstrapServers("tenant-a"));
     tenantB = new JavaClients(proxy.bootstrapServers("tenant-b"));
     unfiltered = new JavaClients(proxy.bootstrapServers("all"));
-  }
-
-  static VirtualClusterConfig withPrefix(String prefix, VirtualClusterConfig config) {
-    var factory = new TopicPrefixFilterFactory();
-    var settings = Settings.of(factory.settings(), Map.of("prefix", prefix));
-    return withFilters(
-        config, List.of(new FilterConfig("prefix", factory, settings, JavaClients.TIMEOUT)));
   }
 
   @AfterEach
