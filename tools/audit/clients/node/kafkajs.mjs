@@ -18,7 +18,7 @@ function securityOptions(security) {
   if (!security) return {};
   const read = (path) => path && readFileSync(path);
   return {
-    ssl: { ca: read(security.ca), cert: read(security.certificate), key: read(security.key) },
+    ssl: security.ca && { ca: read(security.ca), cert: read(security.certificate), key: read(security.key) },
     sasl: security.mechanism && {
       mechanism: security.mechanism.toLowerCase(),
       username: security.user,

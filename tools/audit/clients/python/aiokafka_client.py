@@ -18,7 +18,7 @@ def common_config(task):
         "user": "sasl_plain_username",
         "password": "sasl_plain_password",
     })
-    if config:
+    if "cafile" in config:
         files = {name: config.pop(name, None) for name in ("cafile", "certfile", "keyfile")}
         config["ssl_context"] = create_ssl_context(**files)
     return {"bootstrap_servers": task.bootstrap, "client_id": task.client, **config}

@@ -62,7 +62,8 @@ def security_config(security, protocol_setting, settings):
     if security is None:
         return {}
     config = {settings[field]: value for field, value in security.items()}
-    config[protocol_setting] = "SASL_SSL" if "mechanism" in security else "SSL"
+    transport = "SSL" if "ca" in security else "PLAINTEXT"
+    config[protocol_setting] = "SASL_" + transport if "mechanism" in security else transport
     return config
 
 

@@ -1,5 +1,6 @@
 """The audit client for kcat, which runs as a subprocess. Uses only the standard library."""
 
+import os
 import subprocess
 import sys
 import threading
@@ -11,10 +12,14 @@ from harness import Task, RateLimiter, RebalanceReporter, emit, librdkafka_secur
 def start_kcat(task, *arguments, **pipes):
     # Without -E, kcat exits when all its connections are down, and its later records cannot be checked.
     settings = ["-E", "-b", task.bootstrap, "-X", "client.id=" + task.client]
-    for name, value in librdkafka_security_config(task.security).items():
-        settings += ["-X", name + "=" + value]
+    # Other users can read a command line, so the password goes through a pipe.
+    read_end, write_end = os.pipe()
+    with open(write_end, "w", encoding="utf-8") as config:
+        for name, value in librdkafka_security_config(task.security).items():
+            config.write(f"{name}={value}\n")
     return subprocess.Popen(
-        ["kcat", *settings, *arguments],
+        ["kcat", "-F", f"/dev/fd/{read_end}", *settings, *arguments],
+        pass_fds=[read_end],
         stderr=subprocess.PIPE,
         text=True,
         encoding="latin-1",

@@ -41,6 +41,9 @@ func securityOptions(security *harness.Security) []kgo.Opt {
 	case "SCRAM-SHA-256":
 		auth := scram.Auth{User: security.User, Pass: security.Password}
 		options = append(options, kgo.SASL(auth.AsSha256Mechanism()))
+	case "SCRAM-SHA-512":
+		auth := scram.Auth{User: security.User, Pass: security.Password}
+		options = append(options, kgo.SASL(auth.AsSha512Mechanism()))
 	default:
 		panic("unsupported SASL mechanism: " + security.Mechanism)
 	}

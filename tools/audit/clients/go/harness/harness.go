@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Security holds the TLS and SASL settings. The files are in PEM format. Only CA is required.
+// Security holds the TLS and SASL settings. The files are in PEM format. Each field is optional.
 type Security struct {
 	CA          string `json:"ca"`
 	Certificate string `json:"certificate"`
@@ -24,8 +24,11 @@ type Security struct {
 	Password    string `json:"password"`
 }
 
-// TLS returns the TLS configuration for broker connections.
+// TLS returns the TLS configuration for broker connections, or nil if they do not use TLS.
 func (security *Security) TLS() *tls.Config {
+	if security.CA == "" {
+		return nil
+	}
 	caPEM, err := os.ReadFile(security.CA)
 	if err != nil {
 		panic(err)

@@ -13,10 +13,13 @@ import (
 	"sluice/audit/clients/harness"
 )
 
-type scramClient struct{ *scram.ClientConversation }
+type scramClient struct {
+	*scram.ClientConversation
+	hash scram.HashGeneratorFcn
+}
 
 func (client *scramClient) Begin(user, password, authorizationID string) error {
-	credentials, err := scram.SHA256.NewClient(user, password, authorizationID)
+	credentials, err := client.hash.NewClient(user, password, authorizationID)
 	if err == nil {
 		client.ClientConversation = credentials.NewConversation()
 	}
@@ -31,13 +34,17 @@ func newConfig(task *harness.Task) *sarama.Config {
 	config.Consumer.Return.Errors = true
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	if security := task.Security; security != nil {
-		config.Net.TLS.Enable = true
+		config.Net.TLS.Enable = security.CA != ""
 		config.Net.TLS.Config = security.TLS()
 		config.Net.SASL.Enable = security.Mechanism != ""
 		config.Net.SASL.Mechanism = sarama.SASLMechanism(security.Mechanism)
 		config.Net.SASL.User = security.User
 		config.Net.SASL.Password = security.Password
-		config.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{} }
+		hash := scram.SHA256
+		if security.Mechanism == sarama.SASLTypeSCRAMSHA512 {
+			hash = scram.SHA512
+		}
+		config.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &scramClient{hash: hash} }
 	}
 	return config
 }

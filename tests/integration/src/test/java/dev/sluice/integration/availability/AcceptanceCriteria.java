@@ -21,17 +21,29 @@ final class AcceptanceCriteria {
   /** The application errors that a planned replacement may cause, by client. */
   private static final Map<String, Pattern> EXPECTED_ERRORS =
       Map.of(
-          "java-classic", Pattern.compile("^RetriableCommitFailedException"),
-          "java-consumer", Pattern.compile("^RetriableCommitFailedException"),
+          "java-classic",
+          Pattern.compile("^RetriableCommitFailedException"),
+          "java-consumer",
+          Pattern.compile("^RetriableCommitFailedException"),
           // Closing the connection ends the share session, which fails pending acknowledgements.
-          "java-share", Pattern.compile("^(Disconnect|Network|ShareSessionNotFound)Exception"),
+          "java-share",
+          Pattern.compile("^(Disconnect|Network|ShareSessionNotFound)Exception"),
           // It produces to one partition, so it has only one connection.
-          "kcat", Pattern.compile("^all broker connections are down"),
+          "kcat",
+          Pattern.compile("^all broker connections are down"),
           // A drain cannot see a client arrive at another process. It moves on to the next broker
           // after reconnectWait, but librdkafka backs off for up to 10 seconds.
-          "kcat-reader", Pattern.compile("^all broker connections are down"),
-          "sarama-reader", Pattern.compile("^kafka: error while consuming"),
-          "kafkajs-reader", Pattern.compile("^crash: "));
+          "kcat-reader",
+          Pattern.compile("^all broker connections are down"),
+          "sarama-reader",
+          Pattern.compile("^kafka: error while consuming"),
+          // A Writer reports a failed refresh of its metadata to the next send.
+          "kafka-go",
+          Pattern.compile("EOF$"),
+          "kafka-go-reader",
+          Pattern.compile("EOF$"),
+          "kafkajs-reader",
+          Pattern.compile("^crash: "));
 
   private static final Pattern EXITED = Pattern.compile("exited (with status|unexpectedly)");
 
@@ -76,8 +88,9 @@ final class AcceptanceCriteria {
     var name = client.client();
     requireNone(client, "lost", client.lost());
     // A broker redelivers a share consumer's unacknowledged records whenever it disconnects,
-    // and a KafkaJS consumer that has restarted itself resumes from its last commit.
-    if (!IDEMPOTENT_PRODUCERS.contains(name)
+    // and a KafkaJS or kafka-go consumer that has rejoined its group resumes from its last commit.
+    if (!(name.equals("kafka-go-reader") && client.rebalances() > 0)
+        && !IDEMPOTENT_PRODUCERS.contains(name)
         && !name.equals("java-share")
         && !(name.equals("kafkajs-reader") && !client.errors().isEmpty())) {
       requireNone(client, "duplicated", client.duplicated());

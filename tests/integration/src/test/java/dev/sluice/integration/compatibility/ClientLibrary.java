@@ -20,6 +20,7 @@ public enum ClientLibrary {
   SARAMA_OLD("sarama"),
   FRANZ_GO("franz-go"),
   FRANZ_GO_OLD("franz-go"),
+  KAFKA_GO("kafka-go"),
   KAFKAJS("KafkaJS");
 
   private final String title;

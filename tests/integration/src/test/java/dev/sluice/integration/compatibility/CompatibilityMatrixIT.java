@@ -52,6 +52,7 @@ class CompatibilityMatrixIT {
           List.of(
               new Cell(ClientLibrary.JAVA, Security.SCRAM),
               new Cell(ClientLibrary.FRANZ_GO, Security.SCRAM),
+              new Cell(ClientLibrary.KAFKA_GO, Security.SCRAM),
               new Cell(ClientLibrary.CONFLUENT_KAFKA, Security.MTLS),
               new Cell(ClientLibrary.KAFKA_PYTHON, Security.PLAINTEXT)));
 

@@ -15,6 +15,7 @@ public enum ExternalClientType {
   KAFKAJS("kafkajs"),
   FRANZ_GO("franz-go"),
   SARAMA("sarama"),
+  KAFKA_GO("kafka-go"),
   KCAT("kcat");
 
   private final String clientName;
