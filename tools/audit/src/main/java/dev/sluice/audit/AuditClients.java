@@ -5,6 +5,7 @@ import dev.sluice.audit.client.external.ExternalClientProtocol;
 import dev.sluice.audit.client.jvm.JavaClientFactory;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
+import dev.sluice.audit.config.CommandConfig;
 import dev.sluice.audit.config.ExternalClientType;
 import dev.sluice.audit.config.JavaClientProfile;
 import dev.sluice.audit.ledger.ClientLedger;
@@ -98,6 +99,12 @@ public final class AuditClients {
   }
 
   private void addExternalClient(ExternalClientType clientType) {
+    var javaOnlySetting = config.commandConfig().flatMap(CommandConfig::findJavaOnlySetting);
+    if (javaOnlySetting.isPresent()) {
+      skipped.add(
+          clientType.clientName() + ": only the Java clients can use " + javaOnlySetting.get());
+      return;
+    }
     Optional<Path> launcher = config.clientsDir().flatMap(clientType::launcher);
     if (launcher.isEmpty()) {
       skipped.add(clientType.clientName() + ": not installed; run tools/audit/clients/setup");

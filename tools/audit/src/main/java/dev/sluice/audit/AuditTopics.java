@@ -18,6 +18,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
@@ -45,7 +46,16 @@ final class AuditTopics implements AutoCloseable {
     var configs = new HashMap<String, Object>(config.directClientConfigs());
     configs.put(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
     configs.put(CommonClientConfigs.CLIENT_ID_CONFIG, runId.clientId("witness-topics"));
-    admin = Admin.create(configs);
+    try {
+      admin = Admin.create(configs);
+    } catch (KafkaException e) {
+      Throwable root = e;
+      while (root.getCause() != null) {
+        root = root.getCause();
+      }
+      throw new IllegalStateException(
+          "Cannot create a client for %s: %s".formatted(bootstrapServers, root), e);
+    }
   }
 
   /** Creates topics with up to three replicas, so that a roll behaves as it would in production. */
@@ -135,7 +145,7 @@ final class AuditTopics implements AutoCloseable {
           "Admin request to %s failed: %s".formatted(bootstrapServers, e.getCause()), e);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "No response from %s within %ds. Check the bootstrap address."
+          "No response from %s within %ds. Check the bootstrap address, and the TLS and SASL settings."
               .formatted(bootstrapServers, timeout.toSeconds()),
           e);
     }

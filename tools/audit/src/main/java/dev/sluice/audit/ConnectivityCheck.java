@@ -113,7 +113,7 @@ final class ConnectivityCheck {
           send(
               socket,
               request,
-              "it closed the connection after ApiVersions, so it probably requires SASL authentication, which the audit does not support");
+              "it closed the connection after ApiVersions, so it probably requires SASL authentication; pass the settings with --command-config");
       return ((MetadataResponse) response).brokers();
     }
   }
@@ -171,6 +171,7 @@ final class ConnectivityCheck {
     } catch (RuntimeException e) {
       throw new IOException("its response is not valid in the Kafka protocol", e);
     }
-    throw new IOException("it is not a plaintext Kafka listener and may require TLS");
+    throw new IOException(
+        "it is not a plaintext Kafka listener and may require TLS; pass the settings with --command-config");
   }
 }

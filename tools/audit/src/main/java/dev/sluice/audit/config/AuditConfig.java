@@ -19,6 +19,7 @@ import java.util.function.Consumer;
  * @param clientsDir the directory in which the external clients are installed
  * @param clientConfigs additional Java client properties, such as TLS settings
  * @param security the credentials of external clients, or empty for plaintext
+ * @param commandConfig the operator's file from which the TLS and SASL settings come, if any
  * @param namespace the infix of topic, group and transactional IDs, or empty for a random one
  */
 public record AuditConfig(
@@ -31,6 +32,7 @@ public record AuditConfig(
     Optional<Path> clientsDir,
     Map<String, String> clientConfigs,
     Optional<ExternalClientCredentials> security,
+    Optional<CommandConfig> commandConfig,
     Optional<String> namespace) {
 
   private static final int DEFAULT_PARTITIONS = 3;
@@ -47,6 +49,7 @@ public record AuditConfig(
         DEFAULT_WARM_UP_TIMEOUT,
         Optional.empty(),
         Map.of(),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
   }
@@ -80,9 +83,21 @@ public record AuditConfig(
     return copyWith(builder -> builder.clientConfigs = Map.copyOf(configs));
   }
 
-  /** Returns the properties for the direct address: the clients' own if they use it too. */
+  /** Returns a copy in which all clients use the file's settings, on both addresses. */
+  public AuditConfig withCommandConfig(CommandConfig file) {
+    return copyWith(
+        builder -> {
+          builder.commandConfig = Optional.of(file);
+          builder.clientConfigs = file.javaSettings();
+          builder.security = file.externalCredentials();
+        });
+  }
+
+  /** Returns the Java client properties for the direct address. */
   public Map<String, String> directClientConfigs() {
-    return directBootstrapServers.equals(bootstrapServers) ? clientConfigs : Map.of();
+    boolean sameSettings =
+        commandConfig.isPresent() || directBootstrapServers.equals(bootstrapServers);
+    return sameSettings ? clientConfigs : Map.of();
   }
 
   /** Returns a copy whose external clients authenticate. */
@@ -112,6 +127,7 @@ public record AuditConfig(
     private Optional<Path> clientsDir;
     private Map<String, String> clientConfigs;
     private Optional<ExternalClientCredentials> security;
+    private Optional<CommandConfig> commandConfig;
     private Optional<String> namespace;
 
     Builder(AuditConfig config) {
@@ -122,6 +138,7 @@ public record AuditConfig(
       clientsDir = config.clientsDir;
       clientConfigs = config.clientConfigs;
       security = config.security;
+      commandConfig = config.commandConfig;
       namespace = config.namespace;
     }
 
@@ -136,6 +153,7 @@ public record AuditConfig(
           clientsDir,
           clientConfigs,
           security,
+          commandConfig,
           namespace);
     }
   }

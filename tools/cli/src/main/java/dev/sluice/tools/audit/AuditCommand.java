@@ -12,6 +12,7 @@ import dev.sluice.audit.Audit;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
+import dev.sluice.audit.config.CommandConfig;
 import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
@@ -72,6 +73,13 @@ public final class AuditCommand implements Callable<Integer> {
       description =
           "Address of the same cluster that bypasses the proxy, used to create and verify topics.")
   private @Nullable String directBootstrapServer;
+
+  @Option(
+      names = "--command-config",
+      paramLabel = "FILE",
+      description =
+          "Java client properties with the TLS and SASL settings for both addresses. A client that cannot use them is skipped.")
+  private @Nullable Path commandConfig;
 
   @Option(
       names = "--duration",
@@ -150,6 +158,9 @@ public final class AuditCommand implements Callable<Integer> {
             .withClients(ClientSelection.parse(clients))
             .withLoad(new LoadProfile(rate, recordSize))
             .withClientsDir(clientsDir);
+    if (commandConfig != null) {
+      config = config.withCommandConfig(CommandConfig.read(commandConfig));
+    }
     return directBootstrapServer == null
         ? config
         : config.withDirectBootstrapServers(directBootstrapServer);

@@ -22,6 +22,7 @@ class AuditCommandTest {
     "--duration, soon, 1m30s",
     "--rate, 0, records per second",
     "--max-lost, few, --max-lost",
+    "--command-config, missing.properties, Cannot read",
   })
   void shouldReportUsageErrorWithHintForInvalidOption(
       String option, String value, String expectedHint) {

@@ -3,9 +3,11 @@ package dev.sluice.audit.client.external;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.audit.config.ExternalClientCredentials;
 import dev.sluice.audit.ledger.LogLine;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The JSON Lines protocol of external clients, with commands on standard input and events on
@@ -49,16 +51,23 @@ public final class ExternalClientProtocol {
               .put("producer", producer)
               .put("rate", rate)
               .put("size", recordSize);
-      security.ifPresent(
-          credentials ->
-              node.putObject("security")
-                  .put("ca", credentials.caCertificates().toString())
-                  .put("certificate", credentials.certificate().toString())
-                  .put("key", credentials.key().toString())
-                  .put("mechanism", credentials.mechanism())
-                  .put("user", credentials.user())
-                  .put("password", credentials.password()));
+      if (security.isPresent()) {
+        var credentials = security.get();
+        var fields = node.putObject("security");
+        putIfSet(fields, "ca", credentials.caCertificates());
+        putIfSet(fields, "certificate", credentials.certificate());
+        putIfSet(fields, "key", credentials.key());
+        putIfSet(fields, "mechanism", credentials.mechanism());
+        putIfSet(fields, "user", credentials.user());
+        putIfSet(fields, "password", credentials.password());
+      }
       return node.toString();
+    }
+
+    private static void putIfSet(ObjectNode node, String name, @Nullable Object value) {
+      if (value != null) {
+        node.put(name, value.toString());
+      }
     }
 
     /** Omits the credentials. */
