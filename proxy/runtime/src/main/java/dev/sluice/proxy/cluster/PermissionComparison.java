@@ -93,23 +93,34 @@ final class PermissionComparison {
     var before =
         change
             .before()
-            .map(login -> probe(previousUpstream, login))
+            .map(login -> probe(previousUpstream, login, Set.of()))
             .orElseGet(() -> loop.newSucceededFuture(Set.of()));
     return NettyFutures.handle(
         before,
         loop,
-        _ ->
-            NettyFutures.handle(
-                probe(next.upstream(), change.after()),
-                loop,
-                after -> judge(change, before, after)));
+        _ -> {
+          Set<Permission> previous = before.isSuccess() ? before.getNow() : Set.of();
+          var probed = probe(next.upstream(), change.after(), previous);
+          return NettyFutures.handle(probed, loop, after -> judge(change, before, after));
+        });
   }
 
-  private Future<Set<Permission>> probe(UpstreamCluster upstream, BrokerLogin login) {
+  /**
+   * Returns a login's permissions on the resources that it can list.
+   *
+   * @param previous permissions to try even if their resource is no longer listed. A permission is
+   *     lost only if a broker denies it, and not if its group or topic has been deleted since.
+   */
+  private Future<Set<Permission>> probe(
+      UpstreamCluster upstream, BrokerLogin login, Set<Permission> previous) {
     return NettyFutures.then(
         ResourceListing.run(upstream, login, next.config().topicPrefix(), loop),
         loop,
-        wanted -> PermissionProbe.run(upstream, login, wanted, loop));
+        listed -> {
+          var wanted = new HashSet<>(listed);
+          wanted.addAll(previous);
+          return PermissionProbe.run(upstream, login, wanted, loop);
+        });
   }
 
   private Future<List<String>> judge(

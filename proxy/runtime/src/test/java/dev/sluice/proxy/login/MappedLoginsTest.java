@@ -403,6 +403,20 @@ class MappedLoginsTest {
   }
 
   @Test
+  void shouldNotReportResourceThatIsDeletedDuringComparison() throws Exception {
+    broker.readableTopics.put("svc-a", List.of("orders", "refunds"));
+    broker.readableTopics.put("svc-c", List.of("orders", "refunds"));
+    start();
+    broker.deletedAfterListing.add("refunds");
+    writeLogin("a", "svc-c", "secret-c");
+
+    var report = ProxyOperations.awaitResult(proxy.proxy().reload(List.of(config())));
+
+    assertThat(report.outcome()).isEqualTo(Outcome.APPLIED);
+    assertThat(report.warnings()).isEmpty();
+  }
+
+  @Test
   void shouldKeepConnectionWhoseNewLoginIsLate() throws Exception {
     base =
         ProxyFixture.clusterConfig(

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -22,11 +23,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -39,6 +42,11 @@ final class PlainStubBroker implements AutoCloseable {
       new ConcurrentHashMap<>(
           Map.of("svc-a", "secret-a", "svc-b", "secret-b", "svc-c", "secret-c"));
   final Map<String, List<String>> readableTopics = new ConcurrentHashMap<>();
+
+  /** Deleted topics are not listed, but Kafka still reports the permissions on their names. */
+  final Set<String> deletedAfterListing = ConcurrentHashMap.newKeySet();
+
+  private final Set<String> deletedTopics = ConcurrentHashMap.newKeySet();
   final List<Endpoint> peers = new CopyOnWriteArrayList<>();
   final Queue<String> tokens = new ConcurrentLinkedQueue<>();
 
@@ -88,7 +96,13 @@ final class PlainStubBroker implements AutoCloseable {
         beforeLogin.add(api);
         return;
       } else if (api == ApiKeys.METADATA) {
-        socket.write(KafkaFrames.response(api, version, id, metadata(user, version >= 8)));
+        var metadata = metadata(user, version >= 8);
+        var named = ((MetadataRequestData) decode(frame.get())).topics();
+        if (named == null) {
+          metadata.topics().removeIf(topic -> deletedTopics.contains(topic.name()));
+          deletedTopics.addAll(deletedAfterListing);
+        }
+        socket.write(KafkaFrames.response(api, version, id, metadata));
       } else if (api == ApiKeys.LIST_GROUPS) {
         socket.write(KafkaFrames.response(api, version, id, new ListGroupsResponseData()));
       } else if (api == ApiKeys.PRODUCE) {
@@ -105,12 +119,14 @@ final class PlainStubBroker implements AutoCloseable {
   }
 
   private String readToken(byte[] frame) throws IOException {
+    var token = new String(((SaslAuthenticateRequestData) decode(frame)).authBytes(), UTF_8);
+    tokens.add(token);
+    return token;
+  }
+
+  private static ApiMessage decode(byte[] frame) throws IOException {
     try {
-      var request =
-          (SaslAuthenticateRequestData) DecodedRequest.decode(Unpooled.wrappedBuffer(frame)).body();
-      var token = new String(request.authBytes(), UTF_8);
-      tokens.add(token);
-      return token;
+      return DecodedRequest.decode(Unpooled.wrappedBuffer(frame)).body();
     } catch (MalformedFrameException e) {
       throw new IOException(e);
     }
