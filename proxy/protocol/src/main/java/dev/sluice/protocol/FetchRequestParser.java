@@ -17,6 +17,7 @@ public final class FetchRequestParser {
 
   private final FieldCursor cursor = new FieldCursor();
   private int maxWaitMs;
+  private int maxWaitIndex;
   private int sessionId;
 
   /**
@@ -35,11 +36,20 @@ public final class FetchRequestParser {
       cursor.skipTaggedFields();
     }
     cursor.skip(version <= 14 ? Integer.BYTES : 0); // replica_id
+    maxWaitIndex = cursor.position;
     maxWaitMs = cursor.readInt();
     cursor.skip(Integer.BYTES); // min_bytes
     cursor.skip(version >= 3 ? Integer.BYTES : 0); // max_bytes
     cursor.skip(version >= 4 ? Byte.BYTES : 0); // isolation_level
-    sessionId = version >= 7 ? cursor.readInt() : 0;
+    sessionId = 0;
+    if (version >= 7) {
+      int id = cursor.readInt();
+      int epoch = cursor.readInt();
+      // A full fetch can have an ID too, in order to close that session.
+      if (epoch > 0) {
+        sessionId = id;
+      }
+    }
     cursor.detach();
     return cursor.isValid();
   }
@@ -47,6 +57,11 @@ public final class FetchRequestParser {
   /** Returns the request's {@code max_wait_ms}. */
   public int maxWaitMs() {
     return maxWaitMs;
+  }
+
+  /** Returns the index of {@code max_wait_ms} in the buffer. */
+  public int maxWaitIndex() {
+    return maxWaitIndex;
   }
 
   /** Returns the fetch session ID, which is 0 for a full fetch. */

@@ -33,7 +33,9 @@ class FetchRequestParserTest {
         }
 
         assertThat(parser.maxWaitMs()).isEqualTo(decoded.maxWaitMs());
-        assertThat(parser.sessionId()).isEqualTo(decoded.sessionId());
+        assertThat(parser.sessionId())
+            .isEqualTo(decoded.sessionEpoch() > 0 ? decoded.sessionId() : 0);
+        assertThat(shifted.getInt(parser.maxWaitIndex())).isEqualTo(decoded.maxWaitMs());
         assertThat(parser.parse(shifted.setInt(5, end - 10), 5, end))
             .as("in a shorter frame")
             .isFalse();

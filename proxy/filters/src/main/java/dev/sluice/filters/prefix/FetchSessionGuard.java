@@ -55,8 +55,7 @@ final class FetchSessionGuard {
   }
 
   private int onResponse(FetchMetadata requested, int sessionId) {
-    // A full request gets a new ID from a broker. The response that the proxy creates during a
-    // drain repeats the client's instead, which proves nothing.
+    // A full request gets a new ID from a broker. An ID that the client chose proves nothing.
     if (sessionId == FetchMetadata.INVALID_SESSION_ID
         || (requested.isFull() && sessionId == requested.sessionId())) {
       next = FetchMetadata.INITIAL;

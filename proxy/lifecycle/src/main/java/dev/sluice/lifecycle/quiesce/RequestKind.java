@@ -5,7 +5,7 @@ public enum RequestKind {
   ORDINARY,
   /** Produce with {@code acks=0}. It has no response, so its client never resends it. */
   ACKS_ZERO,
-  /** Fetch, which every consumer lets the proxy answer with an empty response. */
+  /** Fetch, which the proxy can answer without records, or send again after a switch. */
   FETCH,
   /** OffsetCommit, which a Java consumer does not retry if it was asynchronous. */
   OFFSET_COMMIT,

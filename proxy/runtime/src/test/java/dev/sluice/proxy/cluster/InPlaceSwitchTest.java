@@ -416,7 +416,7 @@ class InPlaceSwitchTest {
         ApiKeys.FETCH,
         FETCH_VERSION,
         correlationId,
-        new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE));
+        new FetchRequestData().setSessionId(7).setSessionEpoch(1).setMaxWaitMs(Integer.MAX_VALUE));
   }
 
   static void assertRoundTrip(TestSocket client, int correlationId) throws IOException {

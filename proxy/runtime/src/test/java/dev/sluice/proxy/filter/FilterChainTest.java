@@ -293,7 +293,10 @@ class FilterChainTest {
             ApiKeys.FETCH,
             FETCH_VERSION,
             2,
-            new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE));
+            new FetchRequestData()
+                .setSessionId(7)
+                .setSessionEpoch(1)
+                .setMaxWaitMs(Integer.MAX_VALUE));
     try (var broker =
             new StubBroker(
                 client -> {

@@ -120,7 +120,8 @@ class FilterDrainTest {
   }
 
   private static byte[] fetchRequest(int correlationId) {
-    var body = new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE);
+    var body =
+        new FetchRequestData().setSessionId(7).setSessionEpoch(1).setMaxWaitMs(Integer.MAX_VALUE);
     return KafkaFrames.request(ApiKeys.FETCH, FETCH_VERSION, correlationId, body);
   }
 

@@ -157,7 +157,7 @@ class ResponsePatchTest {
       var _ = proxy.proxy().stop("now");
 
       var body = KafkaFrames.responseBody(ApiKeys.FETCH, VERSION, client.readFrame());
-      assertThat(new FetchResponseData(body, (short) VERSION).sessionId()).isEqualTo(1);
+      assertThat(new FetchResponseData(body, (short) VERSION).sessionId()).isEqualTo(8);
     }
   }
 
@@ -195,8 +195,9 @@ class ResponsePatchTest {
   }
 
   private static byte[] request(int version, int id) {
-    return KafkaFrames.request(
-        ApiKeys.FETCH, version, id, new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE));
+    var fetch =
+        new FetchRequestData().setMaxWaitMs(Integer.MAX_VALUE).setSessionId(7).setSessionEpoch(1);
+    return KafkaFrames.request(ApiKeys.FETCH, version, id, fetch);
   }
 
   private static void serve(TestSocket peer) throws IOException {

@@ -229,6 +229,13 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     return bytes >= MIN_COUNTED_BYTES ? bytes : 0;
   }
 
+  /** Forgets a request whose response the filters are not going to see. */
+  void abandon(long position) {
+    if (invocations != null) {
+      invocations.remove(position);
+    }
+  }
+
   private FilterChainInvocation takeInvocation(long position) {
     var existing = invocations == null ? null : invocations.remove(position);
     return existing != null

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ForwardingPath {
   private final InFlightRequests inFlight = new InFlightRequests();
+  private final LatestFetch latestFetch = new LatestFetch(inFlight);
   private final ClientInfo clientInfo = new ClientInfo();
   private final ConnectionState state;
   private final ConnectionTimeouts timeouts;
@@ -60,7 +61,8 @@ public final class ForwardingPath {
             reads,
             filters,
             broker,
-            responseWriter);
+            responseWriter,
+            latestFetch);
     requestHandler =
         new RequestHandler(state, inFlight, timeouts, reads, filters, broker, frameReader);
     closer =
@@ -185,9 +187,34 @@ public final class ForwardingPath {
         && !reads.isFilteringResponse();
   }
 
-  /** See {@link ResponseWriter#respondEarly}. Call only if {@link #isWaitingForBroker}. */
+  /**
+   * Answers the waiting request in place of the broker. Call only if {@link #isWaitingForBroker}.
+   */
   public void respondEarly() {
-    responseWriter.respondEarly();
+    long position = inFlight.respondedPosition();
+    // Some libraries, such as kafka-go, take a throttled Fetch response for a missing topic.
+    boolean needsPartitions = inFlight.isFullFetch(position) && !clientInfo.isKnownLibrary();
+    if (needsPartitions && latestFetch.isCopyOf(position)) {
+      responseWriter.respondNotLeader(latestFetch.frame());
+    } else {
+      responseWriter.respondEarly();
+    }
+  }
+
+  /**
+   * Returns whether the waiting Fetch can be sent again without changing the order of responses.
+   */
+  public boolean canRepeatFetch() {
+    return inFlight.size() == 1 && latestFetch.isCopyOf(inFlight.respondedPosition());
+  }
+
+  /**
+   * Turns the waiting Fetch back into a request that has not been read, so that nothing is in
+   * flight. Call only if {@link #canRepeatFetch}, and while requests are deferred.
+   */
+  public void repeatFetch(boolean keepsBrokerConnection) {
+    requestHandler.pushBack(latestFetch.repeat(keepsBrokerConnection));
+    responseWriter.abandonRequest();
   }
 
   /**

@@ -2,7 +2,6 @@ package dev.sluice.proxy.connection.forward;
 
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.protocol.ClientIdentityParser;
-import dev.sluice.protocol.FetchRequestParser;
 import dev.sluice.protocol.FrameValidator;
 import dev.sluice.protocol.LegacySaslCodec;
 import dev.sluice.protocol.RemovedApiVersion;
@@ -61,8 +60,10 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   private final ResponseWriter responseWriter;
   private final RequestHeaderParser headerParser;
 
-  /** Created lazily, because producers never fetch. */
-  private @Nullable FetchRequestParser fetchParser;
+  private final LatestFetch latestFetch;
+
+  /** Whether the current frame is a Fetch request, which {@link #latestFetch} copies. */
+  private boolean copyingFetch;
 
   /** The unread bytes of the current frame, including its length prefix. */
   private long remainingBytes;
@@ -86,7 +87,8 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       ReadController reads,
       ConnectionFilters filters,
       BrokerConnection broker,
-      ResponseWriter responseWriter) {
+      ResponseWriter responseWriter,
+      LatestFetch latestFetch) {
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
@@ -96,6 +98,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     this.filters = filters;
     this.broker = broker;
     this.responseWriter = responseWriter;
+    this.latestFetch = latestFetch;
     this.headerParser = new RequestHeaderParser(state.limits().maxFrameSize());
   }
 
@@ -217,7 +220,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       state.metrics().recordCompleted(1);
       treatment = Treatment.DISCARD;
     } else if (needsBroker) {
-      trackForwarded(in, index);
+      trackForwarded();
       treatment = chooseTreatment();
     } else {
       track(true);
@@ -249,19 +252,15 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     }
   }
 
-  private void trackForwarded(ByteBuf in, int index) {
+  private void trackForwarded() {
     if (acksZero) {
       broker.onAcksZeroRead();
       return;
     }
     track(false);
     if (headerParser.apiKey() == ApiKeys.FETCH.id) {
-      if (fetchParser == null) {
-        fetchParser = new FetchRequestParser();
-      }
-      if (fetchParser.parse(in, index, in.writerIndex())) {
-        inFlight.recordFetch(fetchParser.maxWaitMs(), fetchParser.sessionId());
-      }
+      latestFetch.start(remainingBytes);
+      copyingFetch = true;
     }
   }
 
@@ -324,6 +323,9 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       case Treatment.Filter(var frame) -> frame.writeBytes(in, index, count);
       case Treatment.FilterInline(var frame) -> frame.append(in, index, count);
     }
+    if (copyingFetch) {
+      latestFetch.append(in, index, count);
+    }
     remainingBytes -= count;
     if (remainingBytes == 0) {
       reads.setWithinRequest(false);
@@ -332,6 +334,10 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   private void completeFrame() {
+    if (copyingFetch) {
+      copyingFetch = false;
+      latestFetch.complete();
+    }
     var completed = treatment;
     if (!isStreaming()) {
       treatment = Treatment.DISCARD; // The frame gets a new owner.

@@ -128,6 +128,15 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     state.closer().onClientError(SocketChannels.unwrap(failure));
   }
 
+  /** Puts a request in front of the buffered input. Call only while requests are deferred. */
+  void pushBack(ByteBuf frame) {
+    if (partialHeader != null) {
+      bufferedChunks.addFirst(partialHeader);
+      partialHeader = null;
+    }
+    bufferedChunks.addFirst(frame);
+  }
+
   boolean hasBufferedChunks() {
     return !bufferedChunks.isEmpty();
   }

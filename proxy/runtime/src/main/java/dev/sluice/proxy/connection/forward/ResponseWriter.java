@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.protocol.EarlyResponses;
 import dev.sluice.protocol.LegacySaslCodec;
+import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.proxy.connection.forward.ReadController.PauseReason;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.InFlightRequests;
@@ -100,6 +101,10 @@ final class ResponseWriter {
     if (state.isDeregistered()) {
       return;
     }
+    onCompleted(position, completedResponses);
+  }
+
+  private void onCompleted(long position, int completedResponses) {
     inFlight.markWrittenUpTo(position);
     memory.onResponsesWritten(position);
     state.metrics().recordCompleted(completedResponses);
@@ -154,6 +159,29 @@ final class ResponseWriter {
             inFlight.sessionId(position),
             clientChannel.alloc());
     respondAsBroker(position, response, () -> {});
+  }
+
+  /**
+   * Answers the waiting Fetch with {@link EarlyResponses#notLeader}. The response bypasses the
+   * filters, because it has the client's own topic names, which a filter must not translate again.
+   */
+  void respondNotLeader(ByteBuf request) {
+    long position = inFlight.respondedPosition();
+    filters.abandon(position);
+    int throttleTimeMs = state.interceptor().onResponse(position);
+    try {
+      enqueueLocalResponse(
+          position, EarlyResponses.notLeader(request, throttleTimeMs, clientChannel.alloc()));
+    } catch (MalformedFrameException e) {
+      state.close(DisconnectCause.BAD_REQUEST, e.getMessage());
+    }
+  }
+
+  /** Ends the only in-flight request without a response. The broker's response is dropped. */
+  void abandonRequest() {
+    filters.abandon(inFlight.respondedPosition());
+    inFlight.markResponded();
+    onCompleted(inFlight.respondedPosition(), 1);
   }
 
   /** Passes the next response through the filters, although it does not come from the broker. */

@@ -111,7 +111,7 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
       long delayNanos = step.wakeAt() - System.nanoTime();
       timer = connection.eventLoop().schedule(this::run, delayNanos, TimeUnit.NANOSECONDS);
       if (step.respondEarly()) {
-        path.respondEarly();
+        endWait();
         scheduleAdvance();
       }
     } catch (RuntimeException | Error e) {
@@ -159,11 +159,11 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
         loginDeadline());
   }
 
-  /** Returns the oldest request that waits for the broker, if the proxy could answer it instead. */
+  /** Returns the oldest request that waits for the broker, if the proxy can end that wait. */
   private Optional<WaitingRequest> findAnswerableRequest() {
     var inFlight = path.inFlight();
     long oldest = inFlight.respondedPosition();
-    if (!path.isWaitingForBroker() || !canCreateResponse(oldest)) {
+    if (!path.isWaitingForBroker() || !canEndWait(oldest)) {
       return Optional.empty();
     }
     var kind = kindOf(inFlight.apiKey(oldest));
@@ -204,12 +204,17 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
     return !path.clientInfo().hasSentRegularRequest() && connection.requiresSasl();
   }
 
-  /** Returns whether the proxy knows enough about a request to answer it in the broker's place. */
-  private boolean canCreateResponse(long position) {
+  /** Stops waiting for the broker's response to the oldest request. */
+  void endWait() {
+    path.respondEarly();
+  }
+
+  /** Returns whether the proxy knows enough about a request for {@link #endWait}. */
+  boolean canEndWait(long position) {
     var inFlight = path.inFlight();
     short apiKey = inFlight.apiKey(position);
     if (apiKey == ApiKeys.FETCH.id) {
-      // A Fetch that arrived in pieces was not parsed, so its wait and its session are unknown.
+      // The wait and the session of a malformed Fetch are unknown.
       return inFlight.maxWaitMs(position) >= 0;
     }
     return ApiRegistry.isDecodable(apiKey, inFlight.version(position));

@@ -147,7 +147,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
 
   @Override
   Step<?> advance(ConnectionSnapshot snapshot) {
-    boolean connecting = newBroker != null && !newBroker.isDone();
+    boolean connecting = isConnecting();
     var step = state.advance(snapshot, connecting);
     logTransition("Switching", state, step.state());
     state = step.state();
@@ -174,6 +174,34 @@ public final class GenerationSwitch extends ConnectionQuiescer {
       case SwitchState.TimedOut _ -> listener.onSwitchTimedOut();
     }
     return step;
+  }
+
+  private boolean isConnecting() {
+    return newBroker != null && !newBroker.isDone();
+  }
+
+  @Override
+  boolean canEndWait(long position) {
+    if (path.inFlight().isFullFetch(position)) {
+      // The wait of the repeated Fetch depends on which broker connection it goes to.
+      return !isConnecting() && path.canRepeatFetch();
+    }
+    return super.canEndWait(position);
+  }
+
+  /**
+   * Any response that the proxy could create for a full Fetch is an error for some client. A Fetch
+   * changes no data, so it is sent again after the switch, and the client gets the broker's
+   * response.
+   */
+  @Override
+  void endWait() {
+    var inFlight = path.inFlight();
+    if (inFlight.isFullFetch(inFlight.respondedPosition())) {
+      path.repeatFetch(/* keepsBrokerConnection= */ usableNewBroker() == null);
+    } else {
+      super.endWait();
+    }
   }
 
   /** Returns the new broker connection if it is open and can replace the old one, or else null. */

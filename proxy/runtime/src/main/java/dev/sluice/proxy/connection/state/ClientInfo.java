@@ -198,6 +198,11 @@ public final class ClientInfo {
         fetches ? OptionalLong.empty() : nextCommitAt);
   }
 
+  /** Returns whether the client has named a library whose handling of throttling is known. */
+  public boolean isKnownLibrary() {
+    return throttleSupport != ThrottleBehavior.UNKNOWN;
+  }
+
   /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */
   public static long roundTripNanos(SocketChannel channel) {
     return channel instanceof EpollSocketChannel epoll && epoll.isOpen()

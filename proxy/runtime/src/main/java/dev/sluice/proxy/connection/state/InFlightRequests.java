@@ -125,7 +125,12 @@ public final class InFlightRequests {
     return (int) (fetches[slot(position)] >> 32);
   }
 
-  /** Returns the fetch session ID. */
+  /** Returns whether a request is a Fetch that does not continue a session (KIP-227). */
+  public boolean isFullFetch(long position) {
+    return maxWaitMs(position) >= 0 && sessionId(position) == 0;
+  }
+
+  /** Returns the session ID of an incremental fetch, or 0 for other requests. */
   public int sessionId(long position) {
     return (int) fetches[slot(position)];
   }
