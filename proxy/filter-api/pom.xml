@@ -11,7 +11,7 @@
 
   <artifactId>filter-api</artifactId>
 
-  <description>The public API for writing proxy filters.</description>
+  <description>The public API for writing proxy filters. It is a preview, because it exposes Kafka's internal classes.</description>
 
   <dependencies>
     <dependency>

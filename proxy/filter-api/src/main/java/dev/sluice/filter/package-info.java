@@ -1,6 +1,9 @@
 /**
  * The API for writing filters.
  *
+ * <p><b>This API is a preview.</b> It exposes Kafka's internal classes, which can change in any
+ * Kafka release. Rebuild and test a filter for each release of Sluice.
+ *
  * <p>A filter receives requests and responses as Kafka's message classes ({@code
  * org.apache.kafka.common.message}). It can modify them, respond in place of the broker, or close
  * the connection. To write a filter:
@@ -28,8 +31,9 @@
  * Produce or Fetch can avoid the cost of those threads by implementing {@link
  * dev.sluice.filter.InlineFilter}.
  *
- * <p><b>Querying Kafka.</b> The factory context provides a {@link
- * dev.sluice.filter.FilterKafkaClient} that is independent of client connections.
+ * <p><b>Querying Kafka.</b> {@link dev.sluice.filter.FilterContext#upstream()} sends requests as
+ * the client, on its connection. {@link dev.sluice.filter.TopicNames} uses it to find the names of
+ * topics, which current clients identify only by ID.
  *
  * <p><b>Ordering.</b> Requests pass through filters in configuration order, and responses in
  * reverse order. A short-circuit response passes only through the preceding filters. The proxy

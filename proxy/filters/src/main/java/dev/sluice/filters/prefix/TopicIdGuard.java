@@ -3,6 +3,7 @@ package dev.sluice.filters.prefix;
 import dev.sluice.filter.FilterContext;
 import dev.sluice.filter.Forward;
 import dev.sluice.filter.RequestFilterResult;
+import dev.sluice.filter.TopicNames;
 import dev.sluice.filters.message.TopicIdField;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,11 +39,11 @@ final class TopicIdGuard {
   private record RequestedIds(Map<Uuid, Uuid> originals) {}
 
   private final TenantPrefix prefix;
-  private final TopicIdOwnership ownership;
+  private final TopicNames ownedTopics;
 
   TopicIdGuard(TenantPrefix prefix) {
     this.prefix = prefix;
-    this.ownership = new TopicIdOwnership(prefix);
+    this.ownedTopics = new TopicNames(prefix::owns);
   }
 
   CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
@@ -56,7 +57,7 @@ final class TopicIdGuard {
             if (id.equals(Uuid.ZERO_UUID)) {
               return;
             }
-            if (ownership.isCached(id)) {
+            if (ownedTopics.cachedName(id) != null) {
               originals.put(id, id);
             } else {
               unverified.add(id);
@@ -66,13 +67,13 @@ final class TopicIdGuard {
     if (unverified.isEmpty()) {
       return CompletableFuture.completedFuture(forward(context, request, originals));
     }
-    return ownership
-        .findOwned(unverified, context.upstream())
+    return ownedTopics
+        .lookUp(context, unverified)
         .thenApply(
             owned -> {
               var replacements = new HashMap<Uuid, Uuid>();
               for (var id : unverified) {
-                var sentId = owned.contains(id) ? id : Uuid.randomUuid();
+                var sentId = owned.containsKey(id) ? id : Uuid.randomUuid();
                 replacements.put(id, sentId);
                 originals.put(sentId, id);
               }
@@ -100,7 +101,7 @@ final class TopicIdGuard {
 
   CompletionStage<ApiMessage> onResponse(FilterContext context, ApiMessage response) {
     if (response instanceof MetadataResponseData metadata) {
-      ownership.update(metadata);
+      ownedTopics.update(metadata);
     }
     var requested = context.attachment(RequestedIds.class);
 
@@ -119,8 +120,8 @@ final class TopicIdGuard {
             }
           });
     }
-    return ownership
-        .findOwned(unverified, context.upstream())
+    return ownedTopics
+        .lookUp(context, unverified)
         .thenApply(
             owned -> {
               boolean removed = false;
@@ -129,7 +130,7 @@ final class TopicIdGuard {
                     field.retain(
                         (id, name) ->
                             name.isEmpty()
-                                ? !unverified.contains(id) || owned.contains(id)
+                                ? !unverified.contains(id) || owned.containsKey(id)
                                 : prefix.owns(name));
                 field.replace(originals);
               }
@@ -139,7 +140,7 @@ final class TopicIdGuard {
 
   private boolean hasOnlyCachedIds(List<TopicIdField<?>> fields) {
     for (var field : fields) {
-      if (!field.allMatch((id, name) -> name.isEmpty() && ownership.isCached(id))) {
+      if (!field.allMatch((id, name) -> name.isEmpty() && ownedTopics.cachedName(id) != null)) {
         return false;
       }
     }
