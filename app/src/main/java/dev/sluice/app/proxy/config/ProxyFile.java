@@ -45,7 +45,7 @@ record ProxyFile(
   ProxyServerConfig toConfig(String fileDigest, boolean hasChecksum) {
     var ports = new PortConflictDetector();
     checkManagement(node.child("management"), ports);
-    var factories = FilterFactoryRegistry.load();
+    var factories = FilterFactoryRegistry.load(node::error);
     var targets = new Definitions<>("cluster", clusterDefinitions, TargetSection::bind);
     var filters =
         new Definitions<>("filter", filterDefinitions, item -> FilterSection.bind(item, factories));

@@ -24,7 +24,7 @@ class ConfigRedactorTest {
   private static final ObjectMapper MAPPER = new ObjectMapper();
   private static final ConfigSchema SCHEMA = ConfigSchema.loadProxy();
   private static final FilterFactory BUILT_IN =
-      FilterFactoryRegistry.load().find("TopicPrefix").orElseThrow();
+      FilterFactoryRegistry.load(_ -> {}).find("TopicPrefix").orElseThrow();
 
   @ParameterizedTest
   @ValueSource(
