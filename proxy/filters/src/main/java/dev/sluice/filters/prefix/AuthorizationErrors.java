@@ -1,13 +1,12 @@
 package dev.sluice.filters.prefix;
 
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.protocol.MessageUtil;
-import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 
 /** Creates the response that a broker sends to a principal that lacks the permission. */
@@ -20,13 +19,15 @@ final class AuthorizationErrors {
   private AuthorizationErrors() {}
 
   static ApiMessage responseTo(ApiMessage request, short version) {
+    // Kafka's own error response cannot be built for a request for all users.
+    if (request instanceof DescribeUserScramCredentialsRequestData describe
+        && describe.users() == null) {
+      return new DescribeUserScramCredentialsResponseData()
+          .setErrorCode(CODE)
+          .setErrorMessage(MESSAGE);
+    }
     return switch (ApiKeys.forId(request.apiKey())) {
       case FETCH -> fetchResponse((FetchRequestData) request);
-      // Kafka's own error response cannot be built for a request for all users.
-      case DESCRIBE_USER_SCRAM_CREDENTIALS ->
-          new DescribeUserScramCredentialsResponseData()
-              .setErrorCode(CODE)
-              .setErrorMessage(MESSAGE);
       case CREATE_DELEGATION_TOKEN,
           RENEW_DELEGATION_TOKEN,
           EXPIRE_DELEGATION_TOKEN,
@@ -36,13 +37,8 @@ final class AuthorizationErrors {
     };
   }
 
-  /** Kafka can wrap a request of any API only by parsing it. */
   static ApiMessage errorResponse(ApiMessage request, short version, Errors error) {
-    var bytes = MessageUtil.toByteBufferAccessor(request, version);
-    return AbstractRequest.parseRequest(ApiKeys.forId(request.apiKey()), version, bytes)
-        .request
-        .getErrorResponse(0, error.exception(MESSAGE))
-        .data();
+    return ErrorResponses.create(request, version, error.exception(MESSAGE));
   }
 
   private static FetchResponseData fetchResponse(FetchRequestData request) {

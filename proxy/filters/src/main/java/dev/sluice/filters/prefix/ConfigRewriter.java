@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 import org.jspecify.annotations.Nullable;
 
 /** Rewrites the names in the configuration APIs, and answers for the resources that are denied. */
@@ -66,14 +67,9 @@ record ConfigRewriter(TenantPrefix prefix) implements NameRewriter {
         DeniedResults.remove(
             body.resources(),
             resource ->
-                TenantAllowList.isTenantConfigType(resource.resourceType())
+                isTenantResource(resource.resourceType(), resource.resourceName())
                     || resource.resourceType() == ConfigResource.Type.BROKER.id(),
-            resource ->
-                new DescribeConfigsResult()
-                    .setResourceType(resource.resourceType())
-                    .setResourceName(resource.resourceName())
-                    .setErrorCode(AuthorizationErrors.CODE)
-                    .setErrorMessage(AuthorizationErrors.MESSAGE),
+            ConfigRewriter::describeRejection,
             context);
     if (denied != null) {
       return new DescribeConfigsResponseData().setResults(denied);
@@ -114,13 +110,8 @@ record ConfigRewriter(TenantPrefix prefix) implements NameRewriter {
     var denied =
         DeniedResults.remove(
             body.resources(),
-            resource -> TenantAllowList.isTenantConfigType(resource.resourceType()),
-            resource ->
-                new AlterConfigsResourceResponse()
-                    .setResourceType(resource.resourceType())
-                    .setResourceName(resource.resourceName())
-                    .setErrorCode(AuthorizationErrors.CODE)
-                    .setErrorMessage(AuthorizationErrors.MESSAGE),
+            resource -> isTenantResource(resource.resourceType(), resource.resourceName()),
+            ConfigRewriter::alterRejection,
             context);
     if (denied != null) {
       return new AlterConfigsResponseData().setResponses(denied);
@@ -142,7 +133,7 @@ record ConfigRewriter(TenantPrefix prefix) implements NameRewriter {
         DeniedResults.remove(
             body.resources(),
             resource ->
-                TenantAllowList.isTenantConfigType(resource.resourceType())
+                isTenantResource(resource.resourceType(), resource.resourceName())
                     && hasKnownOperations(resource),
             ConfigRewriter::rejection,
             context);
@@ -184,19 +175,53 @@ record ConfigRewriter(TenantPrefix prefix) implements NameRewriter {
                 config.configOperation() >= 0 && config.configOperation() <= MAX_CONFIG_OPERATION);
   }
 
+  /** Kafka rejects an empty name, which the prefix would make valid. */
+  private static boolean isTenantResource(byte type, String name) {
+    return TenantAllowList.isTenantConfigType(type) && !name.isEmpty();
+  }
+
+  /** Returns the error for a resource that is not forwarded. */
+  private static ApiError errorFor(byte type, String name) {
+    if (!TenantAllowList.isTenantConfigType(type)) {
+      return new ApiError(AuthorizationErrors.CODE, AuthorizationErrors.MESSAGE);
+    }
+    if (name.isEmpty()) {
+      return new ApiError(Errors.INVALID_REQUEST, "The resource name is empty.");
+    }
+    return new ApiError(Errors.INVALID_REQUEST, "Unknown config operation.");
+  }
+
+  private static DescribeConfigsResult describeRejection(
+      DescribeConfigsRequestData.DescribeConfigsResource resource) {
+    var error = errorFor(resource.resourceType(), resource.resourceName());
+    if (resource.resourceType() == ConfigResource.Type.TOPIC.id()) {
+      error = new ApiError(Errors.INVALID_TOPIC_EXCEPTION, error.message());
+    }
+    return new DescribeConfigsResult()
+        .setResourceType(resource.resourceType())
+        .setResourceName(resource.resourceName())
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message());
+  }
+
+  private static AlterConfigsResourceResponse alterRejection(
+      AlterConfigsRequestData.AlterConfigsResource resource) {
+    var error = errorFor(resource.resourceType(), resource.resourceName());
+    return new AlterConfigsResourceResponse()
+        .setResourceType(resource.resourceType())
+        .setResourceName(resource.resourceName())
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message());
+  }
+
   private static IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse rejection(
       IncrementalAlterConfigsRequestData.AlterConfigsResource resource) {
-    var result =
-        new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
-            .setResourceType(resource.resourceType())
-            .setResourceName(resource.resourceName());
-    return TenantAllowList.isTenantConfigType(resource.resourceType())
-        ? result
-            .setErrorCode(Errors.INVALID_REQUEST.code())
-            .setErrorMessage("Unknown config operation.")
-        : result
-            .setErrorCode(AuthorizationErrors.CODE)
-            .setErrorMessage(AuthorizationErrors.MESSAGE);
+    var error = errorFor(resource.resourceType(), resource.resourceName());
+    return new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+        .setResourceType(resource.resourceType())
+        .setResourceName(resource.resourceName())
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message());
   }
 
   private void listResources(ListConfigResourcesResponseData body) {

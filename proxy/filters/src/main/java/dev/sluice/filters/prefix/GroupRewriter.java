@@ -192,7 +192,7 @@ record GroupRewriter(TenantPrefix prefix) implements NameRewriter {
       }
       return null;
     } catch (InvalidRequestException _) {
-      return new JoinGroupResponseData().setErrorCode(Errors.INVALID_REQUEST.code());
+      return ErrorResponses.create(body, context.apiVersion(), Errors.INVALID_REQUEST.exception());
     }
   }
 

@@ -50,6 +50,7 @@ final class TopicPrefixFilter implements InlineFilter {
     errorMessages = new ErrorMessageRewriter(prefix);
     rewriters =
         List.of(
+            new EmptyIdGuard(prefix),
             new TopicRewriter(prefix),
             new TransactionRewriter(prefix),
             new GroupRewriter(prefix),

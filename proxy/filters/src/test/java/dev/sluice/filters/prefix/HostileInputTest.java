@@ -48,7 +48,11 @@ class HostileInputTest {
             new ShortCircuit(
                 new ListTransactionsResponseData()
                     .setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code())));
-    assertThat(send(new ConsumerGroupHeartbeatRequestData().setSubscribedTopicRegex(pattern)))
+    assertThat(
+            send(
+                new ConsumerGroupHeartbeatRequestData()
+                    .setGroupId("g")
+                    .setSubscribedTopicRegex(pattern)))
         .isInstanceOf(ShortCircuit.class);
     assertThat(send(topology(pattern, 1))).isInstanceOf(ShortCircuit.class);
   }
@@ -106,7 +110,7 @@ class HostileInputTest {
               new StreamsGroupHeartbeatRequestData.Subtopology()
                   .setSourceTopicRegex(List.of(pattern)));
     }
-    return new StreamsGroupHeartbeatRequestData().setTopology(topology);
+    return new StreamsGroupHeartbeatRequestData().setGroupId("g").setTopology(topology);
   }
 
   private RequestFilterResult send(ApiMessage request) {

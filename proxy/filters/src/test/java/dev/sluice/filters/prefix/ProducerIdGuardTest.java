@@ -69,7 +69,10 @@ class ProducerIdGuardTest {
   void shouldKeepRecentProducerIdsWhenCacheIsFull() {
     for (long id = 1; id <= 100_001; id++) {
       var context = newContext(ApiKeys.ADD_OFFSETS_TO_TXN, 3);
-      var _ = filter.onRequest(context, new AddOffsetsToTxnRequestData().setProducerId(id));
+      var _ =
+          filter.onRequest(
+              context,
+              new AddOffsetsToTxnRequestData().setTransactionalId("app").setProducerId(id));
       var _ = filter.onResponse(context, new AddOffsetsToTxnResponseData());
     }
     cluster.reachable = false;
@@ -129,6 +132,7 @@ class ProducerIdGuardTest {
             .setPartitions(List.of(new TxnOffsetCommitRequestPartition()));
     var request =
         new TxnOffsetCommitRequestData()
+            .setGroupId("g")
             .setTransactionalId("app")
             .setProducerId(producerId)
             .setTopics(new ArrayList<>(List.of(topic)));

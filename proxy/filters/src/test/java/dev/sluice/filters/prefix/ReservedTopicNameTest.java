@@ -76,6 +76,7 @@ class ReservedTopicNameTest {
             .setRepartitionSourceTopics(List.of(repartition));
     forward(
         new StreamsGroupHeartbeatRequestData()
+            .setGroupId("g")
             .setTopology(new Topology().setSubtopologies(List.of(subtopology))));
     assertThat(List.of(changelog.name(), repartition.name())).noneMatch(Topic::isValid);
   }
