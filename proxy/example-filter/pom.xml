@@ -4,24 +4,32 @@
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>com.example</groupId>
-  <artifactId>topic-limit</artifactId>
+  <artifactId>required-header</artifactId>
   <version>0.1.0-SNAPSHOT</version>
 
-  <description>An example filter that limits the number of topics in a virtual cluster.</description>
+  <description>An example filter that requires a header in the records of one topic.</description>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
+    <!-- The versions of filter-api and kafka-clients in the lib directory of your Sluice installation. -->
     <sluice.version>0.1.0-SNAPSHOT</sluice.version>
+    <kafka.version>4.4.0</kafka.version>
   </properties>
 
   <dependencies>
     <dependency>
-      <!-- Includes Kafka's message classes. The proxy provides both at runtime. -->
-      <groupId>dev.sluice</groupId>
-      <artifactId>filter-api</artifactId>
-      <version>${sluice.version}</version>
+      <!-- The proxy provides this library and the next one at runtime. -->
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-clients</artifactId>
+      <version>${kafka.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <version>1.0.1</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -83,4 +91,42 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- With -Dsluice.home=DIRECTORY, the filter API comes from that Sluice installation. -->
+      <id>api-from-installation</id>
+      <activation>
+        <property>
+          <name>sluice.home</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.sluice</groupId>
+          <artifactId>filter-api</artifactId>
+          <version>${sluice.version}</version>
+          <scope>system</scope>
+          <systemPath>${sluice.home}/lib/filter-api-${sluice.version}.jar</systemPath>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Otherwise it comes from a Maven repository, such as a release's sluice-filter-api archive. -->
+      <id>api-from-repository</id>
+      <activation>
+        <property>
+          <name>!sluice.home</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.sluice</groupId>
+          <artifactId>filter-api</artifactId>
+          <version>${sluice.version}</version>
+          <scope>provided</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -178,7 +178,7 @@
     <dependency>
       <!-- Build order only: a test installs this JAR in the distribution. -->
       <groupId>com.example</groupId>
-      <artifactId>topic-limit</artifactId>
+      <artifactId>required-header</artifactId>
       <version>0.1.0-SNAPSHOT</version>
       <scope>test</scope>
       <exclusions>

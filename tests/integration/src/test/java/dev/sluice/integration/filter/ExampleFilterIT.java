@@ -1,25 +1,31 @@
 package dev.sluice.integration.filter;
 
-import static dev.sluice.integration.fixture.JavaClients.getResult;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.JavaClients;
-import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.common.errors.PolicyViolationException;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.utils.internals.AppInfoParser;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -29,44 +35,88 @@ import org.junit.jupiter.api.io.TempDir;
  * Loads the example filter into the distribution as a third-party jar and runs it against a real
  * cluster.
  */
-@ExtendWith(SharedClusterExtension.class)
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("integration")
 class ExampleFilterIT {
 
-  private static final int PORTS = 4;
+  private static final String UNUSED_TARGET = "bootstrapServers: 'localhost:1'";
+
+  private final int port = FreePorts.allocateRange(4);
 
   @TempDir private Path dir;
 
   @Test
-  void shouldEnforceTopicLimitWhenJarIsInFiltersDirectory(LocalCluster kafka) throws Exception {
-    int basePort = FreePorts.allocateRange(2 * PORTS);
-    var name = "made-" + UUID.randomUUID();
-    try (var _ = startProxy(kafka, basePort);
-        var restrictedAdmin = new JavaClients("127.0.0.1:" + basePort).admin();
-        var unrestrictedAdmin = new JavaClients("127.0.0.1:" + (basePort + PORTS)).admin()) {
-      assertThat(
-              restrictedAdmin
-                  .createTopics(List.of(new NewTopic(name, 1, (short) 1)))
-                  .all()
-                  .toCompletionStage()
-                  .toCompletableFuture())
-          .failsWithin(JavaClients.TIMEOUT)
-          .withThrowableThat()
-          .havingRootCause()
-          .isInstanceOf(PolicyViolationException.class)
-          .withMessageStartingWith(
-              "Topic limit exceeded: maxTopics is 0 and the cluster already has ");
-      getResult(unrestrictedAdmin.createTopics(List.of(new NewTopic(name, 1, (short) 1))).all());
-      getResult(unrestrictedAdmin.deleteTopics(List.of(name)).all());
+  @Tag("acceptance")
+  void shouldRejectRecordWithoutHeaderOnSaslCluster(SharedSecuredClusters clusters)
+      throws Exception {
+    var cluster = clusters.get(KafkaVersion.V4_4);
+    var user = cluster.newUser();
+    for (var topic : List.of(user + ".orders", user + ".logs")) {
+      cluster.createTopic(topic);
+      cluster.allow(user, SecuredCluster.topic(topic), AclOperation.WRITE);
+    }
+    var config = new HashMap<String, Object>(cluster.clientConfig(user));
+    // Batches wait for the flush, so that one request has both topics.
+    config.putAll(
+        Map.of(
+            "security.protocol",
+            "SASL_PLAINTEXT",
+            "compression.type",
+            "zstd",
+            "linger.ms",
+            20_000));
+    var target =
+        "bootstrapServers: '%s', tls: { trust: { storeFile: '%s' } }"
+            .formatted(cluster.bootstrapServers(), cluster.caCertificate());
+
+    try (var _ = startProxy(writeConfig(target, user + "."));
+        var producer = new JavaClients("127.0.0.1:" + port).producer(config)) {
+      var withoutHeader = producer.send(new ProducerRecord<>("orders", 0, "key", "value"));
+      var otherTopic = producer.send(new ProducerRecord<>("logs", 0, "key", "value"));
+      producer.flush();
+      var record = new ProducerRecord<>("orders", 0, "key", "value");
+      record.headers().add("trace-id", new byte[1]);
+      var withHeader = producer.send(record);
+      producer.flush();
+
+      assertThatThrownBy(withoutHeader::get)
+          .cause()
+          .isInstanceOf(InvalidRecordException.class)
+          .hasMessage("Every record for topic orders needs the header trace-id");
+      assertThat(otherTopic.get().offset()).isZero();
+      assertThat(withHeader.get().offset()).isZero();
     }
   }
 
   @Test
-  void shouldRejectFilterTypeWhenJarIsMissing(LocalCluster kafka) throws Exception {
-    var file = writeConfig(kafka, FreePorts.allocateRange(2 * PORTS));
+  void shouldCompileExampleAgainstKafkaVersionOfProxy() {
+    assertThat(Path.of("../../proxy/example-filter/pom.xml"))
+        .content()
+        .contains("<kafka.version>" + AppInfoParser.getVersion() + "<");
+  }
+
+  @Test
+  void shouldExplainWrongServiceEntry() throws Exception {
+    var jar = Files.createDirectory(dir.resolve("jars")).resolve("broken.jar");
+    try (var out = new ZipOutputStream(Files.newOutputStream(jar))) {
+      out.putNextEntry(new ZipEntry("META-INF/services/dev.sluice.filter.FilterFactory"));
+      out.write("com.example.Misspelled".getBytes(StandardCharsets.UTF_8));
+    }
+    try (var validate =
+        startWithFilters("jars", "validate", "-c", writeConfig(UNUSED_TARGET, "a."))) {
+      assertThat(validate.awaitExit()).isEqualTo(1);
+      assertThat(validate.output())
+          .contains("com.example.Misspelled not found", "META-INF/services")
+          .doesNotContain("ServiceLoader");
+    }
+  }
+
+  @Test
+  void shouldRejectFilterTypeWhenJarIsMissing() throws Exception {
+    var file = writeConfig(UNUSED_TARGET, "a.");
     try (var validate = SluiceProcess.start("validate", "-c", file)) {
       assertThat(validate.awaitExit()).isEqualTo(1);
-      assertThat(validate.output()).contains("unknown filter type 'TopicLimit'");
+      assertThat(validate.output()).contains("unknown filter type 'RequiredHeader'");
     }
   }
 
@@ -78,14 +128,13 @@ class ExampleFilterIT {
     }
   }
 
-  private SluiceProcess startProxy(LocalCluster kafka, int basePort) throws IOException {
-    var file = writeConfig(kafka, basePort);
+  private SluiceProcess startProxy(String file) throws IOException {
     Files.copy(exampleJar(), Files.createDirectory(dir.resolve("jars")).resolve("of-mine.jar"));
     var proxy = startWithFilters("jars", "proxy", "-c", file);
     try {
-      await("both virtual clusters are serving")
+      await("the virtual cluster is serving")
           .atMost(JavaClients.TIMEOUT)
-          .until(() -> isListening(basePort) && isListening(basePort + PORTS));
+          .until(() -> isListening(port));
       return proxy;
     } catch (RuntimeException e) {
       var output = proxy.output();
@@ -111,39 +160,31 @@ class ExampleFilterIT {
 
   private static Path exampleJar() {
     var target = Path.of("../..", "proxy", "example-filter", "target");
-    try (var jars = Files.newDirectoryStream(target, "topic-limit-*.jar")) {
+    try (var jars = Files.newDirectoryStream(target, "required-header-*.jar")) {
       return jars.iterator().next();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private String writeConfig(LocalCluster kafka, int basePort) throws IOException {
+  private String writeConfig(String target, String prefix) throws IOException {
     var yaml =
         """
         filterDefinitions:
-          - { name: few, type: TopicLimit, timeout: 60s, config: { maxTopics: 0 } }
-          - { name: many, type: TopicLimit, timeout: 60s, config: { maxTopics: 1000000 } }
+          - { name: traced, type: RequiredHeader, timeout: 60s, config: { topic: orders, header: trace-id } }
+          - { name: tenant, type: TopicPrefix, timeout: 60s, config: { prefix: "%s" } }
         management: { port: 0 }
         virtualClusters:
+          - name: shop
+            targetCluster: { %s }
+            filters: [ traced, tenant ]
+            gateways:
+              - name: local
+                portIdentifiesNode:
+                  bootstrapAddress: "127.0.0.1:%d"
+                  nodeIdRanges: [ { name: all, start: 1, end: 3 } ]
         """
-            + virtualClusterYaml("few", kafka, basePort)
-            + virtualClusterYaml("many", kafka, basePort + PORTS);
+            .formatted(prefix, target, port);
     return Files.writeString(dir.resolve("proxy.yaml"), yaml).toString();
-  }
-
-  private static String virtualClusterYaml(String name, LocalCluster kafka, int port) {
-    return """
-      - name: %s
-        targetCluster: { bootstrapServers: "%s" }
-        filters: [ %s ]
-        gateways:
-          - name: local
-            portIdentifiesNode:
-              bootstrapAddress: "127.0.0.1:%d"
-              bindAddress: 127.0.0.1
-              nodeIdRanges: [ { name: all, start: 1, end: 3 } ]
-    """
-        .formatted(name, kafka.bootstrapServers(), name, port);
   }
 }

@@ -1,0 +1,35 @@
+package com.example.requiredheader;
+
+import dev.sluice.filter.Filter;
+import dev.sluice.filter.FilterFactory;
+import dev.sluice.filter.FilterFactoryContext;
+import dev.sluice.filter.Setting;
+import dev.sluice.filter.Settings;
+import java.util.List;
+
+/** Declares the filter type {@code RequiredHeader} and its settings. */
+public final class RequiredHeaderFilterFactory implements FilterFactory {
+
+  static final Setting<String> TOPIC =
+      Setting.string("topic", "The topic whose records are checked.");
+  static final Setting<String> HEADER =
+      Setting.string("header", "The header that each record must have.");
+
+  /** Called by the service loader. */
+  public RequiredHeaderFilterFactory() {}
+
+  @Override
+  public String type() {
+    return "RequiredHeader";
+  }
+
+  @Override
+  public List<Setting<?>> settings() {
+    return List.of(TOPIC, HEADER);
+  }
+
+  @Override
+  public Filter create(Settings settings, FilterFactoryContext context) {
+    return new RequiredHeaderFilter(settings.get(TOPIC), settings.get(HEADER));
+  }
+}

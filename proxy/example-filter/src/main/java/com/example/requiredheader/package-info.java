@@ -1,0 +1,5 @@
+/** An example filter that requires a header in the records of one topic. */
+@NullMarked
+package com.example.requiredheader;
+
+import org.jspecify.annotations.NullMarked;
