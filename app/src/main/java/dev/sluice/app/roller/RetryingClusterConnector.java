@@ -64,7 +64,8 @@ public final class RetryingClusterConnector {
   private void reportWaiting(String reason) {
     health.reportFailure("waiting for the cluster: " + reason);
     if (!reason.equals(lastReason)) {
-      progress.accept("Waiting for the cluster: " + reason);
+      progress.accept(
+          "Waiting for the cluster at " + config.kafka().bootstrapServers() + ": " + reason);
       lastReason = reason;
     }
   }

@@ -38,10 +38,10 @@ class RetryingClusterConnectorTest {
 
       assertThat(messages)
           .containsExactly(
-              "Waiting for the cluster: Cannot create the Kafka Admin client for the brokers: No resolvable bootstrap urls given in bootstrap.servers");
+              "Waiting for the cluster at kafka.invalid:9092: Cannot create the Kafka Admin client for the brokers: No resolvable bootstrap urls given in bootstrap.servers");
       assertThat(health.isAlive()).isTrue();
       assertThat(health.status().healthy()).isFalse();
-      assertThat(health.status().message()).isEqualTo(messages.getFirst().replaceFirst("W", "w"));
+      assertThat(health.status().message()).startsWith("waiting for the cluster: Cannot create");
       assertThat(thread.isAlive()).isTrue();
     } finally {
       thread.interrupt();

@@ -3,6 +3,8 @@ package dev.sluice.integration.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.integration.docs.GuidePage;
+import dev.sluice.integration.docs.GuideShell;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.cluster.TestKubernetes;
 import java.nio.file.Path;
@@ -23,15 +25,33 @@ class EvictionWebhookIT {
         kafka: { bootstrapServers: "kafka.invalid:9092" }
       """;
 
+  /** Without a flag for the emptyDir, kubectl refuses the drain before it asks the webhook. */
+  private static final String BROKER =
+      """
+      apiVersion: apps/v1
+      kind: StatefulSet
+      metadata: { name: broker }
+      spec:
+        selector: { matchLabels: { app: kafka } }
+        template:
+          metadata: { labels: { app: kafka, drain: "true" } }
+          spec:
+            containers: [ { name: kafka, image: "%s" } ]
+            volumes: [ { name: tmp, emptyDir: {} } ]
+      """
+          .formatted(TestKubernetes.PAUSE_IMAGE);
+
   @TempDir private Path dir;
 
   @Test
   void shouldHoldOnlyKafkaPodWhileKafkaIsUnreachableUntilItIsAnnotated() throws Exception {
     try (var kubernetes = new TestKubernetes()) {
       String image = "--image=" + TestKubernetes.PAUSE_IMAGE;
-      kubernetes.kubectl("run", "broker-0", image, "--labels=app=kafka,drain=true");
+      kubernetes.apply(BROKER);
       kubernetes.kubectl("run", "broker-1", image, "--labels=app=other,drain=true");
       new RollerRelease(kubernetes, dir).apply(VALUES);
+      kubernetes.awaitReadyPods("app=kafka", 1);
+      assertGuideRevealsWrongBootstrapServer();
 
       try (var drain = Drain.ofPods(kubernetes, "drain=true")) {
         drain.awaitDenial("broker-0", "Sluice has not connected");
@@ -48,5 +68,21 @@ class EvictionWebhookIT {
         assertThat(drain.output()).contains("pod/broker-0 evicted");
       }
     }
+  }
+
+  private void assertGuideRevealsWrongBootstrapServer() throws Exception {
+    var shell = GuideShell.create(dir).withEnv("HOME", dir.toString());
+    var examples = GuidePage.read("docs/roller/node-drains.md").examples();
+    String dryRun = examples.get(0).command();
+    String readLog = examples.get(1).command();
+
+    // The first call to a webhook that has just started can time out.
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .untilAsserted(
+            () -> {
+              assertThat(shell.run(dryRun)).contains("Sluice has not connected to Kafka");
+              assertThat(shell.runSuccessfully(readLog)).contains("kafka.invalid:9092");
+            });
   }
 }
