@@ -1,5 +1,6 @@
-# Makes node drains safe for a Strimzi cluster, in place of Drain Cleaner. The operator keeps running and does all rolls.
-# Install the chart in the namespace of the Kafka resource, and give the webhook a certificate. See docs/roller/strimzi.md.
+# Connects to a Strimzi cluster. Install the chart in the namespace of the Kafka resource, and add values-strimzi-roll.yaml
+# to restart its pods. Alone, this file runs only the eviction webhook, for a cluster that cannot have Drain Cleaner.
+# See docs/roller/strimzi.md.
 
 # The name of the Kafka resource.
 clusterName: my-cluster
@@ -28,5 +29,6 @@ config:
       key:
         certificateFile: /etc/sluice/secrets/user/user.crt
         privateKeyFile: /etc/sluice/secrets/user/user.key
+  # Configuration changes belong to Strimzi.
   configuration:
     compare: false

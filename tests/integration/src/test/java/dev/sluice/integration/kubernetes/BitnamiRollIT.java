@@ -102,7 +102,6 @@ class BitnamiRollIT {
       var guide = new ChartGuide(kubernetes, dir, "docs/roller/bitnami.md");
       guide.runNext("helm install");
       guide.runNext("kubectl annotate statefulset");
-      guide.skipPollInterval(BROKER);
       guide.eventually(
           () ->
               assertThat(guide.run("kubectl get statefulset -o yaml")).doesNotContain("OS patch"));

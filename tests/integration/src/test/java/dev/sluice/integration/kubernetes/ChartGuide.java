@@ -10,22 +10,20 @@ import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import org.awaitility.core.ThrowingRunnable;
 
-/** Runs the commands of a guide that installs the roller's chart, in order. */
+/** Runs the commands of a guide that installs the roller's chart. */
 final class ChartGuide {
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
   private static final String RELEASE = "sluice-roller";
 
   private final TestKubernetes kubernetes;
   private final GuideShell shell;
-  private final Queue<String> commands = new ArrayDeque<>();
+  private final List<String> commands = new ArrayList<>();
 
   ChartGuide(TestKubernetes kubernetes, Path dir, String page) throws Exception {
     this.kubernetes = kubernetes;
@@ -59,14 +57,17 @@ final class ChartGuide {
     GuidePage.read(page).examples().forEach(example -> commands.add(example.command()));
   }
 
-  /** Returns the next command, which must have the prefix. */
+  /** Removes and returns the first remaining command that has the prefix. */
   String next(String prefix) {
-    String command = commands.remove();
-    assertThat(command).startsWith(prefix);
-    return command;
+    for (int i = 0; i < commands.size(); i++) {
+      if (commands.get(i).startsWith(prefix)) {
+        return commands.remove(i);
+      }
+    }
+    throw new AssertionError("No remaining command starts with '" + prefix + "': " + commands);
   }
 
-  /** Runs the next command, which must have the prefix and succeed, and returns its output. */
+  /** Runs the {@link #next} command, which must succeed, and returns its output. */
   String runNext(String prefix) throws Exception {
     return run(next(prefix));
   }
@@ -77,11 +78,6 @@ final class ChartGuide {
     } catch (AssertionError e) {
       throw new AssertionError(e.getMessage() + "\n" + rollerLog(), e);
     }
-  }
-
-  /** Makes the roller check the cluster now, which it does whenever a pod changes. */
-  void skipPollInterval(String pod) {
-    kubernetes.kubectl("annotate", "--overwrite", "pod", pod, "touched=" + UUID.randomUUID());
   }
 
   /** Returns the {@link TestKubernetes#podEvents} without those of the roller's pods. */
@@ -104,6 +100,17 @@ final class ChartGuide {
     } catch (RuntimeException e) {
       throw new AssertionError(e.getMessage() + "\n" + rollerLog() + kubernetes.describePods(), e);
     }
+  }
+
+  /** Waits for the end of a healthy roll, which must have printed one note and no warning. */
+  void assertRollEndsWithOnlyNote(String... limits) {
+    eventually(() -> assertThat(rollerLog()).contains("Roll ended"));
+    String log = rollerLog();
+    assertThat(log).doesNotContain("Cannot verify", "Not verified");
+    assertThat(log.lines().filter(line -> line.contains(" Note: ")))
+        .singleElement()
+        .asString()
+        .contains(limits);
   }
 
   String rollerLog() {

@@ -28,6 +28,14 @@ class RollerPresetsIT {
   }
 
   @Test
+  void shouldLeaveConfigurationToStrimziAndNotEvictPastDrainCleaner() {
+    var config = load("clusterName: prod", "strimzi", "strimzi-roll");
+
+    assertThat(config.at("/configuration/compare").asText()).isEqualTo("false");
+    assertThat(config.at("/platform/kubernetes/action").asText()).isEqualTo("delete");
+  }
+
+  @Test
   void shouldRemovePresetSettingThatIsOverriddenWithNull() {
     var config = load("config: { kafka: { tls: { key: null } } }", "strimzi");
 

@@ -99,23 +99,19 @@ class StrimziRollIT {
             volume ->
                 volume.getSecret() != null && volume.getSecret().getSecretName().equals("sluice"));
     assertNetworkPolicyAdmitsRoller(kubernetes);
+    // The upgrade has removed the webhook, perhaps before it released its last approval.
+    kubernetes.kubectl("delete", "configmap", "sluice-evictions");
+    cluster.denyEvictions();
+    PODS.forEach(pod -> cluster.writeConfigMap(pod, "log.cleaner.backoff.ms=20000\n"));
     guide.runNext("kubectl annotate kafka");
     guide.runNext("kubectl wait kafka");
 
-    // A dynamic config is applied from the per-pod ConfigMaps without a restart.
-    PODS.forEach(pod -> cluster.writeConfigMap(pod, "log.cleaner.backoff.ms=20000\n"));
-    guide.skipPollInterval(PODS.getFirst());
     guide.eventually(
-        () ->
-            assertThat(dynamicConfigs(cluster))
-                .isEqualTo(Map.of("log.cleaner.backoff.ms", "20000")));
-    guide.eventually(() -> assertThat(guide.rollerLog()).contains("Roll ended"));
+        () -> assertThat(cluster.agentRequests()).containsAll(requestsBy("cluster-operator")));
     assertThat(ChartGuide.restartedPods(events.get())).isEmpty();
-    assertThat(cluster.agentRequests()).containsAll(requestsBy("cluster-operator"));
 
     // The first restart begins with the old certificates, and cannot complete with them.
     guide.runNext("kubectl annotate strimzipodset");
-    guide.skipPollInterval(PODS.getFirst());
     guide.eventually(() -> assertThat(events.get()).anyMatch(event -> event.startsWith("stop ")));
     cluster.replaceClusterCa();
 
@@ -129,7 +125,8 @@ class StrimziRollIT {
     assertThat(restarted).as(guide::rollerLog).containsExactlyInAnyOrderElementsOf(PODS);
     assertThat(restarted.subList(0, CONTROLLERS.size())).hasSameElementsAs(CONTROLLERS);
     assertThat(cluster.agentRequests()).containsAll(requestsBy("renewed-cluster-operator"));
-    assertThat(dynamicConfigs(cluster)).doesNotContainKeys("num.io.threads", "broker.rack");
+    assertThat(dynamicConfigs(cluster)).as("configuration is left to Strimzi").isEmpty();
+    guide.assertRollEndsWithOnlyNote("super.users", "emptied", "TLS-9093");
     assertThat(guide.rollerLog()).doesNotContain("PRIVATE KEY");
     assertThat(kubernetes.client().pods().list().getItems())
         .allSatisfy(
