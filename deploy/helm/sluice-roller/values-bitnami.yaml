@@ -32,4 +32,5 @@ config:
     sasl:
       mechanism: PLAIN
       username: user1
-      password: { passwordFile: /etc/sluice/secrets/passwords/client-passwords }
+      # The first user's password. The key client-passwords joins those of all users with commas.
+      password: { passwordFile: /etc/sluice/secrets/passwords/system-user-password }
