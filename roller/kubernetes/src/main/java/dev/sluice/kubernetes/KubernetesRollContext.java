@@ -135,6 +135,15 @@ public final class KubernetesRollContext implements AutoCloseable {
     return reasons.stream().findFirst();
   }
 
+  /**
+   * Reads the StatefulSets or pod sets by UID. Discards the cached snapshot, which may predate a
+   * change.
+   */
+  Map<String, PodOwnerInfo> readOwners() throws IOException, InterruptedException {
+    reader.invalidate();
+    return reader.read().owners();
+  }
+
   public Platform platform() {
     return platform;
   }

@@ -3,6 +3,7 @@ package dev.sluice.kubernetes;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.kubernetes.coordination.RollLease;
+import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.roller.LockHeldException;
 import dev.sluice.roller.RemedyFormat;
@@ -14,6 +15,7 @@ import dev.sluice.roller.cluster.RollRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -27,6 +29,9 @@ import org.slf4j.LoggerFactory;
 public final class RollController {
 
   private static final Logger LOG = LoggerFactory.getLogger(RollController.class);
+
+  /** Asking Kubernetes is much cheaper than a reconciliation, which observes Kafka. */
+  private static final Duration OWNER_CHECK_INTERVAL = Duration.ofSeconds(5);
 
   private final RollRunner runner;
   private final KubernetesRollContext kubernetes;
@@ -43,7 +48,7 @@ public final class RollController {
   /**
    * Creates a controller.
    *
-   * @param pollInterval the time between reconciliations when no pod changes
+   * @param pollInterval the time between reconciliations when no pod or owner changes
    * @param noLock whether to roll without the lock in Kafka
    */
   public RollController(
@@ -124,7 +129,9 @@ public final class RollController {
   private void runAsLeader(RollLease lease) throws InterruptedException {
     while (!stopped && lease.isHeld()) {
       wakeups.drainPermits(); // This reconciliation covers all pod changes so far.
+      Map<String, PodOwnerInfo> owners = Map.of();
       try {
+        owners = kubernetes.readOwners();
         runner.refreshNodes();
         reconcile();
       } catch (LockHeldException e) {
@@ -134,7 +141,7 @@ public final class RollController {
         handleFailure(e);
       }
       if (!stopped) {
-        awaitChange();
+        awaitChange(owners);
       }
     }
   }
@@ -185,12 +192,31 @@ public final class RollController {
   }
 
   /**
-   * Waits for a pod change or the next poll. The wait does not count against the liveness probe.
+   * Waits until a pod or an owner of pods changes, or the next poll is due. A restart request or a
+   * new revision changes only the owner, which is not watched. The wait does not count against the
+   * liveness probe.
    */
-  private void awaitChange() throws InterruptedException {
+  private void awaitChange(Map<String, PodOwnerInfo> reconciledOwners) throws InterruptedException {
     health.resetLivenessTimeout(pollInterval);
-    boolean _ = wakeups.tryAcquire(pollInterval.toMillis(), TimeUnit.MILLISECONDS);
+    long remainingNanos = pollInterval.toNanos();
+    long deadlineNanos = System.nanoTime() + remainingNanos;
+    while (remainingNanos > 0) {
+      long waitNanos = Math.min(remainingNanos, OWNER_CHECK_INTERVAL.toNanos());
+      if (wakeups.tryAcquire(waitNanos, TimeUnit.NANOSECONDS)
+          || ownersDifferFrom(reconciledOwners)) {
+        break;
+      }
+      remainingNanos = deadlineNanos - System.nanoTime();
+    }
     health.resetLivenessTimeout(Duration.ZERO);
+  }
+
+  private boolean ownersDifferFrom(Map<String, PodOwnerInfo> earlier) throws InterruptedException {
+    try {
+      return !kubernetes.readOwners().equals(earlier);
+    } catch (IOException _) {
+      return false; // The next reconciliation reports the error.
+    }
   }
 
   private void backOff(Duration delay) throws InterruptedException {

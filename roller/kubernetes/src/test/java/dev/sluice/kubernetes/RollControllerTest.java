@@ -20,9 +20,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 class RollControllerTest {
 
@@ -32,18 +34,56 @@ class RollControllerTest {
 
   private final AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
   private final RollControllerHealth health = new RollControllerHealth(now::get);
+  private final AtomicInteger nodeLoads = new AtomicInteger();
 
   @Test
-  void shouldStayAliveWhileWaitingLongerThanLivenessTimeout() throws Exception {
+  void shouldStayAliveWhileWaitingLongerThanLivenessTimeout() throws Throwable {
+    try (var apiServer = new SimApiServer()) {
+      whileControllerIsIdle(
+          apiServer,
+          () -> {
+            now.set(Instant.EPOCH.plus(POLL_INTERVAL));
+
+            await("the controller is alive").atMost(TIMEOUT).until(health::isAlive);
+          });
+    }
+
+    now.updateAndGet(time -> time.plus(RollControllerHealth.LIVENESS_TIMEOUT));
+    assertThat(health.isAlive()).as("the normal timeout applies after the wait").isFalse();
+  }
+
+  @Test
+  @Tag("integration")
+  void shouldNotWaitForNextPollWhenOnlyStatefulSetChanges() throws Throwable {
     try (var apiServer = new SimApiServer();
-        var cluster =
+        var client = apiServer.client();
+        var kubelet = new SimKubelet(client)) {
+      kubelet.createStatefulSet("kafka", 1, "broker");
+      await("the pod is ready")
+          .atMost(TIMEOUT)
+          .until(() -> client.pods().withName("kafka-0").isReady());
+      whileControllerIsIdle(
+          apiServer,
+          () -> {
+            // The watch's first listing causes one more reconciliation, which could hide one
+            // change.
+            for (String revision : List.of("second", "third")) {
+              int earlierLoads = nodeLoads.get();
+
+              kubelet.setUpdateRevision("kafka", revision);
+
+              await("a reconciliation").atMost(TIMEOUT).until(() -> nodeLoads.get() > earlierLoads);
+            }
+          });
+    }
+  }
+
+  private void whileControllerIsIdle(SimApiServer apiServer, Executable test) throws Throwable {
+    ClientSettings.Source plaintext = () -> new ClientSettings(Map.of(), Optional.empty());
+    try (var cluster =
             new KubernetesRollContext(apiServer.client(), KubernetesRollContextTest.settings());
         var adminClients =
-            AdminClients.open(
-                "127.0.0.1:1",
-                Optional.empty(),
-                () -> new ClientSettings(Map.of(), Optional.empty()),
-                () -> new ClientSettings(Map.of(), Optional.empty()))) {
+            AdminClients.open("127.0.0.1:1", Optional.empty(), plaintext, plaintext)) {
       var controller =
           new RollController(
               createRunner(cluster, adminClients), cluster, health, health, POLL_INTERVAL, false);
@@ -58,18 +98,12 @@ class RollControllerTest {
         await("the controller is idle")
             .atMost(TIMEOUT)
             .until(() -> health.status().message().equals("no nodes"));
-
-        now.set(Instant.EPOCH.plus(POLL_INTERVAL));
-
-        await("the controller is alive").atMost(TIMEOUT).until(health::isAlive);
+        test.execute();
       } finally {
         controller.stop("the test ended");
         task.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       }
     }
-
-    now.updateAndGet(time -> time.plus(RollControllerHealth.LIVENESS_TIMEOUT));
-    assertThat(health.isAlive()).as("the normal timeout applies after the wait").isFalse();
   }
 
   @Test
@@ -82,12 +116,11 @@ class RollControllerTest {
   }
 
   /** Creates a runner that cannot refresh its nodes, so that reconciliation needs no brokers. */
-  private static RollRunner createRunner(KubernetesRollContext cluster, AdminClients adminClients)
+  private RollRunner createRunner(KubernetesRollContext cluster, AdminClients adminClients)
       throws Exception {
-    var loaded = new AtomicBoolean();
     return new RollRunner(
         () -> {
-          if (loaded.getAndSet(true)) {
+          if (nodeLoads.incrementAndGet() > 1) {
             throw new IOException("no nodes");
           }
           return new ClusterObserver.Context(
