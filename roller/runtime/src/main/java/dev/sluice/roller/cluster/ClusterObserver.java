@@ -190,8 +190,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   }
 
   private Observation toObservation(ClusterSnapshot snapshot) {
-    return new Observation(
-        unmanagedNodes.track(snapshot, membership.knownBrokerIds()), nodesWithRacks);
+    List<RollNode> nodes =
+        nodesWithRacks.stream().map(listenerProbe::withDiscoveredAddress).toList();
+    return new Observation(unmanagedNodes.track(snapshot, membership.knownBrokerIds()), nodes);
   }
 
   private ClusterSnapshot withPartitions(BaseObservation base, RollHistory history)

@@ -25,6 +25,7 @@ import java.util.concurrent.TimeoutException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Checks whether a node's listener responds and, if so, reads the node's config.
@@ -79,6 +80,19 @@ final class NodeListenerProbe {
   /** Returns whether the node's address is configured or has been discovered. */
   boolean hasAddress(RollNode node) {
     return addresses.containsKey(node.id());
+  }
+
+  /**
+   * Adds the address that Kafka reports to a node that has none. Kubernetes lists its nodes without
+   * addresses.
+   */
+  RollNode withDiscoveredAddress(RollNode node) {
+    String address = addresses.get(node.id());
+    if (node.address().isPresent() || address == null) {
+      return node;
+    }
+    Optional<String> host = node.host().or(() -> Optional.ofNullable(Utils.getHost(address)));
+    return new RollNode(node.id(), node.roles(), Optional.of(address), host, node.rack());
   }
 
   Result probe(RollNode node) throws IOException, InterruptedException {
@@ -182,7 +196,7 @@ final class NodeListenerProbe {
       if (registered == null || registered.isEmpty()) {
         continue;
       }
-      String advertised = registered.host() + ":" + registered.port();
+      String advertised = Utils.formatAddress(registered.host(), registered.port());
       String previouslyAdvertised = advertisedAddresses.put(node.id(), advertised);
       String inUse = addresses.get(node.id());
       // Follow a change of advertised.listeners, unless another address is configured.
