@@ -133,9 +133,11 @@ class BaselineIdentityTest {
             .outdated(1)
             .storage(1, new StorageReport(List.of(volume), List.of(), 0, Map.of()));
 
-    assertThat(
-            UnverifiedChecks.describeSkippedChecks(
-                RollTestDriver.run(cluster).lastDecision().nodes()))
+    var nodes = RollTestDriver.run(cluster).lastDecision().nodes();
+
+    assertThat(UnverifiedChecks.warnings(nodes)).isEmpty();
+    assertThat(UnverifiedChecks.describeLimits(nodes).orElseThrow()).contains("emptied");
+    assertThat(UnverifiedChecks.describe(nodes))
         .singleElement()
         .asString()
         .contains("the storage check of node 1", "emptied");
@@ -153,10 +155,10 @@ class BaselineIdentityTest {
 
     cluster.storage(1, MockCluster.storageReport("disk", log.withStartOffset(40)));
 
-    assertThat(UnverifiedChecks.describeSkippedChecks(roll.finish().lastDecision().nodes()))
+    assertThat(UnverifiedChecks.skippedCheckWarnings(roll.finish().lastDecision().nodes()))
         .singleElement()
         .asString()
-        .contains("single-0 lacks offsets 0 to 39");
+        .contains("single-0 lacks offsets 0 to 39", "check that the restarted node has its data");
   }
 
   private static QuorumStatus.Replica replica(int id, long directoryId, long caughtUpAtMs) {
@@ -164,7 +166,7 @@ class BaselineIdentityTest {
   }
 
   @Test
-  void shouldListSecurityAsNotVerifiedIfKafkaHidesSuperUsers() {
+  void shouldNoteWithoutWarningThatKafkaHidesSuperUsers() {
     var settings =
         Map.of(
             "authorizer.class.name", "StandardAuthorizer", "super.users", SecurityConfigs.HIDDEN);
@@ -177,7 +179,10 @@ class BaselineIdentityTest {
                 .security(1, settings));
 
     assertThat(roll.isDone()).isTrue();
-    assertThat(UnverifiedChecks.describeSkippedChecks(roll.lastDecision().nodes()))
-        .contains("the security check of node 1: Kafka hides the value of super.users");
+    var nodes = roll.lastDecision().nodes();
+    String limit = "Kafka hides the value of super.users, so a change to it goes unnoticed";
+    assertThat(UnverifiedChecks.warnings(nodes)).isEmpty();
+    assertThat(UnverifiedChecks.describeLimits(nodes)).hasValue(limit);
+    assertThat(UnverifiedChecks.describe(nodes)).contains("the security check of node 1: " + limit);
   }
 }

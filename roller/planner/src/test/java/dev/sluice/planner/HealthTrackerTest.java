@@ -91,7 +91,7 @@ class HealthTrackerTest {
     var accepted = (NodeChange.Accepted) roll.history.forNode(1).change();
     assertThat(accepted.unverified()).isEmpty();
     assertThat(accepted.toleratedFailures()).containsOnlyKeys(Check.SHUTDOWN);
-    assertThat(UnverifiedChecks.describeSkippedChecks(roll.lastDecision().nodes()))
+    assertThat(UnverifiedChecks.skippedCheckWarnings(roll.lastDecision().nodes()))
         .singleElement()
         .asString()
         .contains("the shutdown check of node 1: it FAILED", "killed by signal 9");

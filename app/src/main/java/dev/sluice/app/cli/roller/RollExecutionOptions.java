@@ -99,7 +99,7 @@ final class RollExecutionOptions {
     status.planSupplier().get().ifPresent(plan -> lines.addAll(RollTable.formatWarnings(plan)));
     lines.addAll(
         RollTable.formatUnverified(
-            UnverifiedChecks.describeSkippedChecks(status.decision().nodes())));
+            UnverifiedChecks.skippedCheckWarnings(status.decision().nodes())));
     lines.addAll(CertificateSummary.format(status.certificates()));
     notice.ifPresent(lines::add);
     if (table) {

@@ -81,6 +81,7 @@ public final class RollProgressPrinter implements RollListener {
   private String waitMessage = "";
   private Instant statusPrintedAt = Instant.MIN;
   private boolean statusShown;
+  private boolean printedLimits;
   private boolean warnedOfUnsafeStop;
 
   /** A change in progress, with the end of each of its phases that was seen. */
@@ -363,9 +364,14 @@ public final class RollProgressPrinter implements RollListener {
     RollNotices.configWarnings(batch.nodes()).forEach(this::printOnce);
     // Printed only before the first restart. Later, a probe may fail just because its node is down.
     if (begunIds.isEmpty()) {
-      for (String clause : UnverifiedChecks.describeLimits(batch.nodes())) {
+      for (String clause : UnverifiedChecks.listenerWarnings(batch.nodes())) {
         printOnce("Cannot verify " + clause);
       }
+    }
+    if (!printedLimits) {
+      printedLimits = true;
+      UnverifiedChecks.describeLimits(batch.nodes())
+          .ifPresent(limits -> println("Note: " + limits));
     }
     printIfVerbose(batch.message());
     if (verbose) {

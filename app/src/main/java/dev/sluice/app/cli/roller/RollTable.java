@@ -235,7 +235,9 @@ public final class RollTable {
     var lines = new ArrayList<>(formatNodes(plan.nextDecision().nodes(), clusterNodes));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
     lines.addAll(formatWarnings(plan));
-    lines.addAll(formatUnverified(UnverifiedChecks.describe(plan.nextDecision().nodes())));
+    lines.addAll(formatUnverified(UnverifiedChecks.warnings(plan.nextDecision().nodes())));
+    UnverifiedChecks.describeLimits(plan.nextDecision().nodes())
+        .ifPresent(limits -> lines.add("Note: " + limits));
     lines.add("");
     switch (plan.nextDecision()) {
       case RollDecision.Done _ -> lines.add("Next: nothing to do");

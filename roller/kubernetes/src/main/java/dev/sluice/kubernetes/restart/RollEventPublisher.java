@@ -107,7 +107,7 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
     if (!done.waivers().isEmpty()) {
       warnOwners("RollWaived", done.message());
     }
-    List<String> unverified = UnverifiedChecks.describeSkippedChecks(done.nodes());
+    List<String> unverified = UnverifiedChecks.skippedCheckWarnings(done.nodes());
     unverified.forEach(clause -> LOG.warn("Not verified: {}", clause));
     if (!unverified.isEmpty()) {
       warnOwners(

@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -134,18 +135,18 @@ public final class SecurityConfigs {
     };
   }
 
-  /**
-   * Returns the keys, such as {@code super.users}, whose values Kafka hides, so that a change would
-   * go unseen. A node without an authorizer has none that matter.
-   */
-  public static List<String> findHidden(Map<String, String> configs) {
-    if (!hasAuthorizer(configs)) {
-      return List.of();
+  /** Names the keys whose value could change unseen, if there are any. */
+  public static Optional<String> describeHidden(Map<String, String> configs) {
+    Set<String> hidden = new TreeSet<>(configs.keySet());
+    hidden.removeIf(key -> !HIDDEN.equals(configs.get(key)));
+    boolean hasAuthorizer = !configs.getOrDefault(AUTHORIZER, "").isBlank();
+    if (!hasAuthorizer || hidden.isEmpty()) {
+      return Optional.empty();
     }
-    return configs.keySet().stream()
-        .filter(key -> HIDDEN.equals(configs.get(key)))
-        .sorted()
-        .toList();
+    return Optional.of(
+        "Kafka hides the value of "
+            + String.join(", ", hidden)
+            + ", so a change to it goes unnoticed");
   }
 
   private static int clientAuthLevel(String value) {

@@ -1,24 +1,40 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.config.SecurityConfigs;
 import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.StorageReport;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 
-/** Names what a roll cannot verify, or could not verify of the nodes that it has accepted. */
+/**
+ * Names what a roll cannot verify, or could not verify of the nodes that it has accepted.
+ *
+ * <p>A <em>warning</em> says what the operator can do about it. A <em>limit</em> is something that
+ * Sluice can never see in this cluster. All limits share one line, so that they hide no warning.
+ */
 public final class UnverifiedChecks {
 
-  /** What the same finding on several nodes has in common. */
-  private record Finding(String subject, String problem) {}
+  /**
+   * Something that is not verified of one node.
+   *
+   * @param detail the part that differs between nodes with the same problem
+   * @param remedy a clause that starts with its separator; empty if the problem names the remedy
+   */
+  private record Finding(
+      String subject, String problem, String detail, String remedy, boolean isLimit) {}
 
   private UnverifiedChecks() {}
 
@@ -27,89 +43,166 @@ public final class UnverifiedChecks {
     return nodes.stream().filter(node -> node.change() instanceof NodeChange.Accepted).toList();
   }
 
-  /** Returns one clause for each finding about the selected nodes. Nodes share equal findings. */
+  /** Returns a clause for each warning and each limit of the selected nodes, without remedies. */
   public static List<String> describe(List<NodeAssessment> nodes) {
-    return describe(nodes, UnverifiedChecks::findings);
+    return List.copyOf(groupByClause(nodes, UnverifiedChecks::allFindings).keySet());
   }
 
-  /** Like {@link #describe}, for the limits that a node has before any change, in every roll. */
-  public static List<String> describeLimits(List<NodeAssessment> nodes) {
-    return describe(
-        nodes, node -> node.state().isServing() ? findings(node.checks().listeners()) : Map.of());
+  /** Returns all warnings about the selected nodes. */
+  public static List<String> warnings(List<NodeAssessment> nodes) {
+    return toWarnings(groupByClause(nodes, UnverifiedChecks::allFindings));
   }
 
-  /** Like {@link #describe}, for the checks that accepted nodes passed without evidence. */
-  public static List<String> describeSkippedChecks(List<NodeAssessment> nodes) {
-    return describe(nodes, UnverifiedChecks::skippedChecks);
+  /** Returns the warnings about listeners that fail a test before any change. */
+  public static List<String> listenerWarnings(List<NodeAssessment> nodes) {
+    List<NodeAssessment> serving = nodes.stream().filter(node -> node.state().isServing()).toList();
+    return toWarnings(groupByClause(serving, UnverifiedChecks::listenerFindings));
   }
 
-  /** Returns one clause for each distinct finding, which names all the nodes that have it. */
-  private static List<String> describe(
-      List<NodeAssessment> nodes, Function<NodeAssessment, Map<Finding, String>> findingsOfNode) {
-    Map<Finding, List<Integer>> nodeIds = new LinkedHashMap<>();
-    Map<Finding, String> examples = new HashMap<>();
+  /** Returns the warnings about checks that accepted nodes passed without evidence. */
+  public static List<String> skippedCheckWarnings(List<NodeAssessment> nodes) {
+    return toWarnings(groupByClause(nodes, UnverifiedChecks::skippedChecks));
+  }
+
+  /** Describes the limits of all selected nodes in one line, if there are any. */
+  public static Optional<String> describeLimits(List<NodeAssessment> nodes) {
+    Set<String> limits = new TreeSet<>();
+    Set<String> listeners = new TreeSet<>();
     for (NodeAssessment node : nodes) {
       if (!node.selected()) {
         continue;
       }
-      for (var finding : findingsOfNode.apply(node).entrySet()) {
-        nodeIds.computeIfAbsent(finding.getKey(), _ -> new ArrayList<>()).add(node.nodeId());
-        examples.putIfAbsent(finding.getKey(), finding.getValue());
+      describeHiddenSettings(node).ifPresent(limits::add);
+      findStorageGap(node).filter(StorageReport.PLATFORM_LIMITS::contains).ifPresent(limits::add);
+      for (ListenerReport.Check check : listenerReport(node).checks()) {
+        if (check.lacksCredentials()) {
+          listeners.add(check.property().listener());
+        }
       }
     }
-    List<String> clauses = new ArrayList<>();
+    if (!listeners.isEmpty()) {
+      String noun = listeners.size() == 1 ? "listener" : "listeners";
+      limits.add(
+          "Sluice has no credentials for %s %s, so it tests no login there"
+              .formatted(noun, String.join(", ", listeners)));
+    }
+    return limits.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", limits));
+  }
+
+  /** Returns each distinct finding under a clause that names all the nodes that have it. */
+  private static Map<String, Finding> groupByClause(
+      List<NodeAssessment> nodes, Function<NodeAssessment, List<Finding>> findingsOfNode) {
+    Map<String, Finding> examples = new HashMap<>();
+    Map<Finding, List<Integer>> nodeIds = new LinkedHashMap<>();
+    for (NodeAssessment node : nodes) {
+      if (!node.selected()) {
+        continue;
+      }
+      for (Finding finding : findingsOfNode.apply(node)) {
+        String key = finding.subject() + finding.problem() + finding.isLimit();
+        Finding example = examples.computeIfAbsent(key, _ -> finding);
+        nodeIds.computeIfAbsent(example, _ -> new ArrayList<>()).add(node.nodeId());
+      }
+    }
+    Map<String, Finding> byClause = new LinkedHashMap<>();
     for (var entry : nodeIds.entrySet()) {
       Finding finding = entry.getKey();
       String subject = finding.subject() + " of " + PlannerMessageFormat.nodes(entry.getValue());
-      clauses.add(subject + ": " + finding.problem() + examples.get(finding));
+      byClause.put(subject + ": " + finding.problem() + finding.detail(), finding);
     }
-    return clauses;
+    return byClause;
   }
 
-  private static Map<Finding, String> findings(NodeAssessment node) {
-    Map<Finding, String> findings = findings(node.checks().listeners());
-    findings.putAll(skippedChecks(node));
-    if (!(node.change() instanceof NodeChange.Accepted)
-        && node.checks().storage() instanceof Observed.Known<StorageReport>(var storage, _)
-        && !node.checks().equals(NodeChecks.NONE)) {
-      storage.findGap().ifPresent(gap -> findings.put(new Finding("the storage check", gap), ""));
-    }
-    return findings;
-  }
-
-  private static Map<Finding, String> skippedChecks(NodeAssessment node) {
-    Map<Finding, String> findings = new LinkedHashMap<>();
-    if (node.change() instanceof NodeChange.Accepted accepted) {
-      for (var check : accepted.describeChecksNotPassed().entrySet()) {
-        findings.put(new Finding("the " + check.getKey().label() + " check", check.getValue()), "");
+  private static List<String> toWarnings(Map<String, Finding> byClause) {
+    List<String> warnings = new ArrayList<>();
+    for (var entry : byClause.entrySet()) {
+      if (!entry.getValue().isLimit()) {
+        warnings.add(entry.getKey() + entry.getValue().remedy());
       }
     }
+    return warnings;
+  }
+
+  private static List<Finding> allFindings(NodeAssessment node) {
+    List<Finding> findings = listenerFindings(node);
+    findings.addAll(skippedChecks(node));
+    if (!(node.change() instanceof NodeChange.Accepted)) {
+      findStorageGap(node).ifPresent(gap -> findings.add(skippedCheck(node, Check.STORAGE, gap)));
+    }
     return findings;
   }
 
-  /** Returns the first failure of each listener, with the details that differ between nodes. */
-  private static Map<Finding, String> findings(Observed<ListenerReport> listeners) {
-    ListenerReport report =
-        switch (listeners) {
-          case Observed.Known<ListenerReport>(ListenerReport known, _) -> known;
-          case Observed.Missing<ListenerReport>(String reason) -> ListenerReport.unlisted(reason);
-        };
-    Map<Finding, String> findings = new LinkedHashMap<>();
-    report
-        .obstacle()
-        .ifPresent(
-            reason -> findings.put(new Finding("the listeners and security settings", reason), ""));
+  private static List<Finding> skippedChecks(NodeAssessment node) {
+    List<Finding> findings = new ArrayList<>();
+    if (node.change() instanceof NodeChange.Accepted accepted) {
+      accepted
+          .describeChecksNotPassed()
+          .forEach((check, reason) -> findings.add(skippedCheck(node, check, reason)));
+    }
+    return findings;
+  }
 
+  private static Finding skippedCheck(NodeAssessment node, Check check, String reason) {
+    boolean isLimit =
+        StorageReport.PLATFORM_LIMITS.contains(reason)
+            || describeHiddenSettings(node).equals(Optional.of(reason));
+    return new Finding(
+        "the " + check.label() + " check", reason, "", "; " + manualCheck(check), isLimit);
+  }
+
+  /** Says how the operator can make a check that Sluice could not. */
+  private static String manualCheck(Check check) {
+    return switch (check) {
+      case SHUTDOWN -> "look for an unclean shutdown in Kafka's log";
+      case STORAGE -> "check that the restarted node has its data";
+      case SECURITY -> "review the node's security settings";
+      case VERSION -> "look up the version in Kafka's log";
+      case QUORUM -> "check the quorum with kafka-metadata-quorum.sh";
+      case ISR, LEADERSHIP -> "check the node's partitions with kafka-topics.sh";
+      default -> "test the node with a client";
+    };
+  }
+
+  /** Returns the first failure of each listener. */
+  private static List<Finding> listenerFindings(NodeAssessment node) {
+    ListenerReport report = listenerReport(node);
+    List<Finding> findings = new ArrayList<>();
+    if (report.obstacle().isPresent()) {
+      String subject = "the listeners and security settings";
+      findings.add(new Finding(subject, report.obstacle().get(), "", "", /* isLimit= */ false));
+    }
+    // A lack of credentials goes last, so that it cannot hide another failure of the listener.
+    List<ListenerReport.Check> checks = new ArrayList<>(report.checks());
+    checks.sort(Comparator.comparing(ListenerReport.Check::lacksCredentials));
     Set<String> named = new HashSet<>();
-    for (ListenerReport.Check check : report.checks()) {
+    for (ListenerReport.Check check : checks) {
       String listener = check.property().listener();
       if (check.failure().isPresent() && named.add(listener)) {
-        findings.put(
-            new Finding(
-                "listener " + listener, "cannot confirm that it " + check.property().predicate()),
-            " (%s: %s)".formatted(check.address(), check.failure().get()));
+        String problem = "cannot confirm that it " + check.property().predicate();
+        String detail = " (%s: %s)".formatted(check.address(), check.failure().get());
+        String remedy = "; test that listener from a host that uses it";
+        findings.add(
+            new Finding("listener " + listener, problem, detail, remedy, check.lacksCredentials()));
       }
     }
     return findings;
+  }
+
+  private static ListenerReport listenerReport(NodeAssessment node) {
+    return switch (node.checks().listeners()) {
+      case Observed.Known<ListenerReport>(ListenerReport known, _) -> known;
+      case Observed.Missing<ListenerReport>(String reason) -> ListenerReport.unlisted(reason);
+    };
+  }
+
+  private static Optional<String> describeHiddenSettings(NodeAssessment node) {
+    return SecurityConfigs.describeHidden(listenerReport(node).security());
+  }
+
+  private static Optional<String> findStorageGap(NodeAssessment node) {
+    if (node.checks().equals(NodeChecks.NONE)) {
+      return Optional.empty();
+    }
+    return node.checks().storage().toOptional().flatMap(StorageReport::findGap);
   }
 }

@@ -48,8 +48,19 @@ public record ListenerReport(
    *
    * @param address the advertised {@code host:port}
    * @param failure why the property does not hold or cannot be confirmed
+   * @param lacksCredentials whether the test failed because Sluice has no login, certificate or ACL
+   *     for the listener
    */
-  public record Check(ListenerProperty property, String address, Optional<String> failure) {}
+  public record Check(
+      ListenerProperty property,
+      String address,
+      Optional<String> failure,
+      boolean lacksCredentials) {
+
+    public Check(ListenerProperty property, String address, Optional<String> failure) {
+      this(property, address, failure, false);
+    }
+  }
 
   /** Returns the properties that hold. */
   public List<ListenerProperty> confirmed() {

@@ -34,6 +34,17 @@ public record StorageReport(
   /** Stands for the directory that the quorum's leader knows the node by (KIP-853). */
   public static final String METADATA_LOG = "the metadata log";
 
+  public static final String EPHEMERAL =
+      "it is declared ephemeral, so only unreplicated records are compared";
+
+  private static final String UNIDENTIFIED =
+      "the platform does not identify log directories, so only end offsets are compared";
+  private static final String VOLUME_ONLY =
+      "the platform cannot show whether a volume was emptied, so only end offsets are compared";
+
+  /** The gaps in the storage check that follow from the platform, and so recur in every roll. */
+  public static final Set<String> PLATFORM_LIMITS = Set.of(EPHEMERAL, UNIDENTIFIED, VOLUME_ONLY);
+
   public StorageReport {
     directories = List.copyOf(directories);
     logs = List.copyOf(logs);
@@ -111,19 +122,16 @@ public record StorageReport(
     }
     Set<String> reasons = new TreeSet<>();
     for (Directory directory : directories) {
-      if (directory.id().isEmpty()) {
-        reasons.add(
-            directory
-                .missingIdReason()
-                .orElse("the platform does not identify its log directories"));
-      }
+      directory.missingIdReason().ifPresent(reasons::add);
     }
     if (!reasons.isEmpty()) {
       return Optional.of(String.join(", and ", reasons) + ", so only end offsets are compared");
     }
+    if (directories.stream().anyMatch(directory -> directory.id().isEmpty())) {
+      return Optional.of(UNIDENTIFIED);
+    }
     if (directories.stream().anyMatch(Directory::volumeOnly)) {
-      return Optional.of(
-          "the same volume is back, but it may have been emptied, so only end offsets are compared");
+      return Optional.of(VOLUME_ONLY);
     }
     return omittedLogs == 0
         ? Optional.empty()

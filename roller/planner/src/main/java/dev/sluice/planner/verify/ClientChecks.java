@@ -91,9 +91,9 @@ public final class ClientChecks {
     if (!weakenedKeys.isEmpty()) {
       return CheckResult.defect(describeWeakening(weakenedKeys, before, after));
     }
-    List<String> hidden = SecurityConfigs.findHidden(after);
-    if (!hidden.isEmpty()) {
-      return new CheckResult.NotVerifiable("Kafka hides the value of " + String.join(", ", hidden));
+    Optional<String> hidden = SecurityConfigs.describeHidden(after);
+    if (hidden.isPresent()) {
+      return new CheckResult.NotVerifiable(hidden.get());
     }
     return CheckResult.passed();
   }

@@ -130,8 +130,7 @@ final class StorageCheck {
           : new CheckResult.NotVerifiable(reason);
     }
     if (ephemeral) {
-      return new CheckResult.NotVerifiable(
-          "it is declared ephemeral, so only unreplicated records are compared");
+      return new CheckResult.NotVerifiable(StorageReport.EPHEMERAL);
     }
     Optional<String> doubt =
         findMissingOldRecords(before, after).or(before::findGap).or(after::findGap);

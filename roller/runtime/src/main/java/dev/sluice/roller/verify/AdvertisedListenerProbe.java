@@ -69,11 +69,25 @@ final class AdvertisedListenerProbe {
   record Result(List<Check> checks, Optional<ServedCertificate> certificate) {}
 
   /** The outcome of one test of the listener. */
-  private record Outcome(Optional<String> failure) {
+  private record Outcome(Optional<String> failure, boolean lacksCredentials) {
     static final Outcome PASSED = new Outcome(Optional.empty());
+
+    Outcome(Optional<String> failure) {
+      this(failure, false);
+    }
+
+    static Outcome failed(Errors error) {
+      return new Outcome(
+          Optional.of(error.message()), error == Errors.CLUSTER_AUTHORIZATION_FAILED);
+    }
 
     static Outcome failed(String reason) {
       return new Outcome(Optional.of(reason));
+    }
+
+    /** Attributes the failure, if there is one, to Sluice's credentials instead of the listener. */
+    Outcome forLackOfCredentials() {
+      return new Outcome(failure, !passed());
     }
 
     boolean passed() {
@@ -119,7 +133,7 @@ final class AdvertisedListenerProbe {
 
     // A listener that requires a client certificate answers only the trusted connection.
     Outcome answers = trusted ? Outcome.PASSED : anonymousAnswer;
-    record(Kind.ANSWERS, answers);
+    record(Kind.ANSWERS, listener.usesTls() ? answers.forLackOfCredentials() : answers);
     if (!answers.passed()) {
       return;
     }
@@ -132,7 +146,8 @@ final class AdvertisedListenerProbe {
     } else {
       record(
           Kind.CLUSTER,
-          Outcome.failed("Sluice has no credentials for it, so only a canary can test that"));
+          Outcome.failed("Sluice has no credentials for it, so only a canary can test that")
+              .forLackOfCredentials());
     }
   }
 
@@ -162,7 +177,7 @@ final class AdvertisedListenerProbe {
       return false;
     }
     Outcome trusted = exchange(tlsOnlyConfig(), this::readMechanisms);
-    record(Kind.TRUSTED, trusted);
+    record(Kind.TRUSTED, trusted.forLackOfCredentials());
     return trusted.passed();
   }
 
@@ -225,7 +240,7 @@ final class AdvertisedListenerProbe {
     var response = connection.send(request, DescribeClusterResponse.class).data();
     Errors error = Errors.forCode(response.errorCode());
     if (error != Errors.NONE) {
-      return Outcome.failed(error.message());
+      return Outcome.failed(error);
     }
     if (!response.clusterId().equals(target.clusterId())) {
       return Outcome.failed("cluster " + response.clusterId() + " answers");
@@ -251,7 +266,7 @@ final class AdvertisedListenerProbe {
     return switch (error) {
       case NONE -> Outcome.PASSED;
       case INVALID_REQUEST -> Outcome.failed("another node answers");
-      default -> Outcome.failed(error.message());
+      default -> Outcome.failed(error);
     };
   }
 
@@ -289,7 +304,8 @@ final class AdvertisedListenerProbe {
 
   private void record(Kind kind, Outcome outcome) {
     var property = new ListenerProperty(listener.name(), kind, "");
-    checks.add(new Check(property, listener.address(), outcome.failure()));
+    checks.add(
+        new Check(property, listener.address(), outcome.failure(), outcome.lacksCredentials()));
   }
 
   /** Records a protocol or mechanism that the listener has, as a check that passed. */

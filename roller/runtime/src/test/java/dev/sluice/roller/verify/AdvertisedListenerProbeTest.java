@@ -87,6 +87,7 @@ class AdvertisedListenerProbeTest {
       var checks = probe(stub.port(), SecurityProtocol.SASL_SSL);
 
       assertThat(failures(checks)).containsOnlyKeys(Kind.TRUSTED, Kind.CLUSTER);
+      assertThat(checks).allMatch(check -> check.lacksCredentials() == check.failure().isPresent());
       assertThat(confirmed(checks))
           .contains(new ListenerProperty("EXTERNAL", Kind.SASL_MECHANISM, "PLAIN"));
       assertThat(stub.logins()).isEmpty();
@@ -177,6 +178,7 @@ class AdvertisedListenerProbeTest {
       var checks = probe(reserved.getLocalPort(), SecurityProtocol.SASL_SSL);
 
       assertThat(failures(checks)).containsOnlyKeys(Kind.CONNECTS);
+      assertThat(checks).noneMatch(Check::lacksCredentials);
       assertThat(confirmed(checks))
           .extracting(ListenerProperty::kind)
           .containsExactly(Kind.PROTOCOL);
