@@ -2,6 +2,7 @@ package dev.sluice.planner.change;
 
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PlatformStatus;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -10,10 +11,13 @@ import java.util.Optional;
  *
  * @param configDigest see {@link StartupConfig#digest}
  * @param superseded whether the desired state differed from this one at the latest observation
+ * @param correction identifies the desired state that superseded this one when the platform was
+ *     last read
  */
-public record Target(String revision, String configDigest, boolean superseded) {
+public record Target(
+    String revision, String configDigest, boolean superseded, Optional<String> correction) {
 
-  static final Target UNKNOWN = new Target("", "", false);
+  static final Target UNKNOWN = new Target("", "", false, Optional.empty());
 
   /** Returns the target after an observation of the node. */
   Target after(NodeStatus node, Change change) {
@@ -28,7 +32,26 @@ public record Target(String revision, String configDigest, boolean superseded) {
     }
     String appliedRevision = revision.isEmpty() ? desiredRevision : revision;
     String appliedDigest = configDigest.isEmpty() ? desiredDigest : configDigest;
-    return new Target(appliedRevision, appliedDigest, outdated);
+    // A failed observation must not make the same correction look new.
+    Optional<String> latestCorrection = correction;
+    if (platform.isPresent()) {
+      String desired =
+          desiredRevision + " " + desiredDigest + " " + lastRequestTime(platform.get());
+      latestCorrection = outdated ? Optional.of(desired) : Optional.empty();
+    }
+    return new Target(appliedRevision, appliedDigest, outdated, latestCorrection);
+  }
+
+  /** Returns whether the operator has made another correction since the earlier observation. */
+  public boolean isCorrectedSince(Target earlier) {
+    return correction.isPresent() && !correction.equals(earlier.correction);
+  }
+
+  private static Instant lastRequestTime(PlatformStatus platform) {
+    return platform.restartRequests().stream()
+        .map(PlatformStatus.RestartRequest::requestedAt)
+        .max(Instant::compareTo)
+        .orElse(Instant.EPOCH);
   }
 
   /**

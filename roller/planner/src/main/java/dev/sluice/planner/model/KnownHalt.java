@@ -27,9 +27,13 @@ public record KnownHalt(HaltReason reason) {
     // Until an incident is waived, every run verifies the node that caused it, and halts again.
     // Such a run is useful only if it can repair a node.
     boolean verifiesNode = wait.reason() instanceof WaitReason.RestartInProgress;
-    boolean nothingToRepair =
-        wait.nodes().stream().noneMatch(node -> node.needsRepair() || node.isConfirmedDown());
+    boolean nothingToRepair = wait.nodes().stream().noneMatch(KnownHalt::mayNeedRepair);
     return known instanceof HaltReason.Incidents && verifiesNode && nothingToRepair;
+  }
+
+  /** Only a run has the timer that turns a failing check into a failure or a repair. */
+  private static boolean mayNeedRepair(NodeAssessment node) {
+    return node.needsRepair() || node.isConfirmedDown() || node.failedCheck().isPresent();
   }
 
   /** Returns what makes two halts the same. Most messages do not, because they include times. */

@@ -7,6 +7,7 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.Target;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.journal.RollHistory;
@@ -155,7 +156,18 @@ public final class ChangeVerifier {
     if (history.forNode(node.id()).change().pending().isEmpty()) {
       return new Verdict(Optional.empty(), observed, Optional.empty());
     }
-    return new ChangeVerifier(snapshot, history, policy, node, observed, operations).verify();
+    RollHistory current = retryIfCorrected(history, node);
+    return new ChangeVerifier(snapshot, current, policy, node, observed, operations).verify();
+  }
+
+  /** Each correction of the desired state counts as one request to retry a node that has failed. */
+  private static RollHistory retryIfCorrected(RollHistory history, NodeStatus node) {
+    Target target = history.pendingChange(node).orElseThrow().target();
+    if (history.forNode(node.id()).change() instanceof NodeChange.Failed(Change failed)
+        && target.isCorrectedSince(failed.target())) {
+      return history.after(node.id(), new NodeEvent.Retried());
+    }
+    return history;
   }
 
   private Verdict verify() {
@@ -216,13 +228,11 @@ public final class ChangeVerifier {
     }
     boolean failsInSameWay = current.isPresent() && current.get().type() == earlier.type();
     boolean progressResumed = earlier.isOvercomeAt(state.milestone());
-    boolean corrected = change.isSuperseded();
     boolean repairDue = event instanceof NodeEvent.RepairDue;
     return switch (earlier.type()) {
       case STORAGE_LOST -> false;
       case CHECK_MISSING, NOT_A_VOTER -> !failsInSameWay;
-      case DEFECT -> progressResumed || (corrected && (repairDue || isServing()));
-      case UNCONFIRMED -> progressResumed || (corrected && repairDue);
+      case DEFECT, UNCONFIRMED -> progressResumed || repairDue;
     };
   }
 
@@ -329,21 +339,7 @@ public final class ChangeVerifier {
     }
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
     boolean stalled = hasElapsed(progress.progressAt(), REPAIR_DELAY);
-    return down || stalled || isStillStuckAfterCorrection(findings, state);
-  }
-
-  /**
-   * Returns whether the operator has corrected the change, and the process that failed is still at
-   * the check that it failed. That process has had its timeout, and gets no second one.
-   */
-  private boolean isStillStuckAfterCorrection(Findings findings, NodeState state) {
-    if (!change.isSuperseded() || !isServing() || !change.hasFailure(Failure.Type.DEFECT)) {
-      return false;
-    }
-    Failure earlier = change.failure().orElseThrow();
-    return isCurrentProcess(earlier.process())
-        && earlier.check() == findings.check()
-        && !earlier.isOvercomeAt(state.milestone());
+    return down || stalled;
   }
 
   /** Returns whether the roll is allowed to restart the node if the node is broken. */
@@ -794,7 +790,7 @@ public final class ChangeVerifier {
   private Optional<Failure> findFailure(Findings findings, Progress progress) {
     CheckResult result = findings.result();
     if (result instanceof CheckResult.Failing(String cause)
-        && hasElapsed(progress.failingSince().orElseThrow(), policy.timeouts().checkTimeout())) {
+        && hasHadTimeToSettle(cause, progress)) {
       result = CheckResult.defect(cause);
     }
     if (result instanceof CheckResult.Failed failed) {
@@ -802,6 +798,18 @@ public final class ChangeVerifier {
           newFailure(failed.type(), findings, failed.afterNodeName(), Optional.empty()));
     }
     return Optional.empty();
+  }
+
+  /** A process that still fails for the same cause after a retry gets no second timeout. */
+  private boolean hasHadTimeToSettle(String cause, Progress progress) {
+    if (mayRepair() && change.failure().isPresent()) {
+      Failure earlier = change.failure().get();
+      String current = new CheckResult.Failed(Failure.Type.DEFECT, cause).afterNodeName();
+      if (isCurrentProcess(earlier.process()) && earlier.cause().equals(current)) {
+        return true;
+      }
+    }
+    return hasElapsed(progress.failingSince().orElseThrow(), policy.timeouts().checkTimeout());
   }
 
   /** Creates a failure that names the check and the process that failed. */

@@ -106,7 +106,7 @@ class FileJournalTest {
               true,
               Map.of("ssl.client.auth", "required"),
               true),
-          new Target("b", "digest", true),
+          new Target("b", "digest", true, Optional.empty()),
           Optional.of(ShutdownReport.uncontrolled("it was killed")),
           Optional.of(FAILURE),
           true,
