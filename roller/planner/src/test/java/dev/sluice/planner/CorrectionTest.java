@@ -109,6 +109,21 @@ class CorrectionTest {
   }
 
   @Test
+  void shouldRetryFailedNodeOnceForEachCorrection() {
+    roll.step();
+    cluster.storageUnavailable(1);
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+
+    for (String revision : List.of("3", "4")) {
+      cluster.desiredRevision(revision);
+
+      assertThat(roll.step()).isInstanceOf(RollDecision.Wait.class);
+      assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+      assertThat(roll.step()).isInstanceOf(RollDecision.Halt.class);
+    }
+  }
+
+  @Test
   void shouldNotRestartNodeThatLostItsStorage() {
     roll.step();
     cluster.storage(1, MockCluster.storageReport("new"));

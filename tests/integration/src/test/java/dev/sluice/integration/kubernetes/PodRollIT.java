@@ -157,6 +157,17 @@ class PodRollIT {
     assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> awaitHalt("localhost/kafka:tset"));
   }
 
+  /** The pod stays ready and in sync, but Sluice can no longer observe it. */
+  @Test
+  void shouldReplacePodThatRejectsRollersLoginWhenRevisionIsUndone() throws Exception {
+    roller.apply(kafka, "{}");
+
+    assertUndoRepairsOnlyBrokenPod(
+        "env: [ { name: SERVER_PROPERTIES, value: '%s' } ]"
+            .formatted(KafkaStatefulSets.loginsProperty("another-secret")),
+        () -> assertThat(awaitHalt("does not serve Sluice")).contains("If you undo"));
+  }
+
   /** Replication does not reveal this change, and the pods stay ready. */
   @Test
   void shouldHaltAfterOnePodWhenRevisionBreaksCanary() throws Exception {

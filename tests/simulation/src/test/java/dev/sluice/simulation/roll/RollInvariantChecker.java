@@ -89,6 +89,7 @@ final class RollInvariantChecker {
     RollInvariant.HEALTHY_ROLL_NEVER_HALTS.require(
         !(cluster.faults.calm()
             && !cluster.hasLatentFault
+            && !cluster.hasBadChange
             && decision instanceof RollDecision.Halt),
         decision::message);
     RollInvariant.UNMANAGED_NODES_ARE_REPORTED.require(
@@ -136,6 +137,23 @@ final class RollInvariantChecker {
       RollInvariant.CORRECTION_IS_ENOUGH.require(
           !corrected || assessed.needsRepair(),
           () -> node + " is left alone: " + decision.message());
+    }
+  }
+
+  /**
+   * Compares the decision after a new revision with the one that an additional retry would give.
+   */
+  void checkCorrectionEqualsRetry(
+      RollDecision corrected, RollDecision retried, RollHistory history) {
+    for (NodeAssessment node : corrected.nodes()) {
+      boolean revisionsKnown =
+          history.forNode(node.nodeId()).change() instanceof NodeChange.Failed(var change)
+              && !change.target().revision().isEmpty()
+              && node.processStartedAt().isPresent();
+      NodeChange expected = retried.nodes().get(node.nodeId()).change();
+      RollInvariant.CORRECTION_IS_ENOUGH.require(
+          !revisionsKnown || node.change().equals(expected),
+          () -> "a correction gives " + node.change() + ", but a retry gives " + expected);
     }
   }
 
@@ -238,7 +256,9 @@ final class RollInvariantChecker {
               || !isBeforeRaceWindow(node.processStartedAt.plus(lag))
               || !isBeforeRaceWindow(cluster.desiredSince);
       case RestartReason.NotServing _ ->
-          node.state != State.UP || !isBeforeRaceWindow(node.stateChangedAt.plus(lag));
+          node.state != State.UP
+              || node.defect == SimNode.Defect.WRONG_PROBES
+              || !isBeforeRaceWindow(node.stateChangedAt.plus(lag));
       case RestartReason.ReconfigurationFailed _ ->
           node.pendingConfigUpdate || cluster.configs.isPresent();
       case RestartReason.StaticConfigChanged _ -> cluster.configs.isPresent();

@@ -72,13 +72,13 @@ public final class RollSimulation implements Simulation {
     commands = new SimCommands(cluster, serves || random.oneIn(3));
     roller = new SimRoller(cluster, commands, planner, checker, outcomeChecker, onDecision, serves);
     if (seed % CLIENT_SEED_INTERVAL == 2 || (faults.calm() && random.oneIn(2))) {
-      cluster.clients = Optional.of(new SimClients(cluster));
+      cluster.clients = Optional.of(new SimClients(cluster, !random.oneIn(3)));
       roller.soakFor(Duration.ofSeconds(random.oneIn(3) ? 30 : 0));
     }
     cluster.hasLatentFault =
         !serves && faults.restartRequests() && seed % LATENT_FAULT_SEED_INTERVAL == 3;
     if (cluster.hasLatentFault) {
-      cluster.clients = Optional.of(new SimClients(cluster));
+      cluster.clients = Optional.of(new SimClients(cluster, !random.oneIn(3)));
       cluster.nodes.forEach(node -> node.hasBadFile = node.broker);
       roller.soakFor(SimClients.LATENT_FAULT_DELAY.multipliedBy(2));
       roller.repeatOnly();

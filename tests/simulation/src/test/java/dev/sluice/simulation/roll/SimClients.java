@@ -37,7 +37,7 @@ final class SimClients {
   /** Longer than a node is watched without a soak. */
   static final Duration LATENT_FAULT_DELAY = Duration.ofSeconds(60);
 
-  private enum Symptom {
+  enum Symptom {
     LISTENER_REFUSES,
     CANARY_FAILS,
     CANARY_RETRIES,
@@ -59,10 +59,10 @@ final class SimClients {
   private final Set<Integer> everBroken = new TreeSet<>();
   private int updates = 1;
 
-  SimClients(SimKafkaCluster cluster) {
+  SimClients(SimKafkaCluster cluster, boolean hasCanary) {
     this.cluster = cluster;
     this.random = cluster.random;
-    this.hasCanary = !random.oneIn(3);
+    this.hasCanary = hasCanary;
   }
 
   void onRevisionDeployed() {
@@ -88,7 +88,11 @@ final class SimClients {
     }
   }
 
-  private void deployUpdate() {
+  void makeBad(String change, Symptom symptom) {
+    badChanges.put(change, symptom);
+  }
+
+  void deployUpdate() {
     cluster.desiredUpdate = "u" + ++updates;
     cluster.desiredStateChanges++;
     cluster.nodes.forEach(node -> node.pendingConfigUpdate |= node.broker);

@@ -49,6 +49,9 @@ final class SimKafkaCluster {
   /** Whether the brokers begin with a file whose fault shows only after a while. */
   boolean hasLatentFault;
 
+  /** Whether a run without other faults deploys a change that must halt the roll. */
+  boolean hasBadChange;
+
   String badRevision = "";
   int leader = -1;
   Instant leaderlessSince;

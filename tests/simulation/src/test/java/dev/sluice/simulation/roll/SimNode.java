@@ -24,7 +24,11 @@ final class SimNode {
     /** It can fetch from other brokers, but they cannot fetch from it. */
     UNREACHABLE,
     OFFLINE_LOG_DIR,
-    OLD_VERSION
+    OLD_VERSION,
+    /** It is ready and replicates, but refuses the roller's login. */
+    REJECTS_LOGINS,
+    /** It serves, but its readiness probe fails and its agent does not answer. */
+    WRONG_PROBES
   }
 
   /** What becomes of a broker's two log directories when the roll restarts it. */
@@ -176,7 +180,7 @@ final class SimNode {
   }
 
   boolean isAgentDown(Instant now) {
-    return now.isBefore(agentDownUntil);
+    return now.isBefore(agentDownUntil) || defect == Defect.WRONG_PROBES;
   }
 
   boolean isPlatformDown(Instant now) {

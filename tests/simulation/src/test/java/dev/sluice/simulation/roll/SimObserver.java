@@ -222,7 +222,7 @@ final class SimObserver {
         new PlatformStatus(
             processState,
             node.processStartedAt,
-            node.state == State.UP,
+            node.state == State.UP && node.defect != Defect.WRONG_PROBES,
             node.cannotStart ? "crash loop" : "",
             node.runningRevision,
             cluster.desiredRevision,
@@ -276,7 +276,8 @@ final class SimObserver {
       Instant now,
       RollHistory history,
       RollPolicy policy) {
-    boolean responsive = torn ? probes.responsive() : node.state == State.UP;
+    boolean up = torn ? probes.responsive() : node.state == State.UP;
+    boolean responsive = up && node.defect != Defect.REJECTS_LOGINS;
     NodeChecks clientChecks =
         clients.map(observer -> observer.observe(node)).orElse(NodeChecks.NONE);
     NodeHistory nodeHistory = history.forNode(node.id);
@@ -286,7 +287,7 @@ final class SimObserver {
         probes.platform(),
         probes.recovery(),
         responsive ? Observed.known(true, now) : Observed.missing("no response"),
-        Observed.known(node.broker && !(responsive && node.isServing()), now),
+        Observed.known(node.broker && !(up && node.isServing()), now),
         responsive
             ? Observed.known(
                 cluster

@@ -76,6 +76,8 @@ final class SimRoller {
 
   private final SimOperator operator;
   private boolean onlyRepeats;
+  private boolean unattended;
+  private String revisionAtHalt = "";
   private Optional<KnownHalt> knownHalt = Optional.empty();
   private boolean finalRoll;
   private boolean done;
@@ -114,6 +116,11 @@ final class SimRoller {
 
   void repeatOnly() {
     onlyRepeats = true;
+  }
+
+  /** Keeps the simulated operator from answering any halt. */
+  void leaveUnattended() {
+    unattended = true;
   }
 
   void start() {
@@ -452,6 +459,7 @@ final class SimRoller {
           schedule(5_000, serves ? 25_000 : 120_000, () -> continueAfterHalt(halt.reason()));
           if (serves) {
             knownHalt = Optional.of(new KnownHalt(halt.reason()));
+            revisionAtHalt = cluster.desiredRevision;
             schedule(1_000, 30_000, () -> pollWhileHalted(0));
           }
         }
@@ -505,6 +513,9 @@ final class SimRoller {
    * Afterward, the operator takes one of the remedies that the halt names, and does nothing else.
    */
   private void continueAfterHalt(HaltReason reason) {
+    if (unattended) {
+      return;
+    }
     if (finalRoll) {
       operator.checkLeaders(reason.condition(), journaled());
     }
@@ -546,6 +557,10 @@ final class SimRoller {
     var tracked = planner.track(new Input(snapshot, history, policy));
     RollDecision preview = planner.decide(new Input(snapshot, tracked, policy));
     checker.checkCorrection(preview, tracked);
+    if (!cluster.desiredRevision.equals(revisionAtHalt)) {
+      RollDecision retried = planner.decide(new Input(snapshot, tracked.afterRetry(), policy));
+      checker.checkCorrectionEqualsRetry(preview, retried, tracked);
+    }
     if (polls == 19) {
       cluster.trace.append(time.now() + " still halted: " + preview.message());
     }

@@ -1,0 +1,78 @@
+package dev.sluice.simulation.roll;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.simulation.SeedRunner;
+import dev.sluice.simulation.roll.SimClients.Symptom;
+import dev.sluice.simulation.roll.SimNode.Defect;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Covers both types of failure that a correction can end. Lost storage, a lost vote and a missing
+ * check outlast a correction, just as they outlast a retry.
+ */
+class CorrectionSimulationTest {
+
+  private static final int SEED_COUNT = 10;
+  private static final String BAD_REVISION = "bad";
+
+  @Test
+  void shouldFinishAfterCorrectionOfRevisionThatCrashesOrHangs() {
+    assertCorrectionEnds(
+        Failure.Type.DEFECT,
+        cluster -> {
+          cluster.setDesiredRevision(BAD_REVISION);
+          cluster.badRevision = BAD_REVISION;
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void shouldFinishAfterCorrectionOfRevisionThatBreaksBrokers(Defect defect) {
+    assertCorrectionEnds(
+        defect == Defect.WRONG_PROBES ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT,
+        cluster -> {
+          cluster.setDesiredRevision(BAD_REVISION);
+          cluster.nodes.forEach(
+              node -> node.defectAtNextStart = node.broker ? defect : Defect.NONE);
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldFinishAfterCorrectionOfRevisionThatBreaksClients(Symptom symptom) {
+    assertCorrectionEnds(
+        Failure.Type.DEFECT,
+        cluster -> {
+          cluster.setDesiredRevision(BAD_REVISION);
+          cluster.clients.orElseThrow().makeBad(BAD_REVISION, symptom);
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldFinishAfterCorrectionOfUpdateThatBreaksClients(Symptom symptom) {
+    assertCorrectionEnds(
+        Failure.Type.DEFECT,
+        cluster -> {
+          SimClients clients = cluster.clients.orElseThrow();
+          clients.deployUpdate();
+          clients.makeBad(cluster.desiredUpdate, symptom);
+        });
+  }
+
+  private static void assertCorrectionEnds(Failure.Type type, Consumer<SimKafkaCluster> badChange) {
+    var runner = new SeedRunner<>(seed -> new CorrectionSimulation(seed, badChange));
+    for (int seed = 0; seed < SEED_COUNT; seed++) {
+      assertThat(runner.run(seed).firstHalt())
+          .isInstanceOfSatisfying(
+              HaltReason.RestartFailed.class,
+              failed -> assertThat(failed.type()).as(failed.message()).isEqualTo(type));
+    }
+  }
+}
