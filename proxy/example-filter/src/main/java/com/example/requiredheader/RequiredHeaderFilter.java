@@ -100,7 +100,8 @@ final class RequiredHeaderFilter implements Filter {
       @Nullable String topic, PartitionProduceData partition) {
     var error = new PartitionProduceResponse().setIndex(partition.index()).setBaseOffset(-1);
     if (topic == null) {
-      // The ID could belong to the checked topic, if that was just created. The client retries.
+      // An unknown topic ID may belong to the topic that requires the header, if that topic is new.
+      // Reject the records with an error that the producer retries.
       return error.setErrorCode(Errors.UNKNOWN_TOPIC_ID.code());
     }
     if (topic.equals(checkedTopic) && !areAllValid((MemoryRecords) partition.records())) {

@@ -51,7 +51,8 @@ public final class CloseStateMachine {
       long closeAndReconnectNanos =
           client.idleNanos() + QuiesceLimits.COMMIT_RECONNECT_MARGIN.toNanos();
       if (commitAt - now <= closeAndReconnectNanos) {
-        // The consumer's next offset commit would fail, so close right after that commit.
+        // If the connection closed now, the consumer could not reconnect in time for its next
+        // offset commit. Let that commit complete, and then close the connection.
         return new AwaitingCommit(commitAt + QuiesceLimits.COMMIT_WAIT.toNanos());
       }
     }

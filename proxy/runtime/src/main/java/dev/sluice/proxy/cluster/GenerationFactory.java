@@ -620,7 +620,8 @@ final class GenerationFactory {
     var upstream = context.upstream();
     var newTls = newlyLoadedContexts(context.tlsContexts()).upstreamContext();
     if (newTls != null && PeerVerifier.of(newTls).hasRejectedRevokedCertificate()) {
-      // An error would keep the serving generation, which still trusts the revoked broker.
+      // Accept the new configuration although it cannot reach this broker. Failing the reload would
+      // keep the old configuration, which still trusts the broker's revoked certificate.
       return Optional.empty();
     }
     // Wrong TLS settings or credentials must not replace a configuration that works. If nothing is

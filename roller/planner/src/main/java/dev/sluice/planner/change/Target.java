@@ -32,7 +32,8 @@ public record Target(
     }
     String appliedRevision = revision.isEmpty() ? desiredRevision : revision;
     String appliedDigest = configDigest.isEmpty() ? desiredDigest : configDigest;
-    // A failed observation must not make the same correction look new.
+    // Keep the last known desired state while the platform cannot be read. Otherwise, the
+    // operator's edit would count as a second edit, and cause a second retry, at the next read.
     Optional<String> latestCorrection = correction;
     if (platform.isPresent()) {
       String desired =

@@ -31,7 +31,10 @@ public record KnownHalt(HaltReason reason) {
     return known instanceof HaltReason.Incidents && verifiesNode && nothingToRepair;
   }
 
-  /** Only a run has the timer that turns a failing check into a failure or a repair. */
+  /**
+   * Returns whether resuming the roll may restart this node to repair it. A failing check counts,
+   * because a preview observes only once, and so never sees that check time out.
+   */
   private static boolean mayNeedRepair(NodeAssessment node) {
     return node.needsRepair() || node.isConfirmedDown() || node.failedCheck().isPresent();
   }

@@ -314,7 +314,8 @@ public final class PartitionSafety {
       if (leavesIsr && serving[index]) {
         remaining -= liveIsrMembersInBatch(partition, batchByIndex, batch);
       }
-      // A partition that is short of replicas also needs a running replica that is catching up.
+      // While the ISR is too small, a running replica outside the ISR must not be stopped either,
+      // because it may be about to rejoin.
       boolean mayRestoreIsr = partition.hasSpareReplica() && !confirmedDown[index];
       if (remaining < requiredIsrSize && (leavesIsr || mayRestoreIsr)) {
         isrViolations.add(nodeIds[index], partition);

@@ -271,7 +271,8 @@ final class KafkaRollLock implements AutoCloseable {
     detectLostEntry(beforeWrite, now);
     boolean isNewcomer = !hasHeld && !lastSeen.containsKey(owner);
     if (isNewcomer) {
-      // Give up before writing, because a new entry would end the holder's streak.
+      // A roller holds the lock only while its lock entry is the only live entry. Writing a second
+      // entry would interrupt that roller, so give up first.
       failIfOtherEntryIsLive(beforeWrite, now);
     }
     if (!lastSeen.containsKey(marker)) {

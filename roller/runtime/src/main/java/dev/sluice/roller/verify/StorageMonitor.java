@@ -216,7 +216,8 @@ final class StorageMonitor implements AutoCloseable {
       ClusterSnapshot snapshot)
       throws Exception {
     var probe = new StorageProbe(brokers, node.id());
-    // Read the offsets first, because a replica that lost its data is already copying it again.
+    // Read the replicas' end offsets before anything else. A replica that lost its data is copying
+    // it from the leader, and once it has caught up, the loss no longer shows.
     List<StorageReport.Log> logs = new ArrayList<>();
     if (change.isPresent()) {
       logs.addAll(probe.reread(change.get().baseline().storage().logs()));

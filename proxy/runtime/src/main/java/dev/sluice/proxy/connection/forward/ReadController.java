@@ -187,7 +187,8 @@ public final class ReadController {
   }
 
   /**
-   * Responses for a closed client are read and discarded, because requests can wait behind them.
+   * Returns whether the broker's responses have somewhere to go. After the client has closed, they
+   * are discarded, because the proxy may hold that client's last requests until they arrive.
    */
   private boolean canPassResponses() {
     return state.clientChannel().isWritable() || !state.clientChannel().isOpen();

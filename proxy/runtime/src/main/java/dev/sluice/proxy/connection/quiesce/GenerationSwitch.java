@@ -190,9 +190,10 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   }
 
   /**
-   * Any response that the proxy could create for a full Fetch is an error for some client. A Fetch
-   * changes no data, so it is sent again after the switch, and the client gets the broker's
-   * response.
+   * Ends a Fetch that waits at the broker, so that it does not delay the reload. The proxy answers
+   * an incremental Fetch itself. For a full Fetch, no such answer suits every client library, so
+   * the proxy sends the request again after the reload. That is safe because a Fetch changes no
+   * data.
    */
   @Override
   void endWait() {
