@@ -339,12 +339,13 @@ public final class RollRunner {
           new LockCheckingObserver(checks, () -> lock.flatMap(KafkaRollLock::whyNotHeld));
       RollLoop loop = newLoop(observer, journal, listener, config);
       cancellation.register(loop);
-      startCallback.onStart(request, resumed.isPresent(), loop);
       RollPolicy policy = effectivePolicy(request, options);
       if (lock.isPresent()) {
         observeWhileAcquiring(
             lock.get(), checks, history.withManagedConfigs(journal.managedConfigs()), policy);
       }
+      // The callback directs signals to this loop, so it must wait until the lock is not refused.
+      startCallback.onStart(request, resumed.isPresent(), loop);
       if (resumed.isEmpty()) {
         journal.append(JournalEntry.Request.of(request, history));
       }
