@@ -53,6 +53,8 @@ public final class TopicNames {
    * it to this client. A filter that enforces a rule must not forward such a topic, because the
    * broker may know it a moment later. Respond with {@code UNKNOWN_TOPIC_ID}, which clients retry.
    *
+   * <p>All clients share the cache, so a result does not prove that this client may see the topic.
+   *
    * @param ids the topic IDs. {@link Uuid#ZERO_UUID}, which versions without IDs have, is ignored.
    */
   public CompletionStage<Map<Uuid, String>> lookUp(FilterContext context, Collection<Uuid> ids) {
