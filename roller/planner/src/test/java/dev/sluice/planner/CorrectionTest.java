@@ -136,6 +136,18 @@ class CorrectionTest {
   }
 
   @Test
+  void shouldNotStartStoppedNodeThatLostItsStorage() {
+    roll.step();
+    cluster.storage(1, MockCluster.storageReport("new"));
+    roll.finish();
+
+    cluster.notRunning("stopped", 1).shrinkIsr("a", 1).desiredRevision("1");
+
+    assertThat(roll.step()).isInstanceOf(RollDecision.Halt.class);
+    assertThat(roll.restartOrder()).containsExactly(1);
+  }
+
+  @Test
   void shouldContinueWithoutRetryOnceSlowNodeMakesProgress() {
     roll.step();
     cluster.shrinkIsr("a", 1);

@@ -160,10 +160,14 @@ public final class ChangeVerifier {
     return new ChangeVerifier(snapshot, current, policy, node, observed, operations).verify();
   }
 
-  /** Each correction of the desired state counts as one request to retry a node that has failed. */
+  /**
+   * Each correction of the desired state counts as one request to retry a node that has failed.
+   * Lost storage is the exception, because no edit brings the data back.
+   */
   private static RollHistory retryIfCorrected(RollHistory history, NodeStatus node) {
     Target target = history.pendingChange(node).orElseThrow().target();
     if (history.forNode(node.id()).change() instanceof NodeChange.Failed(Change failed)
+        && !failed.hasLostStorage()
         && target.isCorrectedSince(failed.target())) {
       return history.after(node.id(), new NodeEvent.Retried());
     }

@@ -150,6 +150,12 @@ final class RollInvariantChecker {
           history.forNode(node.nodeId()).change() instanceof NodeChange.Failed(var change)
               && !change.target().revision().isEmpty()
               && node.processStartedAt().isPresent();
+      boolean lostStorage =
+          history.forNode(node.nodeId()).change() instanceof NodeChange.Failed(var failed)
+              && failed.hasLostStorage();
+      if (lostStorage) {
+        continue; // Only the operator's explicit retry may restart this node.
+      }
       NodeChange expected = retried.nodes().get(node.nodeId()).change();
       RollInvariant.CORRECTION_IS_ENOUGH.require(
           !revisionsKnown || node.change().equals(expected),
