@@ -105,6 +105,23 @@ class FullFetchTest {
   }
 
   @Test
+  void shouldAnswerLargeFetchThatWouldOutlastDeadlineOfNewFilter() throws Exception {
+    var filter = new ScriptedFilter(ApiSelector.NONE.withRequests(ApiKeys.PRODUCE));
+    try (var broker = new StubBroker(this::holdFetches);
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      send(client, fetch(1000).setMaxWaitMs(Integer.MAX_VALUE), new byte[0]);
+
+      reload(proxy, ScriptedFilter.addTo(proxy.status().config(), filter));
+      mayRespond.countDown();
+
+      var body = KafkaFrames.responseBody(ApiKeys.FETCH, VERSION, client.readFrame());
+      assertThat(new FetchResponseData(body, VERSION).throttleTimeMs()).isPositive();
+      assertRoundTrip(client, 3);
+    }
+  }
+
+  @Test
   void shouldNameEveryPartitionInDrain() throws Exception {
     var topic = drain(fetch(2)).responses().getFirst();
 

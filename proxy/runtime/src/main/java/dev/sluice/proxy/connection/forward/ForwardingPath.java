@@ -205,6 +205,9 @@ public final class ForwardingPath {
    * Returns whether the waiting Fetch can be sent again without changing the order of responses.
    */
   public boolean canRepeatFetch() {
+    if (state.isClientInputClosed()) {
+      return false; // The output to the broker may be closed too.
+    }
     return inFlight.size() == 1 && latestFetch.isCopyOf(inFlight.respondedPosition());
   }
 

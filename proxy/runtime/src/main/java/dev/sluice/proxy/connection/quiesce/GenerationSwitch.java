@@ -183,10 +183,20 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   @Override
   boolean canEndWait(long position) {
     if (path.inFlight().isFullFetch(position)) {
-      // The wait of the repeated Fetch depends on which broker connection it goes to.
-      return !isConnecting() && path.canRepeatFetch();
+      if (path.canRepeatFetch()) {
+        // The wait of the repeated Fetch depends on which broker connection it goes to.
+        return !isConnecting();
+      }
+      // The proxy's response is an error for some clients, but a force-close is worse for all.
+      return mayOutlastGracePeriod(position);
     }
     return super.canEndWait(position);
+  }
+
+  private boolean mayOutlastGracePeriod(long position) {
+    var inFlight = path.inFlight();
+    long waitNanos = TimeUnit.MILLISECONDS.toNanos(inFlight.maxWaitMs(position));
+    return inFlight.receivedNanos(position) + waitNanos - deadline().graceEnd() > 0;
   }
 
   /**
@@ -198,7 +208,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   @Override
   void endWait() {
     var inFlight = path.inFlight();
-    if (inFlight.isFullFetch(inFlight.respondedPosition())) {
+    if (inFlight.isFullFetch(inFlight.respondedPosition()) && path.canRepeatFetch()) {
       path.repeatFetch(/* keepsBrokerConnection= */ usableNewBroker() == null);
     } else {
       super.endWait();
