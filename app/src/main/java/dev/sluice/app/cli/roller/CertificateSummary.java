@@ -63,6 +63,16 @@ final class CertificateSummary {
     if (!unchanged.isEmpty()) {
       text.add("unchanged on " + nodes(unchanged));
     }
+    var notCompared =
+        statuses.stream()
+            .filter(it -> it.nodeChanged() && it.renewal() == Renewal.NOT_COMPARED)
+            .toList();
+    if (!notCompared.isEmpty()) {
+      var certificates = notCompared.stream().map(CertificateStatus::certificate).toList();
+      text.add(
+          "not compared on %s, whose old certificate this run did not see (earliest expiry now: %s)"
+              .formatted(nodes(notCompared), earliestExpiry(certificates)));
+    }
     return text.toString();
   }
 

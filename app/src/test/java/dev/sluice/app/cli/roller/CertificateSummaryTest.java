@@ -43,11 +43,11 @@ class CertificateSummaryTest {
   }
 
   @Test
-  void shouldOnlyWarnAboutNodesThatWereNotSeenBeforeChange() {
+  void shouldGiveExpiryOfChangedNodeThatWasNotSeenBefore() {
     assertThat(summarize(Map.of(1, List.of()), node(1, RENEWED), node(2, OLD)))
-        .singleElement()
-        .asString()
-        .contains("needs renewal on node 2 ");
+        .satisfiesExactly(
+            line -> assertThat(line).contains("not compared on node 1,", "2028-01-01"),
+            line -> assertThat(line).contains("needs renewal on node 2 "));
   }
 
   @Test

@@ -272,8 +272,12 @@ final class Reload {
 
   private CompletableFuture<Optional<String>> findStartError(ClusterChange addition) {
     return dryRunStart(addition)
-        .handle((_, failure) -> Optional.ofNullable(failure).map(Throwable::getMessage))
+        .handle((_, failure) -> Optional.ofNullable(failure).map(Reload::describeFailure))
         .toCompletableFuture();
+  }
+
+  private static String describeFailure(Throwable failure) {
+    return Objects.requireNonNullElse(failure.getMessage(), failure.toString());
   }
 
   private ClusterReport notReplaced(ClusterChange change, ClusterChange successor) {

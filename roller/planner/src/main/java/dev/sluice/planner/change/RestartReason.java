@@ -59,7 +59,11 @@ public sealed interface RestartReason {
 
     @Override
     public String message() {
-      return "needed to apply static config: " + String.join(", ", keys);
+      if (keys.size() == 1) {
+        return "needed to apply static config: " + keys.getFirst();
+      }
+      // Secrets share one hash, so an edit to one secret lists the unchanged secrets too.
+      return "needed to apply one or more of these static configs: " + String.join(", ", keys);
     }
   }
 

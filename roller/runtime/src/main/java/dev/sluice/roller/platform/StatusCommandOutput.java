@@ -31,6 +31,7 @@ import java.util.regex.Pattern;
  * @param lastExit how the last process that is no longer running has ended
  * @param storageId identifies the storage of all log directories
  * @param recoveryCpuTime see {@link PlatformStatus#recoveryCpuTime}
+ * @param needsDaemonReload whether the unit's files have changed since systemd loaded them
  */
 record StatusCommandOutput(
     ProcessState processState,
@@ -41,7 +42,8 @@ record StatusCommandOutput(
     Optional<String> fingerprint,
     Optional<LastExit> lastExit,
     Optional<String> storageId,
-    Optional<Duration> recoveryCpuTime) {
+    Optional<Duration> recoveryCpuTime,
+    boolean needsDaemonReload) {
 
   /** The end of a process, with its start time if the output has it. */
   record LastExit(ProcessExit exit, Optional<Instant> processStartedAt) {}
@@ -96,7 +98,8 @@ record StatusCommandOutput(
         fingerprint,
         parseLastExit(fields, state),
         storageId,
-        parseRecoveryCpuTime(fields));
+        parseRecoveryCpuTime(fields),
+        "yes".equals(fields.get("NeedDaemonReload")));
   }
 
   private static ProcessState parseState(Map<String, String> fields, String output)

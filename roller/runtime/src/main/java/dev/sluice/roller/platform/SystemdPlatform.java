@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,10 @@ import org.slf4j.LoggerFactory;
 public final class SystemdPlatform implements Platform {
 
   private static final String LOG_PREFIX = "log=";
+
+  /** Only this line of the journal shows the start limit; the unit keeps its earlier result. */
+  private static final String START_LIMIT_HIT = "Start request repeated too quickly";
+
   private static final String SCRIPT = loadScript();
   private static final Logger LOG = LoggerFactory.getLogger(SystemdPlatform.class);
 
@@ -65,6 +70,7 @@ public final class SystemdPlatform implements Platform {
   public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
       throws IOException, InterruptedException {
     SortedMap<Integer, Map<String, String>> deniedByNode = new ConcurrentSkipListMap<>();
+    Set<Integer> outdatedUnitNodeIds = new ConcurrentSkipListSet<>();
     commandPlatform.verify(
         nodes,
         skippedIds,
@@ -73,6 +79,9 @@ public final class SystemdPlatform implements Platform {
           if (!skippedIds.contains(node.id())) {
             deniedByNode.put(
                 node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", List.of())));
+            if (status.needsDaemonReload()) {
+              outdatedUnitNodeIds.add(node.id());
+            }
           }
           return status;
         });
@@ -87,6 +96,11 @@ public final class SystemdPlatform implements Platform {
       throw new IOException(
           "The SSH user is not allowed to stop and start Kafka. Allow these commands in sudoers, with NOPASSWD:\n  "
               + String.join("\n  ", required));
+    }
+    if (!outdatedUnitNodeIds.isEmpty()) {
+      throw new IOException(
+          "systemd has not loaded the edited unit files of %s, so Kafka would restart with the old settings. Run 'systemctl daemon-reload' there as root."
+              .formatted(PlannerMessageFormat.nodes(List.copyOf(outdatedUnitNodeIds))));
     }
   }
 
@@ -164,6 +178,11 @@ public final class SystemdPlatform implements Platform {
       lines.add(
           "(These are the journal's last errors and lines. If Kafka logs to files, read server.log on %s.)"
               .formatted(expand("{host}", node)));
+      if (output.contains(START_LIMIT_HIT)) {
+        lines.add(
+            "(The unit has reached its StartLimitBurst, so systemd may refuse to start it even after the error is fixed. Run 'systemctl reset-failed %s' on %s as root.)"
+                .formatted(expand(unit.name(), node), expand("{host}", node)));
+      }
       return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
     } catch (IOException e) {
       return List.of("(failed to read the log: " + e.getMessage() + ")");

@@ -1,5 +1,6 @@
 package dev.sluice.roller.status;
 
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.ServedCertificate;
@@ -13,9 +14,14 @@ import java.util.Map;
  * The certificate that one listener of a node serves, and whether a run has replaced it.
  *
  * @param expiresSoon whether the certificate has expired or expires within 14 days
+ * @param nodeChanged whether the roll has changed the node, in this run or an earlier one
  */
 public record CertificateStatus(
-    int nodeId, ServedCertificate certificate, Renewal renewal, boolean expiresSoon) {
+    int nodeId,
+    ServedCertificate certificate,
+    Renewal renewal,
+    boolean expiresSoon,
+    boolean nodeChanged) {
 
   private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(14);
 
@@ -37,10 +43,13 @@ public record CertificateStatus(
     Instant soon = decision.time().plus(EXPIRY_WARNING_PERIOD);
     List<CertificateStatus> statuses = new ArrayList<>();
     for (NodeAssessment node : decision.nodes()) {
+      boolean nodeChanged =
+          before.containsKey(node.nodeId()) || node.change() instanceof NodeChange.Accepted;
       for (ServedCertificate certificate : node.certificates()) {
         Renewal renewal = compare(before.getOrDefault(node.nodeId(), List.of()), certificate);
         boolean expiresSoon = certificate.expiresAt().isBefore(soon);
-        statuses.add(new CertificateStatus(node.nodeId(), certificate, renewal, expiresSoon));
+        statuses.add(
+            new CertificateStatus(node.nodeId(), certificate, renewal, expiresSoon, nodeChanged));
       }
     }
     return statuses;

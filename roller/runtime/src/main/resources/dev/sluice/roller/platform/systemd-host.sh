@@ -16,7 +16,7 @@ status() {
   properties=$(systemctl show "$unit" -p Id,LoadState,ActiveState,SubState,Result,MainPID,ControlGroup \
     -p ExecMainStartTimestamp,ExecMainStartTimestampMonotonic \
     -p ExecMainExitTimestamp,ExecMainExitTimestampMonotonic,ExecMainCode,ExecMainStatus \
-    -p InactiveEnterTimestampMonotonic,TimeoutStopUSec,NRestarts) || return
+    -p InactiveEnterTimestampMonotonic,TimeoutStopUSec,NRestarts,NeedDaemonReload) || return
   printf '%s\n' "$properties"
   log_recovery 2>/dev/null
   date +now=%s

@@ -113,6 +113,33 @@ class SystemdFaultsIT {
   }
 
   @Test
+  void shouldRestartNothingUntilSystemdHasLoadedEditedUnit() throws Exception {
+    var starts = cluster.startCounts();
+    host.write(DROP_IN, "[Service]\nEnvironment=PATCHED=1\n");
+
+    assertThat(operator.run(RUN, 1)).contains("unit files of node 2", "systemctl daemon-reload");
+    assertThat(cluster.startsSince(starts)).isEmpty();
+
+    host.run("systemctl daemon-reload");
+    assertThat(operator.run(PLAN)).doesNotContain("daemon-reload");
+  }
+
+  @Test
+  void shouldNameRemedyForStartLimit() throws Exception {
+    configureUnit(
+        host,
+        "ExecStartPre=/bin/test ! -e /run/broken\n[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1");
+    host.run("systemctl reset-failed kafka; touch /run/broken");
+    assertThat(operator.run(RUN, HALTED)).doesNotContain("reset-failed");
+
+    host.run("rm /run/broken");
+    assertThat(operator.run(RUN, HALTED)).contains("'systemctl reset-failed kafka' on kafka-2");
+
+    host.run("systemctl reset-failed kafka");
+    assertThat(operator.run(RUN)).contains("OK in");
+  }
+
+  @Test
   void shouldNameEachMissingPermissionInPlan() throws Exception {
     assertThat(operator.run(PLAN)).doesNotContain("sudoers");
 

@@ -82,8 +82,8 @@ class RollHiddenConfigIT {
       controller.updateProperties(Map.of("super.users", "User:alice"));
       assertThat(roll("run", yaml))
           .contains(
-              "static config: super.users",
-              "static config: broker.rack, listener.name.other.plain.sasl.jaas.config, listeners, new.plugin.key, old.plugin.key, ssl.key.password");
+              "one or more of these static configs: config.providers.file.class, old.plugin.key, ssl.key.password, super.users",
+              "one or more of these static configs: broker.rack, config.providers.file.class, listener.name.other.plain.sasl.jaas.config, listeners, new.plugin.key, old.plugin.key, ssl.key.password, super.users");
 
       broker.updateProperties(Map.of("log.cleaner.backoff.ms", "1234"));
       assertThat(roll("run", yaml)).contains("set log.cleaner.backoff.ms");
