@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that correcting the desired state is enough to repair the node that a change broke. */
@@ -110,17 +111,47 @@ class CorrectionTest {
 
   @Test
   void shouldRetryFailedNodeOnceForEachCorrection() {
-    roll.step();
-    cluster.storageUnavailable(1);
-    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+    haltOnUnconfirmedUpdate();
 
-    for (String revision : List.of("3", "4")) {
-      cluster.desiredRevision(revision);
+    for (String digest : List.of("edited", "edited again")) {
+      cluster.desiredFile(digest);
 
       assertThat(roll.step()).isInstanceOf(RollDecision.Wait.class);
       assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
       assertThat(roll.step()).isInstanceOf(RollDecision.Halt.class);
     }
+  }
+
+  @ParameterizedTest(name = "digest {0} at the halt, then {1}")
+  @CsvSource({"edited, ''", "'', edited"})
+  void shouldNotTakeUnreadableConfigurationForCorrection(String atHalt, String later) {
+    haltOnUnconfirmedUpdate();
+    cluster.desiredFile("edited");
+    roll.step();
+    cluster.desiredFile(atHalt);
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+
+    cluster.desiredFile(later);
+
+    assertThat(roll.step()).isInstanceOf(RollDecision.Halt.class);
+    cluster.desiredFile("edited again");
+    assertThat(roll.step()).isInstanceOf(RollDecision.Wait.class);
+  }
+
+  @ParameterizedTest(name = "after the halt: {0}")
+  @ValueSource(booleans = {false, true})
+  void shouldReplaceServingPodWhoseCheckGetsNoAnswer(boolean halted) {
+    roll.step();
+    cluster.storageUnavailable(1);
+    roll.runFor(Duration.ofMinutes(1));
+    if (halted) {
+      assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
+    }
+
+    cluster.desiredRevision("1");
+
+    assertThat(roll.runFor(Duration.ofMinutes(1)).restartOrder()).containsExactly(1, 1);
+    assertThat(roll.finish().restartOrder()).containsExactly(1, 1);
   }
 
   @Test
@@ -225,6 +256,15 @@ class CorrectionTest {
         cluster,
         TestPolicies.withMaintenanceWindows(RollPolicy.DEFAULT, List.of(window)),
         roll.history);
+  }
+
+  /** No restart follows an update that cannot be checked, so each retry ends in another halt. */
+  private void haltOnUnconfirmedUpdate() {
+    var update = new ConfigOperation.Set("a", ConfigUpdateMode.PER_BROKER, "1", false);
+    cluster.upToDate(1, 2, 3).desiredFile("original").pendingUpdates(1, update);
+    roll.step();
+    cluster.storageUnavailable(1);
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
   private void crashFirstNode() {

@@ -11,13 +11,19 @@ import java.util.Optional;
  *
  * @param configDigest see {@link StartupConfig#digest}
  * @param superseded whether the desired state differed from this one at the latest observation
- * @param correction identifies the desired state that superseded this one when the platform was
- *     last read
+ * @param correction the desired state that superseded this one when the platform was last read
  */
 public record Target(
-    String revision, String configDigest, boolean superseded, Optional<String> correction) {
+    String revision, String configDigest, boolean superseded, Optional<Correction> correction) {
 
   static final Target UNKNOWN = new Target("", "", false, Optional.empty());
+
+  /**
+   * The last known value of each part of the desired state.
+   *
+   * @param requestedAt the time of the latest restart request
+   */
+  public record Correction(String revision, String configDigest, Instant requestedAt) {}
 
   /** Returns the target after an observation of the node. */
   Target after(NodeStatus node, Change change) {
@@ -32,20 +38,33 @@ public record Target(
     }
     String appliedRevision = revision.isEmpty() ? desiredRevision : revision;
     String appliedDigest = configDigest.isEmpty() ? desiredDigest : configDigest;
-    // Keep the last known desired state while the platform cannot be read. Otherwise, the
-    // operator's edit would count as a second edit, and cause a second retry, at the next read.
-    Optional<String> latestCorrection = correction;
+    // Keep the last known value of whatever cannot be read. Otherwise, a failed read or the next
+    // successful read would count as another edit, and cause another retry.
+    Optional<Correction> latestCorrection = correction;
     if (platform.isPresent()) {
-      String desired =
-          desiredRevision + " " + desiredDigest + " " + lastRequestTime(platform.get());
-      latestCorrection = outdated ? Optional.of(desired) : Optional.empty();
+      Correction last = correction.orElse(new Correction(revision, configDigest, Instant.EPOCH));
+      String knownRevision = desiredRevision.isEmpty() ? last.revision() : desiredRevision;
+      String knownDigest = desiredDigest.isEmpty() ? last.configDigest() : desiredDigest;
+      var desired = new Correction(knownRevision, knownDigest, lastRequestTime(platform.get()));
+      boolean corrected =
+          outdated
+              || knownToDiffer(revision, knownRevision)
+              || knownToDiffer(configDigest, knownDigest);
+      latestCorrection = corrected ? Optional.of(desired) : Optional.empty();
     }
     return new Target(appliedRevision, appliedDigest, outdated, latestCorrection);
   }
 
   /** Returns whether the operator has made another correction since the earlier observation. */
   public boolean isCorrectedSince(Target earlier) {
-    return correction.isPresent() && !correction.equals(earlier.correction);
+    if (correction.isEmpty() || earlier.correction.isEmpty()) {
+      return correction.isPresent();
+    }
+    Correction before = earlier.correction.get();
+    Correction now = correction.get();
+    return knownToDiffer(before.revision(), now.revision())
+        || knownToDiffer(before.configDigest(), now.configDigest())
+        || now.requestedAt().isAfter(before.requestedAt());
   }
 
   private static Instant lastRequestTime(PlatformStatus platform) {

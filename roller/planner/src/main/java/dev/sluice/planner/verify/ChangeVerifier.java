@@ -338,7 +338,10 @@ public final class ChangeVerifier {
     }
     // A failed observation does not make a repair due, and does not cancel a repair that is due.
     boolean alreadyDue = previous instanceof NodeChange.AwaitingRepair;
-    if (cannotObserveProgress(findings) && !alreadyDue) {
+    // The exception is a process that started with a change that has since been corrected. That
+    // change may be why the node cannot be observed, and only a restart removes the change.
+    boolean runsSupersededChange = change.isSuperseded() && !change.isUpdate();
+    if (cannotObserveProgress(findings) && !alreadyDue && !runsSupersededChange) {
       return false;
     }
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
