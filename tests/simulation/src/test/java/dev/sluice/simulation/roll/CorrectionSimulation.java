@@ -21,6 +21,8 @@ import java.util.function.Consumer;
  */
 final class CorrectionSimulation implements Simulation {
 
+  static final String CORRECTED_REVISION = "corrected";
+
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
   private final List<HaltReason> halts = new ArrayList<>();
@@ -30,7 +32,7 @@ final class CorrectionSimulation implements Simulation {
   private final RollInvariantChecker checker;
   private final SimRoller roller;
 
-  CorrectionSimulation(long seed, Consumer<SimKafkaCluster> badChange) {
+  CorrectionSimulation(long seed, Consumer<SimKafkaCluster> badChange, PlannerUnderTest planner) {
     this.badChange = badChange;
     var random = new SeededRandom(seed);
     FaultSelection faults;
@@ -49,7 +51,7 @@ final class CorrectionSimulation implements Simulation {
         new SimRoller(
             cluster,
             commands,
-            PlannerUnderTest.REAL,
+            planner,
             checker,
             outcomeChecker,
             this::recordHalt,
@@ -111,7 +113,7 @@ final class CorrectionSimulation implements Simulation {
     if (clients.isBad(cluster.desiredUpdate)) {
       clients.deployUpdate();
     } else {
-      cluster.setDesiredRevision(cluster.random.oneIn(2) ? originalRevision : "corrected");
+      cluster.setDesiredRevision(cluster.random.oneIn(2) ? originalRevision : CORRECTED_REVISION);
     }
     runUntil(
         () -> roller.isDone() && cluster.nodes.stream().allMatch(this::isRepaired),

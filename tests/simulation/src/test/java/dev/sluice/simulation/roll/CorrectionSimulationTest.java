@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.simulation.Mutant;
 import dev.sluice.simulation.SeedRunner;
 import dev.sluice.simulation.roll.SimClients.Symptom;
 import dev.sluice.simulation.roll.SimNode.Defect;
@@ -11,6 +12,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Covers both types of failure that a correction can end. Lost storage, a lost vote and a missing
@@ -19,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CorrectionSimulationTest {
 
   private static final int SEED_COUNT = 10;
-  private static final String BAD_REVISION = "bad";
+  static final String BAD_REVISION = "bad";
 
   @Test
   void shouldFinishAfterCorrectionOfRevisionThatCrashesOrHangs() {
@@ -36,11 +38,15 @@ class CorrectionSimulationTest {
   void shouldFinishAfterCorrectionOfRevisionThatBreaksBrokers(Defect defect) {
     assertCorrectionEnds(
         defect == Defect.WRONG_PROBES ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT,
-        cluster -> {
-          cluster.setDesiredRevision(BAD_REVISION);
-          cluster.nodes.forEach(
-              node -> node.defectAtNextStart = node.broker ? defect : Defect.NONE);
-        });
+        breakBrokers(defect));
+  }
+
+  @ParameterizedTest
+  @MethodSource("dev.sluice.simulation.roll.PlannerMutants#forWrongProbes")
+  void shouldDetectMutantAlthoughHaltIsExpected(Mutant<PlannerUnderTest> mutant) {
+    var badChange = breakBrokers(Defect.WRONG_PROBES);
+    mutant.assertDetected(
+        SEED_COUNT, seed -> new CorrectionSimulation(seed, badChange, mutant.logic()).run());
   }
 
   @ParameterizedTest
@@ -66,8 +72,16 @@ class CorrectionSimulationTest {
         });
   }
 
+  private static Consumer<SimKafkaCluster> breakBrokers(Defect defect) {
+    return cluster -> {
+      cluster.setDesiredRevision(BAD_REVISION);
+      cluster.nodes.forEach(node -> node.defectAtNextStart = node.broker ? defect : Defect.NONE);
+    };
+  }
+
   private static void assertCorrectionEnds(Failure.Type type, Consumer<SimKafkaCluster> badChange) {
-    var runner = new SeedRunner<>(seed -> new CorrectionSimulation(seed, badChange));
+    var runner =
+        new SeedRunner<>(seed -> new CorrectionSimulation(seed, badChange, PlannerUnderTest.REAL));
     for (int seed = 0; seed < SEED_COUNT; seed++) {
       assertThat(runner.run(seed).firstHalt())
           .isInstanceOfSatisfying(

@@ -476,6 +476,54 @@ final class PlannerMutants {
             () -> mutateNodes(node -> withDesiredRevision(node, PlatformStatus::runningRevision))));
   }
 
+  /**
+   * Returns mutants for a {@link CorrectionSimulation} of a wrong readiness probe. The checker then
+   * allows a halt, and allows the restart of the serving node whose probe fails. These mutants show
+   * that it still allows neither for a healthy node.
+   */
+  static List<Mutant<PlannerUnderTest>> forWrongProbes() {
+    return List.of(
+        new Mutant<>(
+            "takes a healthy controller with the bad revision for one that does not serve",
+            RollInvariant.RESTART_REASONS_ARE_VALID,
+            assumeUnready(CorrectionSimulationTest.BAD_REVISION)),
+        new Mutant<>(
+            "halts again on the repaired node",
+            RollInvariant.CORRECTION_IS_ENOUGH,
+            assumeUnready(CorrectionSimulation.CORRECTED_REVISION)),
+        new Mutant<>(
+            "stays halted after the correction",
+            RollInvariant.CORRECTION_IS_ENOUGH,
+            mutateNodes(
+                node -> withDesiredRevision(node, _ -> CorrectionSimulationTest.BAD_REVISION))));
+  }
+
+  private static PlannerUnderTest assumeUnready(String revision) {
+    UnaryOperator<PlatformStatus> mutation =
+        status ->
+            new PlatformStatus(
+                status.processState(),
+                status.since(),
+                status.ready() && !status.runningRevision().equals(revision),
+                status.reason(),
+                status.runningRevision(),
+                status.desiredRevision(),
+                status.restartRequests());
+    return mutateNodes(
+        node ->
+            new NodeStatus(
+                node.id(),
+                node.roles(),
+                node.platform().map(mutation),
+                node.recovery(),
+                node.responsive(),
+                node.fenced(),
+                node.configDiff(),
+                node.server(),
+                node.startupConfig(),
+                node.checks()));
+  }
+
   private static RollHistory withRollbackHookPending(RollHistory history, int nodeId) {
     var steps = List.of(MaintenanceStep.ROLLBACK, MaintenanceStep.RESTART);
     return history
