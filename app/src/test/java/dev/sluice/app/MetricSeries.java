@@ -9,7 +9,7 @@ public final class MetricSeries {
   private MetricSeries() {}
 
   public static List<String> namesOf(MetricDefinition metric) {
-    var name = metric.prometheusName();
+    var name = PrometheusNames.of(metric);
     return switch (metric.type()) {
       case SUMMARY -> List.of(name + "_count", name + "_sum", name + "_max");
       case HISTOGRAM -> List.of(name + "_count", name + "_sum", name + "_max", name + "_bucket");

@@ -74,7 +74,7 @@ final class MetricsPage {
   private static String row(MetricDefinition metric) {
     return "| `%s` | %s | %s | %s | %s | %s |\n"
         .formatted(
-            metric.prometheusName(),
+            PrometheusNames.of(metric),
             metric.type().name().toLowerCase(Locale.ROOT),
             metric.unit(),
             metric.labels().stream()
@@ -100,7 +100,7 @@ final class MetricsPage {
     return "| `%s` | `%s` | %s | %s |\n"
         .formatted(
             label.name(),
-            metric.prometheusName(),
+            PrometheusNames.of(metric),
             label.description(),
             label.values().stream()
                 .map(value -> "`" + value + "`")

@@ -2,7 +2,6 @@ package dev.sluice.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.proxy.metrics.MetricDefinition;
 import java.io.IOException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -19,10 +18,7 @@ class MetricsPageTest {
   void shouldHaveUniqueMetricNames() {
     assertThat(Stream.of(ExposedMetrics.ofProxy(), ExposedMetrics.ofRoll()))
         .allSatisfy(
-            metrics ->
-                assertThat(metrics)
-                    .extracting(MetricDefinition::prometheusName)
-                    .doesNotHaveDuplicates());
+            metrics -> assertThat(metrics).extracting(PrometheusNames::of).doesNotHaveDuplicates());
   }
 
   @Test

@@ -71,8 +71,8 @@ class MonitoringTest {
 
     assertThat(metrics())
         .filteredOn(metric -> !metric.name().equals("sluice.build.info"))
-        .filteredOn(metric -> !expressions.contains(metric.prometheusName()))
-        .extracting(MetricDefinition::prometheusName)
+        .filteredOn(metric -> !expressions.contains(PrometheusNames.of(metric)))
+        .extracting(PrometheusNames::of)
         .isEmpty();
   }
 

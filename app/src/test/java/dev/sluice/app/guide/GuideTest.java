@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.ExposedMetrics;
 import dev.sluice.app.MetricSeries;
+import dev.sluice.app.PrometheusNames;
 import dev.sluice.app.ShellTokenizer;
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.config.ConfigIssue;
@@ -233,7 +234,8 @@ class GuideTest {
             .flatMap(
                 metric ->
                     Stream.concat(
-                        Stream.of(metric.prometheusName()), MetricSeries.namesOf(metric).stream()))
+                        Stream.of(PrometheusNames.of(metric)),
+                        MetricSeries.namesOf(metric).stream()))
             .toList();
     assertThat(findAll(METRIC, page)).extracting(MatchResult::group).isSubsetOf(defined);
   }

@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.sluice.app.ExposedMetrics;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.MetricSeries;
+import dev.sluice.app.PrometheusNames;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
@@ -172,7 +173,7 @@ class MetricsScrapeTest {
   private static Set<String> missingSeries(String scraped) {
     var names = SAMPLE.matcher(scraped).results().map(m -> m.group(1)).collect(Collectors.toSet());
     return ExposedMetrics.ofProxy().stream()
-        .filter(metric -> !TESTED_ELSEWHERE.contains(metric.prometheusName()))
+        .filter(metric -> !TESTED_ELSEWHERE.contains(PrometheusNames.of(metric)))
         .flatMap(metric -> MetricSeries.namesOf(metric).stream())
         .filter(name -> !names.contains(name))
         .collect(Collectors.toSet());

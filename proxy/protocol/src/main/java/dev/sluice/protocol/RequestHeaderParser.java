@@ -212,9 +212,4 @@ public final class RequestHeaderParser {
   public boolean expectsResponse() {
     return apiKey != ApiKeys.PRODUCE.id || acks != 0;
   }
-
-  /** Returns the unvalidated {@code acks} value of a Produce request. */
-  public short acks() {
-    return acks;
-  }
 }

@@ -196,6 +196,6 @@ class RequestHeaderParserTest {
     assertThat(parser.apiVersion()).isEqualTo(version);
     assertThat(parser.correlationId()).isEqualTo(ReferenceCodec.CORRELATION_ID);
     assertThat(parser.frameBytes()).isEqualTo(size - 4);
-    assertThat((int) parser.acks()).isEqualTo(acks);
+    assertThat(parser.expectsResponse()).isEqualTo(key != ApiKeys.PRODUCE || acks != 0);
   }
 }

@@ -167,17 +167,17 @@ public final class Proxy {
     listenerRegistries.sniPorts().logSuppressed();
   }
 
-  // Visible for testing.
+  // For tests, which stop a reload between its steps and inspect the generations.
   VirtualClusterManager clusterManager() {
     return clusterManager;
   }
 
-  // Visible for testing.
+  // For tests, which wait for queued tasks instead of sleeping.
   EventLoopGroup workerGroup() {
     return workerGroup;
   }
 
-  // Visible for testing.
+  // For tests, which must call the cluster manager on the control thread.
   ControlExecutor controlExecutor() {
     return controlExecutor;
   }
@@ -242,12 +242,6 @@ public final class Proxy {
   /** Returns the overall state, derived from the states of the virtual clusters. */
   public ProxyState state() {
     return ProxyState.of(lifecycles());
-  }
-
-  /** Adds a lifecycle listener. Closing the result removes it. */
-  public AutoCloseable addListener(LifecycleListener listener) {
-    clusterManager.listeners().add(listener);
-    return () -> clusterManager.listeners().remove(listener);
   }
 
   /**

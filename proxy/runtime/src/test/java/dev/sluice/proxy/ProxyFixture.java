@@ -104,6 +104,14 @@ public final class ProxyFixture implements AutoCloseable {
     this.proxy = Proxy.start(config, registry, clock, List.of(listener), inherited);
   }
 
+  /** Starts a proxy with several listeners, without waiting for it to serve. */
+  public ProxyFixture(VirtualClusterConfig cluster, List<LifecycleListener> listeners) {
+    var config =
+        new ProxyConfig(
+            NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster));
+    this.proxy = Proxy.start(config, registry, Clock.systemUTC(), listeners, Optional.empty());
+  }
+
   /** Starts a proxy that binds its own ports, but routes as a previous process did. */
   public static ProxyFixture takingOver(
       VirtualClusterConfig cluster, List<RoutingSnapshot> routing) {

@@ -75,14 +75,16 @@ public final class KubernetesRollContext implements AutoCloseable {
 
   /** Creates the client without contacting the API server. */
   public static KubernetesRollContext open(PodRollSettings settings) {
-    Config config =
-        new ConfigBuilder(Config.autoConfigure(settings.context().orElse(null)))
-            .withConnectionTimeout((int) REQUEST_TIMEOUT.toMillis())
-            .withRequestTimeout((int) REQUEST_TIMEOUT.toMillis())
-            .withRequestRetryBackoffLimit(MAX_RETRIES)
-            .withRequestRetryBackoffInterval(RETRY_BACKOFF_MS)
-            .build();
-    return new KubernetesRollContext(createClient(config), settings);
+    return new KubernetesRollContext(createClient(clientConfig(settings)), settings);
+  }
+
+  static Config clientConfig(PodRollSettings settings) {
+    return new ConfigBuilder(Config.autoConfigure(settings.context().orElse(null)))
+        .withConnectionTimeout((int) REQUEST_TIMEOUT.toMillis())
+        .withRequestTimeout((int) REQUEST_TIMEOUT.toMillis())
+        .withRequestRetryBackoffLimit(MAX_RETRIES)
+        .withRequestRetryBackoffInterval(RETRY_BACKOFF_MS)
+        .build();
   }
 
   /**
@@ -95,10 +97,6 @@ public final class KubernetesRollContext implements AutoCloseable {
         .withHttpClientBuilderConsumer(
             http -> http.addOrReplaceInterceptor("throttled", new RetryAfterInterceptor()))
         .build();
-  }
-
-  NamespacedApi api() {
-    return api;
   }
 
   /**

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.client.KubernetesApiException;
+import dev.sluice.kubernetes.client.NamespacedApi;
 import dev.sluice.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.kubernetes.coordination.LeaseAcquirer;
@@ -190,19 +191,19 @@ class RealPodRollTest {
     try (var _ =
             new InClusterEnvironment(dir, token, "127.0.0.1", cluster.kubernetes().apiServerPort())
                 .withCaCertificate(cluster.kubernetes().caCertificate());
-        var inCluster =
-            KubernetesRollContext.open(RealKubernetesFixture.settings(RestartMethod.EVICT))) {
+        var client =
+            KubernetesRollContext.createClient(
+                KubernetesRollContext.clientConfig(
+                    RealKubernetesFixture.settings(RestartMethod.EVICT)))) {
+      var inCluster = new NamespacedApi(client, cluster.api().namespace());
       var outcome =
           PodRollHarness.runWithLease(
-              "inside",
-              inCluster.api(),
-              RealKubernetesFixture.settings(RestartMethod.EVICT),
-              _ -> {});
+              "inside", inCluster, RealKubernetesFixture.settings(RestartMethod.EVICT), _ -> {});
 
       assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
       assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
       assertThat(cluster.creationCount("kafka-1")).isEqualTo(2);
-      assertThatThrownBy(() -> inCluster.api().list(Secret.class, ""))
+      assertThatThrownBy(() -> inCluster.list(Secret.class, ""))
           .hasMessageContaining("Missing permission to list secrets in namespace kafka");
     }
   }

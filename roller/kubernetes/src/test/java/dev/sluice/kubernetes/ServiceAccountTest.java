@@ -7,7 +7,6 @@ import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.planner.observe.NodeRole;
-import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.nio.file.Path;
 import java.util.List;
@@ -55,7 +54,7 @@ class ServiceAccountTest {
           KubernetesApiException.UNAUTHORIZED,
           Map.of(),
           SimApiServer.failureBody(401, "expired"));
-      cluster.api().list(Pod.class, "app=kafka");
+      cluster.readOwners();
 
       assertThat(apiServer.requestsOf("second")).anyMatch(request -> request.startsWith(LIST_PODS));
     }

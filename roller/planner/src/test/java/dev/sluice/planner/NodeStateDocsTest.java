@@ -185,6 +185,7 @@ class NodeStateDocsTest {
             description,
             node.state().label(),
             node.requiredAction().getClass().getSimpleName(),
-            node.message());
+            "node %d is %s; %s"
+                .formatted(node.nodeId(), node.state().message(), node.requiredAction().message()));
   }
 }

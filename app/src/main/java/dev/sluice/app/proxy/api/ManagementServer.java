@@ -143,7 +143,10 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
     return (SharedSocketConnector) javalin.jettyServer().server().getConnectors()[0];
   }
 
-  /** Returns the API routes, such as {@code GET /livez}, excluding the dashboard's files. */
+  /**
+   * Returns the API routes, such as {@code GET /livez}, excluding the dashboard's files. Tests use
+   * the list to find a new route that lacks authorization or documentation.
+   */
   public List<String> routes() {
     return javalin.unsafe.internalRouter.allHttpHandlers().stream()
         .filter(handler -> handler.endpoint.method.isHttpMethod())

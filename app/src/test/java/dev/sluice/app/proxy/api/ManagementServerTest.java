@@ -76,6 +76,7 @@ class ManagementServerTest {
   private final HttpClient http = HttpClient.newHttpClient();
 
   private ServerSocket conflictingSocket;
+  private volatile Runnable onTransition = () -> {};
   private Proxy proxy;
   private ManagementServer server;
 
@@ -92,7 +93,7 @@ class ManagementServerTest {
                 List.of(cluster("orders", basePort), cluster("payments", basePort + 2))),
             registry,
             Clock.systemUTC(),
-            List.of(metrics),
+            List.of(metrics, (_, _, _) -> onTransition.run()),
             Optional.empty());
     metrics.bindTo(proxy, Clock.systemUTC());
     server =
@@ -456,7 +457,8 @@ class ManagementServerTest {
   @Tag("acceptance")
   void shouldFailProbesWhileControlThreadIsStuck() throws Exception {
     var unblock = new Semaphore(0);
-    try (var _ = proxy.addListener((_, _, _) -> unblock.acquireUninterruptibly())) {
+    onTransition = unblock::acquireUninterruptibly;
+    try {
       var _ = proxy.start("payments");
 
       await().atMost(TIMEOUT).until(() -> get("/livez").statusCode() == 503);

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * padded with unknown tagged fields, which clients ignore. A longer one loses its racks first and
  * then endpoints from the end; clients fall back to a Metadata request.
  *
- * <p>Call {@link #start}, then {@link #feed} until {@link #isComplete}, then forward the result of
- * {@link #takeTail}. If the length is not preserved, add {@link #lengthDelta()} to the length
- * prefix.
+ * <p>Call {@link #start}, then {@link #feed} with every byte of the response, then forward the
+ * result of {@link #takeTail}. If the length is not preserved, add {@link #lengthDelta()} to the
+ * length prefix.
  *
  * <p>Not thread-safe; use one instance per connection.
  */
@@ -107,11 +107,6 @@ public final class NodeEndpointsRewriter {
       reset();
       throw e;
     }
-  }
-
-  /** Returns whether the entire response has been processed. */
-  public boolean isComplete() {
-    return remaining == 0;
   }
 
   /** Returns the tail to forward, or null if there is none. The caller releases it. */

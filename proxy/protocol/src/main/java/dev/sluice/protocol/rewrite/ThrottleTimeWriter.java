@@ -30,7 +30,6 @@ public final class ThrottleTimeWriter {
   private boolean fieldReached;
   private int bytesWritten;
   private int comparison;
-  private int effectiveThrottleTimeMs;
 
   /**
    * Starts a response, discarding any unfinished one.
@@ -53,7 +52,6 @@ public final class ThrottleTimeWriter {
     fieldReached = false;
     bytesWritten = 0;
     comparison = 0;
-    effectiveThrottleTimeMs = 0;
   }
 
   /**
@@ -90,11 +88,6 @@ public final class ThrottleTimeWriter {
     return bytesWritten == Integer.BYTES;
   }
 
-  /** Returns the throttle time that the client receives. Valid once the field has been written. */
-  public int throttleTimeMs() {
-    return effectiveThrottleTimeMs;
-  }
-
   private void writeNextByte(ByteBuf in, int position) {
     var proxyByte = (byte) (minThrottleTimeMs >>> (Integer.SIZE - Byte.SIZE * (bytesWritten + 1)));
     var brokerByte = in.getByte(position);
@@ -107,7 +100,6 @@ public final class ThrottleTimeWriter {
     }
     var greater = comparison > 0 ? proxyByte : brokerByte;
     in.setByte(position, greater);
-    effectiveThrottleTimeMs = (effectiveThrottleTimeMs << Byte.SIZE) | (greater & 0xff);
     bytesWritten++;
   }
 }

@@ -339,7 +339,6 @@ class NodeEndpointsRewriterTest {
                 .response(ApiKeys.FETCH, (short) 17, List.of(new Node(1, "there", 1, null))));
     rewriter.start(ApiKeys.FETCH.id, (short) 17, frame.readableBytes() - 4, true);
     rewriter.feed(frame, 4, frame.writerIndex() - 3);
-    assertThat(rewriter.isComplete()).isFalse();
     rewriter.reset();
     buffers.assertAllReleased();
   }
@@ -483,7 +482,6 @@ class NodeEndpointsRewriterTest {
       var unchangedBytes = rewriter.feed(chunk, 3, chunk.writerIndex());
       out.writeBytes(chunk, 3, unchangedBytes);
     }
-    assertThat(rewriter.isComplete()).isTrue();
     var tail = rewriter.takeTail();
     if (tail != null) {
       out.writeBytes(tail);

@@ -138,8 +138,6 @@ class ThrottleSupportTest {
         throttleWriter.feed(frame, 4, frame.writerIndex());
         assertThat(throttleTimeMs(ApiKeys.FETCH, (short) 12, frame))
             .isEqualTo(Math.max(brokerThrottleMs, proxyThrottleMs));
-        assertThat(throttleWriter.throttleTimeMs())
-            .isEqualTo(Math.max(brokerThrottleMs, proxyThrottleMs));
       }
     }
   }
@@ -264,7 +262,6 @@ class ThrottleSupportTest {
       return;
     }
     assertThat(throttleWriter.isComplete()).isTrue();
-    assertThat(throttleWriter.throttleTimeMs()).isGreaterThanOrEqualTo(PROXY_THROTTLE_MS);
   }
 
   private static ByteBuf smallResponse(ApiKeys key, short version) {

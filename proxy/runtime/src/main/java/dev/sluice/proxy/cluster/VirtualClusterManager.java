@@ -23,6 +23,7 @@ import dev.sluice.proxy.listener.ListenerRegistries;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.UnexpectedErrors;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,7 +33,6 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +57,7 @@ public final class VirtualClusterManager {
   private final ListenerRegistries listenerRegistries;
   private final Runnable onShutdownComplete;
   private final ClusterRegistries registries;
-  private final List<LifecycleListener> listeners = new CopyOnWriteArrayList<>();
+  private final List<LifecycleListener> listeners = new ArrayList<>();
   private final Map<String, VirtualClusterLifecycle> removedLifecycles = new LinkedHashMap<>();
 
   /** Copy-on-write. */
@@ -92,7 +92,7 @@ public final class VirtualClusterManager {
       ProxyConfig config,
       ProxyContext proxy,
       ListenerRegistries listenerRegistries,
-      List<LifecycleListener> initialListeners,
+      List<LifecycleListener> lifecycleListeners,
       ClusterRegistries registries,
       Optional<List<RoutingSnapshot>> inherited,
       Set<String> drained,
@@ -107,7 +107,7 @@ public final class VirtualClusterManager {
     this.onShutdownComplete = onShutdownComplete;
 
     listeners.add(new TransitionLogger(name -> cluster(name).orElseThrow().config()));
-    listeners.addAll(initialListeners);
+    listeners.addAll(lifecycleListeners);
 
     var initialClusters = new LinkedHashMap<String, VirtualCluster>();
     for (var clusterConfig : config.virtualClusters()) {
@@ -138,10 +138,6 @@ public final class VirtualClusterManager {
 
   public ClusterRegistries registries() {
     return registries;
-  }
-
-  public List<LifecycleListener> listeners() {
-    return listeners;
   }
 
   /** Returns a stage that completes when a shutdown starts, before the virtual clusters drain. */

@@ -89,14 +89,6 @@ public record MetricDefinition(
     return new MetricDefinition(name, type, newUnit, description, usage, labels);
   }
 
-  /** Returns the name as exposed to Prometheus. */
-  public String prometheusName() {
-    var baseName = name.replace('.', '_');
-    var nameWithUnit =
-        unit.isEmpty() || baseName.endsWith("_" + unit) ? baseName : baseName + "_" + unit;
-    return type == Type.COUNTER ? nameWithUnit + "_total" : nameWithUnit;
-  }
-
   /**
    * Registers a gauge.
    *

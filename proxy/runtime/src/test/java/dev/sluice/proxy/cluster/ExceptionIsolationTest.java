@@ -23,6 +23,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -143,9 +144,11 @@ class ExceptionIsolationTest {
           }
         };
     try (var broker = StubBroker.echo();
-        var proxy = ProxyFixture.serving(broker);
-        var _ = proxy.proxy().addListener(listener);
-        var _ = proxy.proxy().addListener(listener)) {
+        var proxy =
+            new ProxyFixture(
+                ProxyFixture.clusterConfig("one", broker.endpoint(), FreePorts.allocateRange(3)),
+                List.of(listener, listener))) {
+      proxy.awaitServing("one");
       ProxyOperations.awaitResult(
           ReloadSteps.of(proxy.proxy())
               .add(

@@ -173,11 +173,6 @@ public record NodeAssessment(
         : "not selected (" + requiredAction.message() + ")";
   }
 
-  /** Returns a one-line summary of the state and the required action. */
-  public String message() {
-    return "node %d is %s; %s".formatted(nodeId, state.message(), requiredAction.message());
-  }
-
   /** Returns the sorted, distinct keys of the config changes that have the given action. */
   public static List<String> configKeys(List<NodeAssessment> nodes, ConfigChange.Action action) {
     return nodes.stream()

@@ -16,6 +16,7 @@ import dev.sluice.proxy.cluster.LifecycleListener;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,21 +48,24 @@ class ReloadScalabilityIT {
   private static void verifySingleClusterReload(int clusterCount, LocalCluster kafka)
       throws Exception {
     var configs = createConfigs(clusterCount, kafka);
-    try (var embeddedProxy = EmbeddedProxy.start(configs, EmbeddedProxy.SERVE_REMAINING)) {
+    var transitionedClusters = new ConcurrentLinkedQueue<String>();
+    LifecycleListener listener =
+        (_, after, result) -> recordTransition(transitionedClusters, after, result);
+    try (var embeddedProxy =
+        EmbeddedProxy.start(
+            configs, EmbeddedProxy.SERVE_REMAINING, NetworkConfig.DEFAULT, listener)) {
       embeddedProxy.awaitServing();
-      var transitionedClusters = new ConcurrentLinkedQueue<String>();
-      LifecycleListener listener =
-          (_, after, result) -> recordTransition(transitionedClusters, after, result);
-      try (var _ = embeddedProxy.proxy().addListener(listener)) {
-        var changed = configs.get(clusterCount / 2);
-        var next = new ArrayList<>(configs);
-        next.set(clusterCount / 2, ReloadFixtures.withMaxConnections(changed, 7));
-        var report =
-            ReloadFixtures.reload(embeddedProxy.proxy(), next.toArray(VirtualClusterConfig[]::new));
+      // A dry run waits for the control thread, which may still be reporting the last start.
+      embeddedProxy.proxy().planReload(configs).toCompletableFuture().get();
+      transitionedClusters.clear();
+      var changed = configs.get(clusterCount / 2);
+      var next = new ArrayList<>(configs);
+      next.set(clusterCount / 2, ReloadFixtures.withMaxConnections(changed, 7));
+      var report =
+          ReloadFixtures.reload(embeddedProxy.proxy(), next.toArray(VirtualClusterConfig[]::new));
 
-        ReloadFixtures.assertSwitched(report, changed.name(), SwitchMode.IN_PLACE);
-        assertThat(transitionedClusters).isNotEmpty().containsOnly(changed.name());
-      }
+      ReloadFixtures.assertSwitched(report, changed.name(), SwitchMode.IN_PLACE);
+      assertThat(transitionedClusters).isNotEmpty().containsOnly(changed.name());
     }
   }
 
