@@ -8,6 +8,7 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.model.UnverifiedChecks;
@@ -91,10 +92,11 @@ class HealthTrackerTest {
     var accepted = (NodeChange.Accepted) roll.history.forNode(1).change();
     assertThat(accepted.unverified()).isEmpty();
     assertThat(accepted.toleratedFailures()).containsOnlyKeys(Check.SHUTDOWN);
-    assertThat(UnverifiedChecks.skippedCheckWarnings(roll.lastDecision().nodes()))
+    assertThat(UnverifiedChecks.describe(roll.lastDecision().nodes())).isEmpty();
+    assertThat(NodeAssessment.describeToleratedFailures(roll.lastDecision().nodes()))
         .singleElement()
         .asString()
-        .contains("the shutdown check of node 1: it FAILED", "killed by signal 9");
+        .contains("the shutdown check of node 1: ", "killed by signal 9");
   }
 
   @Test

@@ -97,6 +97,7 @@ final class RollExecutionOptions {
       lines.addAll(formatDetails(outcome, status));
     }
     status.planSupplier().get().ifPresent(plan -> lines.addAll(RollTable.formatWarnings(plan)));
+    lines.addAll(RollTable.formatToleratedFailures(status.decision().nodes()));
     lines.addAll(
         RollTable.formatUnverified(
             UnverifiedChecks.skippedCheckWarnings(status.decision().nodes())));

@@ -171,7 +171,7 @@ public final class RollProgressPrinter implements RollListener {
     } else if (node.change() instanceof NodeChange.Accepted verdict) {
       String result = timing.change().isUpdate() ? "reconfigured, OK" : "OK";
       println(prefix + result + " in " + elapsed + formatPhases(timing));
-      printIfVerbose(describeAcceptance(node, verdict.describeChecksNotPassed()));
+      printIfVerbose(describeAcceptance(node, verdict));
     } else if (node.change() instanceof NodeChange.Untouched) {
       println(prefix + "did not restart");
     }
@@ -238,11 +238,17 @@ public final class RollProgressPrinter implements RollListener {
     return phases.toString();
   }
 
-  private static String describeAcceptance(NodeAssessment node, Map<Check, String> unverified) {
+  private static String describeAcceptance(NodeAssessment node, NodeChange.Accepted verdict) {
     var text = new StringJoiner("; ");
     text.add("node " + node.nodeId() + " is accepted, because no check finds it worse than before");
-    unverified.forEach(
-        (check, reason) -> text.add("not verified: " + check.label() + ", " + reason));
+    verdict
+        .toleratedFailures()
+        .forEach(
+            (check, cause) ->
+                text.add("failed, but waived or exempt: " + check.label() + ", " + cause));
+    verdict
+        .unverified()
+        .forEach((check, reason) -> text.add("not verified: " + check.label() + ", " + reason));
     return text.toString();
   }
 

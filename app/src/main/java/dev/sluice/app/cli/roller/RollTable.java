@@ -235,6 +235,7 @@ public final class RollTable {
     var lines = new ArrayList<>(formatNodes(plan.nextDecision().nodes(), clusterNodes));
     lines.addAll(formatConfigChanges(plan.nextDecision().nodes()));
     lines.addAll(formatWarnings(plan));
+    lines.addAll(formatToleratedFailures(plan.nextDecision().nodes()));
     lines.addAll(formatUnverified(UnverifiedChecks.warnings(plan.nextDecision().nodes())));
     UnverifiedChecks.describeLimits(plan.nextDecision().nodes())
         .ifPresent(limits -> lines.add("Note: " + limits));
@@ -272,6 +273,12 @@ public final class RollTable {
 
   static List<String> formatUnverified(List<String> clauses) {
     return clauses.stream().map(clause -> "Not verified: " + clause).toList();
+  }
+
+  static List<String> formatToleratedFailures(List<NodeAssessment> nodes) {
+    return NodeAssessment.describeToleratedFailures(nodes).stream()
+        .map(failure -> "Failed, but waived or exempt: " + failure)
+        .toList();
   }
 
   /** Formats what the canary experienced before the roll and during each batch. */

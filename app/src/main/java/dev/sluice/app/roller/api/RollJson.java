@@ -3,6 +3,7 @@ package dev.sluice.app.roller.api;
 import dev.sluice.app.http.Json;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.UnverifiedChecks;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param result absent while the roll is in progress
  * @param unverified the checks that could not be made of the accepted nodes
+ * @param toleratedFailures the checks that accepted nodes failed under a waiver or an exemption
  * @param currentBatch the position in {@code report.batches} of the running batch, starting at 1
  * @param waitingFor why no batch can start now; absent if the roll is not waiting
  * @param estimatedSecondsLeft see {@link RollForecast#timeLeft}
@@ -34,6 +36,7 @@ public record RollJson(
     String message,
     @Nullable Result result,
     List<String> unverified,
+    List<String> toleratedFailures,
     List<NodeJson.Blocked> blocked,
     List<NodeJson> nodes,
     List<CertificateJson> certificates,
@@ -164,6 +167,7 @@ public record RollJson(
         decision.message(),
         status.outcome().map(Result::of).orElse(null),
         UnverifiedChecks.describe(UnverifiedChecks.accepted(decision.nodes())),
+        NodeAssessment.describeToleratedFailures(decision.nodes()),
         blocked.stream().map(NodeJson.Blocked::of).toList(),
         decision.nodes().stream().map(node -> NodeJson.of(node, status.nodes())).toList(),
         status.certificates().stream().map(CertificateJson::of).toList(),

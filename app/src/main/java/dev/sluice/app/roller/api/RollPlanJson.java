@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.sluice.app.http.Json;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.UnverifiedChecks;
@@ -29,6 +30,7 @@ public record RollPlanJson(
     @JsonUnwrapped Schedule schedule,
     List<String> warnings,
     List<String> unverified,
+    List<String> toleratedFailures,
     @Nullable Unfinished unfinishedRoll) {
 
   /**
@@ -99,6 +101,7 @@ public record RollPlanJson(
         Schedule.of(plan),
         warnings,
         UnverifiedChecks.describe(decision.nodes()),
+        NodeAssessment.describeToleratedFailures(decision.nodes()),
         unfinishedRoll.orElse(null));
   }
 }

@@ -7,6 +7,7 @@ import dev.sluice.kubernetes.model.PodOwnerInfo;
 import dev.sluice.kubernetes.model.PodSetSnapshot;
 import dev.sluice.kubernetes.model.TextExcerpts;
 import dev.sluice.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.UnverifiedChecks;
@@ -104,8 +105,17 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
 
   private void onFinished(RollDecision.Done done) {
     lastHalt = "";
+    List<String> waived = new ArrayList<>();
     if (!done.waivers().isEmpty()) {
-      warnOwners("RollWaived", done.message());
+      waived.add(done.message());
+    }
+    for (String failure : NodeAssessment.describeToleratedFailures(done.nodes())) {
+      String warning = "Failed, but waived or exempt: " + failure;
+      LOG.warn("{}", warning);
+      waived.add(warning);
+    }
+    if (!waived.isEmpty()) {
+      warnOwners("RollWaived", String.join("; ", waived));
     }
     List<String> unverified = UnverifiedChecks.skippedCheckWarnings(done.nodes());
     unverified.forEach(clause -> LOG.warn("Not verified: {}", clause));

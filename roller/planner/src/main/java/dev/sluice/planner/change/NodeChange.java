@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * What a roll is doing to one node. Restarts, dynamic config updates and rollbacks use the same
@@ -64,18 +63,7 @@ public sealed interface NodeChange {
    * @param toleratedFailures for each check that failed without failing the node, the cause
    */
   record Accepted(SortedMap<Check, String> unverified, SortedMap<Check, String> toleratedFailures)
-      implements NodeChange {
-
-    /** Describes each check that the node has not passed, for the operator. */
-    public SortedMap<Check, String> describeChecksNotPassed() {
-      SortedMap<Check, String> descriptions = new TreeMap<>(unverified);
-      for (var failure : toleratedFailures.entrySet()) {
-        String prefix = "it FAILED, which a waiver or an exemption accepts: ";
-        descriptions.put(failure.getKey(), prefix + failure.getValue());
-      }
-      return descriptions;
-    }
-  }
+      implements NodeChange {}
 
   /** Returns the change that the node has yet to pass. */
   default Optional<Change> pending() {

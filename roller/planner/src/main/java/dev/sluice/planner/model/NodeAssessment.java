@@ -13,6 +13,7 @@ import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.observe.ServedCertificate;
 import dev.sluice.planner.observe.ServerInfo;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -171,6 +172,21 @@ public record NodeAssessment(
     return requiredAction instanceof RequiredAction.None
         ? "not selected"
         : "not selected (" + requiredAction.message() + ")";
+  }
+
+  /** Describes each check that a selected node failed, although the roll has accepted the node. */
+  public static List<String> describeToleratedFailures(List<NodeAssessment> nodes) {
+    List<String> failures = new ArrayList<>();
+    for (NodeAssessment node : nodes) {
+      if (node.selected() && node.change() instanceof NodeChange.Accepted accepted) {
+        for (var failure : accepted.toleratedFailures().entrySet()) {
+          failures.add(
+              "the %s check of node %d: %s"
+                  .formatted(failure.getKey().label(), node.nodeId(), failure.getValue()));
+        }
+      }
+    }
+    return failures;
   }
 
   /** Returns the sorted, distinct keys of the config changes that have the given action. */

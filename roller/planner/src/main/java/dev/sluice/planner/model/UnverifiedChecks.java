@@ -136,7 +136,7 @@ public final class UnverifiedChecks {
     List<Finding> findings = new ArrayList<>();
     if (node.change() instanceof NodeChange.Accepted accepted) {
       accepted
-          .describeChecksNotPassed()
+          .unverified()
           .forEach((check, reason) -> findings.add(skippedCheck(node, check, reason)));
     }
     return findings;
