@@ -1,6 +1,7 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;
@@ -38,7 +39,11 @@ final class ExternalRestartDetector {
     boolean requestedByRoll = history.forNode(nodeId).pendingRestart().isPresent();
     if (restarted && !requestedByRoll) {
       lastRestartMessage =
-          Optional.of("node " + nodeId + " was restarted outside this roll at " + startedAt);
+          Optional.of(
+              "node "
+                  + nodeId
+                  + " was restarted outside this roll at "
+                  + PlannerMessageFormat.time(startedAt));
       lastDetectedAt = now;
     }
   }

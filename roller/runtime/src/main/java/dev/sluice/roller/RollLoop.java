@@ -10,6 +10,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.WaitReason;
@@ -367,7 +368,7 @@ public final class RollLoop {
     if (config.deadline().isPresent()
         && deadlineApplies
         && !now.isBefore(config.deadline().get())) {
-      stopReason = "reached the deadline " + config.deadline().get();
+      stopReason = "reached the deadline " + PlannerMessageFormat.time(config.deadline().get());
       return true;
     }
     return false;

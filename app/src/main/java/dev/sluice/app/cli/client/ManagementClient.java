@@ -31,6 +31,7 @@ public final class ManagementClient implements AutoCloseable {
   private static final Duration OPERATION_TIMEOUT = Duration.ofHours(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final int MIN_ERROR_STATUS = 400;
+  private static final int UNAUTHORIZED = 401;
   private static final int NOT_FOUND = 404;
 
   private final URI baseUrl;
@@ -150,10 +151,11 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   private CommandFailedException connectionLost(Exception cause) {
-    return new CommandFailedException(
+    return CommandFailedException.withRemedy(
         "Lost the connection to the management API at "
             + baseUrl
-            + " before the command completed. Check the server's log for the result.",
+            + " before the command completed.",
+        "Check the server's log for the result.",
         cause);
   }
 
@@ -191,8 +193,10 @@ public final class ManagementClient implements AutoCloseable {
       return builder;
     } catch (IllegalArgumentException _) {
       // The exception is dropped because it quotes the token.
-      throw new CommandFailedException(
-          "The token contains characters that are not valid in an HTTP header. Check --token-file.");
+      throw CommandFailedException.withRemedy(
+          "The token contains characters that are not valid in an HTTP header.",
+          "Check --token-file.",
+          null);
     }
   }
 
@@ -207,12 +211,11 @@ public final class ManagementClient implements AutoCloseable {
       }
       var tlsError = ManagementClientTls.describeFailure(e, baseUrl, customTrust);
       if (tlsError.isPresent()) {
-        throw new CommandFailedException(tlsError.get(), e);
+        throw tlsError.get();
       }
-      throw new CommandFailedException(
-          "Cannot connect to the management API at "
-              + baseUrl
-              + ". Start a proxy with 'sluice proxy', or check --management-url.",
+      throw CommandFailedException.withRemedy(
+          "Cannot connect to the management API at " + baseUrl + ".",
+          "Start a proxy with 'sluice proxy', or check --management-url.",
           e);
     }
   }
@@ -229,12 +232,17 @@ public final class ManagementClient implements AutoCloseable {
       var fallback =
           "Request to %s failed with HTTP status %d."
               .formatted(response.uri(), response.statusCode());
-      throw new CommandFailedException(body.path("detail").asText(fallback));
+      String detail = body.path("detail").asText(fallback);
+      if (response.statusCode() == UNAUTHORIZED) {
+        throw new CommandFailedException(detail, "The bearer token is missing or invalid.", null);
+      }
+      throw new CommandFailedException(detail);
     }
     if (body.isMissingNode()) {
-      throw new CommandFailedException(
-          "The response from %s is not valid JSON. Check that the URL points to a Sluice management API."
-              .formatted(response.uri()));
+      throw CommandFailedException.withRemedy(
+          "The response from %s is not valid JSON.".formatted(response.uri()),
+          "Check that the URL points to a Sluice management API.",
+          null);
     }
     return body;
   }

@@ -88,46 +88,64 @@ public final class ManagementClientTls {
    *
    * @param customTrust whether the user supplied CA certificates
    */
-  public static Optional<String> describeFailure(Throwable failure, URI url, boolean customTrust) {
+  public static Optional<CommandFailedException> describeFailure(
+      Throwable failure, URI url, boolean customTrust) {
     if (findCause(failure, SSLException.class) == null
         && findCause(failure, CertificateException.class) == null) {
       return Optional.empty();
     }
     var diagnosis = diagnose(failure, url, customTrust);
-    return Optional.of(
-        "TLS handshake with the management API at " + url + " failed: " + diagnosis + ".");
+    String problem =
+        "TLS handshake with the management API at " + url + " failed: " + diagnosis.cause() + ".";
+    if (diagnosis.remedy().isEmpty()) {
+      return Optional.of(new CommandFailedException(problem, failure));
+    }
+    return Optional.of(CommandFailedException.withRemedy(problem, diagnosis.remedy(), failure));
   }
 
-  private static String diagnose(Throwable failure, URI url, boolean customTrust) {
+  private record Diagnosis(String cause, String remedy) {}
+
+  private static Diagnosis diagnose(Throwable failure, URI url, boolean customTrust) {
     var message = String.valueOf(failure.getMessage());
     if (findCause(failure, CertificateExpiredException.class) != null) {
-      return "the server certificate has expired. Renew the certificate in management.tls";
+      return new Diagnosis(
+          "the server certificate has expired", "Renew the certificate in management.tls.");
     }
     if (findCause(failure, CertificateNotYetValidException.class) != null) {
-      return "the server certificate is not yet valid. Check the clocks on both hosts";
+      return new Diagnosis(
+          "the server certificate is not yet valid", "Check the clocks on both hosts.");
     }
     if (findCause(failure, CertPathBuilderException.class) != null) {
       return customTrust
-          ? "the server certificate is not signed by any CA in --ca. Specify the CA that issued it"
-          : "the server certificate is signed by an unknown CA. Specify the CA with --ca FILE";
+          ? new Diagnosis(
+              "the server certificate is not signed by any CA in --ca",
+              "Specify the CA that issued it.")
+          : new Diagnosis(
+              "the server certificate is signed by an unknown CA",
+              "Specify the CA with --ca FILE.");
     }
     if (message.contains("certificate_required") || message.contains("bad_certificate")) {
-      return "the server requires a trusted client certificate. Specify one with --client-key FILE";
+      return new Diagnosis(
+          "the server requires a trusted client certificate",
+          "Specify one with --client-key FILE.");
     }
     if (findCause(failure, PinnedTrustManager.MismatchException.class) != null) {
-      return "the server presents a different certificate than the one in management.tls";
+      return new Diagnosis(
+          "the server presents a different certificate than the one in management.tls", "");
     }
     var certificateError = findCause(failure, CertificateException.class);
     if (certificateError != null) {
-      return "the server certificate is not valid for '"
-          + url.getHost()
-          + "' ("
-          + certificateError.getMessage()
-          + "). Use a hostname from the certificate in --management-url";
+      return new Diagnosis(
+          "the server certificate is not valid for '"
+              + url.getHost()
+              + "' ("
+              + certificateError.getMessage()
+              + ")",
+          "Use a hostname from the certificate in --management-url.");
     }
     return message.contains("SSL message")
-        ? "the server does not use TLS. Use http:// to connect in plaintext"
-        : message + ". Check the proxy's log and management.tls";
+        ? new Diagnosis("the server does not use TLS", "Use http:// to connect in plaintext.")
+        : new Diagnosis(message, "Check the proxy's log and management.tls.");
   }
 
   private static <T extends Throwable> @Nullable T findCause(Throwable failure, Class<T> type) {

@@ -135,8 +135,8 @@ public final class AwaitReloadCommand implements Callable<Integer> {
                 ReloadTable.formatCauses(Json.fromTree(reload, ReloadJson.class)));
       };
     } catch (CommandFailedException e) {
-      // The rest of the message is a remedy for the options of other commands.
-      return new Progress.Pending(String.valueOf(e.getMessage()).replaceFirst("\\. .*", "."));
+      // The remedy is left out, because it names options that this command does not have.
+      return new Progress.Pending(e.problem());
     }
   }
 }

@@ -25,6 +25,7 @@ import dev.sluice.roller.status.RollStatusTracker;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -119,7 +120,7 @@ final class RollExecCommand implements Callable<Integer> {
     // The arguments are left out because they may be secret.
     String commandId = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
     // A roll is resumed only if its reason is the same, so the time makes this a new roll.
-    String reason = commandId + " at " + Instant.now();
+    String reason = commandId + " at " + Instant.now().truncatedTo(ChronoUnit.MILLIS);
     if (unfinished.isPresent() && wasInterrupted(unfinished.get())) {
       String earlierReason = unfinished.get().request().reason().orElse("");
       if (earlierReason.startsWith(commandId)) {

@@ -341,8 +341,7 @@ public final class RollProgressPrinter implements RollListener {
     return !now.isBefore(statusPrintedAt.plus(STATUS_INTERVAL));
   }
 
-  private static String abbreviate(String status, int width) {
-    String line = RollTable.truncateTimestamps(status);
+  private static String abbreviate(String line, int width) {
     return line.length() <= width ? line : line.substring(0, width - 3) + "...";
   }
 
@@ -467,7 +466,7 @@ public final class RollProgressPrinter implements RollListener {
 
   private void printDetail(String line) {
     eraseStatus();
-    terminal.err().println(RollTable.truncateTimestamps(line));
+    terminal.err().println(line);
   }
 
   private void eraseStatus() {

@@ -222,9 +222,7 @@ final class RollStatusCommand implements Callable<Integer> {
       lines.add("estimated time left: no estimate yet");
     }
     for (var node : roll.nodes()) {
-      lines.add(
-          RollTable.truncateTimestamps(
-              "node " + node.nodeId() + " is " + node.reason() + "; " + node.requiredAction()));
+      lines.add("node " + node.nodeId() + " is " + node.reason() + "; " + node.requiredAction());
     }
     return lines;
   }
@@ -235,16 +233,18 @@ final class RollStatusCommand implements Callable<Integer> {
       lines.add("The journal contains no roll of this cluster.");
     }
     for (var entry : status.path("journal")) {
-      lines.add(
-          RollTable.truncateTimestamps(entry.path("time").asText() + " " + formatEntry(entry)));
+      lines.add(formatTime(entry.path("time")) + " " + formatEntry(entry));
     }
     for (var lock : status.path("locks")) {
       lines.add(
-          RollTable.truncateTimestamps(
-              "%s holds the lock until %s, unless it renews it. If that roller was killed, run 'sluice roll unlock'."
-                  .formatted(lock.path("owner").asText(), lock.path("expiresAt").asText())));
+          "%s holds the lock until %s, unless it renews it. If that roller was killed, run 'sluice roll unlock'."
+              .formatted(lock.path("owner").asText(), formatTime(lock.path("expiresAt"))));
     }
     return lines;
+  }
+
+  private static String formatTime(JsonNode time) {
+    return PlannerMessageFormat.time(Instant.parse(time.asText()));
   }
 
   private static String formatEntry(JsonNode entry) {

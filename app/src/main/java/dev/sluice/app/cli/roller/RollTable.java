@@ -20,31 +20,21 @@ import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollReport;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Formats node states, roll plans and roll reports as tables. */
 public final class RollTable {
 
-  private static final Pattern FRACTIONAL_SECONDS =
-      Pattern.compile("(T\\d\\d:\\d\\d:\\d\\d)\\.\\d+Z");
-
   private static final int MAX_ACTION_WIDTH = 50;
 
   private RollTable() {}
-
-  /** Removes fractional seconds from all timestamps in the line. */
-  static String truncateTimestamps(String line) {
-    return FRACTIONAL_SECONDS.matcher(line).replaceAll("$1Z");
-  }
 
   static List<String> format(List<NodeAssessment> nodes) {
     return formatNodes(nodes, List.of());
@@ -83,11 +73,11 @@ public final class RollTable {
       }
       row.add(node.server().version().orElse("-"));
       row.add(node.state().label());
-      String state = truncateTimestamps(node.stateMessage());
+      String state = node.stateMessage();
       if (!state.equals(node.state().label())) {
         details.add("  node " + node.nodeId() + ": " + state);
       }
-      String action = truncateTimestamps(formatAction(node));
+      String action = formatAction(node);
       if (action.length() <= MAX_ACTION_WIDTH) {
         row.add(action);
       } else {
@@ -117,16 +107,15 @@ public final class RollTable {
         options.resumes(request)
             ? "This plan resumes it."
             : "This plan starts a new roll; to resume, pass the same --reason and --node.";
-    return truncateTimestamps(
-        "The roll of %s requested at %s (%s) is unfinished. %s"
-            .formatted(nodes, request.requestedAt(), reason, effect));
+    return "The roll of %s requested at %s (%s) is unfinished. %s"
+        .formatted(nodes, PlannerMessageFormat.time(request.requestedAt()), reason, effect);
   }
 
   static List<String> format(StopCheckResult result) {
     var lines = new ArrayList<>(List.of(result.message()));
     for (NodeAssessment node : result.nodes()) {
       if (node.isConfirmedDown()) {
-        lines.add(truncateTimestamps("  node " + node.nodeId() + " is " + node.state().message()));
+        lines.add("  node " + node.nodeId() + " is " + node.state().message());
       }
     }
     result.blocked().forEach(node -> lines.addAll(format(node)));
@@ -155,7 +144,7 @@ public final class RollTable {
                   count);
           default -> Stream.of("  blocked: " + node.message());
         };
-    return lines.map(RollTable::truncateTimestamps).toList();
+    return lines.toList();
   }
 
   private static Stream<String> formatPartitions(
@@ -249,7 +238,7 @@ public final class RollTable {
             .filter(node -> !plan.blocked().contains(node))
             .forEach(node -> lines.addAll(format(node)));
       }
-      default -> lines.add(truncateTimestamps("Next: " + plan.nextDecision().message()));
+      default -> lines.add("Next: " + plan.nextDecision().message());
     }
     if (!plan.steps().isEmpty()) {
       lines.add("");
@@ -315,7 +304,7 @@ public final class RollTable {
 
   /** Formats the last lines of a run. */
   public static List<String> formatSummary(RollOutcome outcome, RollReport report) {
-    var message = truncateTimestamps(outcome.message());
+    var message = outcome.message();
     if (!(outcome instanceof RollOutcome.Finished) || report.batches().isEmpty()) {
       return List.of(message);
     }
@@ -348,11 +337,11 @@ public final class RollTable {
     int number = 1;
     for (var batch : report.batches()) {
       for (var action : batch.actions()) {
-        String startedAt = batch.startedAt().truncatedTo(ChronoUnit.SECONDS).toString();
+        String startedAt = PlannerMessageFormat.time(batch.startedAt());
         String nodeId = Integer.toString(action.nodeId());
         String duration = action.duration().map(PlannerMessageFormat::duration).orElse("-");
         String failure = action.failure().map(reason -> " (failed: " + reason + ")").orElse("");
-        String description = truncateTimestamps(action.description() + failure);
+        String description = action.description() + failure;
         rows.add(List.of(Integer.toString(number), startedAt, nodeId, duration, description));
       }
       number++;

@@ -144,7 +144,11 @@ class ManagementTlsTest {
 
     assertThat(
             ManagementClientTls.describeFailure(failure, URI.create("https://localhost:1"), true))
-        .hasValueSatisfying(message -> assertThat(message).contains("has expired"));
+        .hasValueSatisfying(
+            error -> {
+              assertThat(error.problem()).endsWith("has expired.");
+              assertThat(error).hasMessageContaining("has expired. Renew");
+            });
   }
 
   @Test

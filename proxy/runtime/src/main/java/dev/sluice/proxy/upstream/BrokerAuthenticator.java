@@ -65,8 +65,17 @@ public final class BrokerAuthenticator {
     CompletionStage<ByteBuf> send(ByteBuf request);
   }
 
+  /** A login has failed. The message that callers get names the login's file. */
+  public static class LoginFailedException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    LoginFailedException(String message) {
+      super(message);
+    }
+  }
+
   /** The broker has responded with an error, so it has processed all earlier requests. */
-  public static final class LoginRejectedException extends IOException {
+  public static final class LoginRejectedException extends LoginFailedException {
     private static final long serialVersionUID = 1L;
 
     LoginRejectedException(String message) {
@@ -204,7 +213,7 @@ public final class BrokerAuthenticator {
           "the identity provider has issued no token or ticket for the login in %s: %s"
               .formatted(login.file(), login.describe(cause));
       login.setError(Optional.of(message));
-      result.tryFailure(new IOException(message));
+      result.tryFailure(new LoginFailedException(message));
       return;
     }
     if (result.isDone()) {
@@ -219,6 +228,7 @@ public final class BrokerAuthenticator {
     if (rejected || (channel.isActive() && !((SocketChannel) channel).isOutputShutdown())) {
       login.setError(Optional.of(message));
     }
-    result.setFailure(rejected ? new LoginRejectedException(message) : new IOException(message));
+    result.setFailure(
+        rejected ? new LoginRejectedException(message) : new LoginFailedException(message));
   }
 }

@@ -75,7 +75,7 @@ public final class LoginTrial {
   private void recordResult(BrokerLogin login, Future<?> result) {
     if (!result.isSuccess()) {
       var reason = String.valueOf(result.cause().getMessage());
-      boolean namesFile = reason.contains(login.file().toString());
+      boolean namesFile = result.cause() instanceof BrokerAuthenticator.LoginFailedException;
       if (!namesFile) {
         reason = "cannot verify the login in %s: %s".formatted(login.file(), reason);
       }

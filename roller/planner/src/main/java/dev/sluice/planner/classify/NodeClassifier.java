@@ -226,7 +226,7 @@ public final class NodeClassifier {
 
   private static String clockSkewMessage(PlatformStatus platform) {
     return "clock skew detected: the process start time "
-        + platform.localSince()
+        + PlannerMessageFormat.time(platform.localSince())
         + " is in the future";
   }
 

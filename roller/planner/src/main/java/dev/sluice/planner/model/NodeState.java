@@ -61,7 +61,7 @@ public sealed interface NodeState {
     public String message() {
       return since.equals(PlatformStatus.UNKNOWN_SINCE)
           ? "not running: " + reason
-          : "not running (since " + since + "): " + reason;
+          : "not running (since " + PlannerMessageFormat.time(since) + "): " + reason;
     }
   }
 
@@ -74,7 +74,9 @@ public sealed interface NodeState {
     @Override
     public String message() {
       return exited
-          ? "stopped (since " + since + "); left alone until startupTimeout has passed"
+          ? "stopped (since "
+              + PlannerMessageFormat.time(since)
+              + "); left alone until startupTimeout has passed"
           : "shutting down";
     }
   }
@@ -91,7 +93,7 @@ public sealed interface NodeState {
     @Override
     public String message() {
       return "starting (since "
-          + since
+          + PlannerMessageFormat.time(since)
           + ")"
           + (platformReason.isEmpty() ? "" : "; " + platformReason)
           + (recoveryProbeFailure.isEmpty()
@@ -126,7 +128,11 @@ public sealed interface NodeState {
   record NotReady(String reason, Instant since) implements NodeState {
     @Override
     public String message() {
-      return "not ready and not in log recovery: " + reason + " (started " + since + ")";
+      return "not ready and not in log recovery: "
+          + reason
+          + " (started "
+          + PlannerMessageFormat.time(since)
+          + ")";
     }
   }
 

@@ -1,6 +1,8 @@
 package dev.sluice.planner.model;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.stream.Collectors;
 
@@ -19,6 +21,11 @@ public final class PlannerMessageFormat {
     return minutes < 60
         ? minutes + "m" + secondsPart
         : minutes / 60 + "h" + minutes % 60 + "m" + secondsPart;
+  }
+
+  /** Formats a time in UTC, without fractions of a second. */
+  public static String time(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS).toString();
   }
 
   public static String count(long count, String noun) {

@@ -1,6 +1,7 @@
 package dev.sluice.planner.observe;
 
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -52,7 +53,7 @@ public sealed interface Observed<T> {
       case Known<T>(_, Instant observedAt) when observedAt.isBefore(cutoff) ->
           new Missing<>(
               "the status that Sluice read at %s is too old to rely on; if this persists, check whether Kafka or the platform responds slowly"
-                  .formatted(observedAt));
+                  .formatted(observedAt.truncatedTo(ChronoUnit.SECONDS)));
       case Known<T> known -> known;
       case Missing<T> missing -> missing;
     };

@@ -274,7 +274,7 @@ public final class HealthTracker {
   }
 
   private String describeWhen() {
-    String time = " at " + snapshot.now();
+    String time = " at " + PlannerMessageFormat.time(snapshot.now());
     List<String> ids = restartingIds().stream().map(String::valueOf).toList();
     return ids.isEmpty() ? time : time + " during the restart of node " + String.join(", ", ids);
   }
