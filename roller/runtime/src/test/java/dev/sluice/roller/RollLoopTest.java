@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.StepResult;
@@ -36,6 +40,7 @@ import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 class RollLoopTest {
 
@@ -120,6 +125,30 @@ class RollLoopTest {
       assertThatThrownBy(() -> loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
           .hasMessage("timed out");
     }
+  }
+
+  @Test
+  void shouldLogDecisionAndDroppedBatchAtDebugLevel() throws Exception {
+    var logger = (Logger) LoggerFactory.getLogger(RollLoop.class);
+    var appender = new ListAppender<ILoggingEvent>();
+    appender.start();
+    logger.addAppender(appender);
+    logger.setLevel(Level.DEBUG);
+    try (var journal = FileJournal.open(file())) {
+      var loop = loop(journal);
+      loop.stopAfterBatch("a test");
+      loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT);
+    } finally {
+      logger.setLevel(null);
+      logger.detachAppender(appender);
+    }
+
+    assertThat(appender.list)
+        .extracting(ILoggingEvent::getFormattedMessage)
+        .containsSubsequence(
+            "Decision: " + decisions.getFirst().message(),
+            "Node 1 waits, because the roll must first restart a combined node",
+            "Dropped the batch of node 2: a test");
   }
 
   @Test
