@@ -62,7 +62,8 @@ final class InitializingTransitions {
     if (generation <= state.generation()) {
       return staleGeneration(generation, state);
     }
-    // The new generation is not prepared yet, so it has not reached the startup barrier.
+    // At startup, a prepared virtual cluster waits at a barrier for the others. This one must
+    // prepare a new configuration, so it no longer counts as waiting there.
     var barrier = state.barrier() == Barrier.REACHED ? Barrier.CLOSED : state.barrier();
     return transitioned(
         new Initializing(generation, 1, state.setup(), barrier),
@@ -102,7 +103,8 @@ final class InitializingTransitions {
     return switch (state.setup()) {
       case Fresh _ -> fail(state, event, reason);
       case Setup.Tentative(var stopReason) -> stop(state, stopReason, reason);
-      // This generation was already prepared before the drain, so it cannot fail now.
+      // A reload prepares the new configuration before it drains the old one. No preparation runs
+      // after the drain, so this failure is from an earlier attempt.
       case AfterDrain _ -> staleEvent();
     };
   }

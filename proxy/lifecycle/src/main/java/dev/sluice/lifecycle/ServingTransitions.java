@@ -130,7 +130,10 @@ final class ServingTransitions {
         new LifecycleAction.SwitchGeneration(current, next, request.mode(), deadline));
   }
 
-  /** Ends a reload, because it no longer waits for any connection of the previous generation. */
+  /**
+   * Completes a reload, once it has stopped waiting for the connections that use the previous
+   * configuration.
+   */
   private static TransitionResult onQuiesced(Serving state, int generation) {
     if (!(state.change() instanceof Retiring(int previous, _, _)) || previous != generation) {
       return staleEvent();

@@ -45,7 +45,8 @@ public final class FetchRequestParser {
     if (version >= 7) {
       int id = cursor.readInt();
       int epoch = cursor.readInt();
-      // A full fetch can have an ID too, in order to close that session.
+      // Only an epoch above 0 continues a fetch session. With any other epoch, the ID names a
+      // session that the client wants to close.
       if (epoch > 0) {
         sessionId = id;
       }

@@ -104,7 +104,8 @@ final class KubernetesPlatform implements Platform {
       return status;
     }
     Optional<String> conflict = currentApprover.findEvictionConflict(node.id(), snapshot);
-    // Replacing a pod that is already down takes nothing away, so it need not wait for an eviction.
+    // While another pod is being evicted, a running node must not restart. A node that is already
+    // down may, because its restart does not reduce availability.
     if (conflict.isPresent() && status.isRunning()) {
       return status.withForbiddenReason(conflict.get());
     }
@@ -215,8 +216,8 @@ final class KubernetesPlatform implements Platform {
     if (podReplaced) {
       return true;
     }
-    // A pod that cannot start is dated by its creation. It must still be replaced if its container
-    // happens to be running between two crashes.
+    // If the pod was not running when the restart was decided, expectedSince is its creation time.
+    // A container that runs now may only be between two crashes, so still replace the pod.
     boolean wasNotRunning = expectedSince.equals(pod.createdAt());
     if (wasNotRunning) {
       return false;

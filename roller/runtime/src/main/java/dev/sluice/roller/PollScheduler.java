@@ -60,8 +60,8 @@ final class PollScheduler {
     for (NodeAssessment node : decision.nodes()) {
       pause = min(pause, pauseDuringReadyTime(node, decision.time()));
     }
-    // A large cluster gets as much rest as a poll takes. The median ignores the few polls that were
-    // slow because they waited for a restarting node, which puts no load on the cluster.
+    // Pause for at least as long as a poll takes, to limit the load on a large cluster. Cap that at
+    // the median, because a poll that only waited for a restarting node caused no load.
     Duration rest = min(pollTime, medianPollTime());
     return Collections.max(List.of(pause, rest));
   }

@@ -44,7 +44,10 @@ public final class RollLoop {
   /** The most leader elections in one request. Any others follow after the next observation. */
   private static final int MAX_ELECTIONS = 10_000;
 
-  /** How often a pause looks for the end of a step. That involves neither Kafka nor a host. */
+  /**
+   * How often to check, between two observations, whether a command or hook has ended. The check is
+   * local, so it can be frequent.
+   */
   private static final Duration STEP_POLL_INTERVAL = Duration.ofMillis(100);
 
   private static final Logger LOG = LoggerFactory.getLogger(RollLoop.class);
@@ -59,7 +62,10 @@ public final class RollLoop {
   private final DecisionLog decisionLog = new DecisionLog(LOG);
   private final ExternalRestartDetector externalRestartDetector = new ExternalRestartDetector();
 
-  /** The logs of failed processes, from before their rollback replaced them. */
+  /**
+   * By node ID, the last lines of Kafka's log from the failed process. They are read before the
+   * rollback restarts the node.
+   */
   private final SortedMap<Integer, List<String>> rolledBackLogs = new TreeMap<>();
 
   private volatile String stopReason = "";
@@ -402,7 +408,8 @@ public final class RollLoop {
             || reason instanceof HaltReason.UpToDateNodeDown
             || reason instanceof HaltReason.NodeDownAfterRestart;
     for (int nodeId : reason.nodeIds()) {
-      // A start command that waits for Kafka's port fails if Kafka exits.
+      // A start command that waits for Kafka's port fails if Kafka exits, so Kafka's log may
+      // explain that failure too.
       Steps nodeSteps = history.forNode(nodeId).change().steps();
       boolean startFailed = nodeSteps.isFailed() && nodeSteps.current().isStartCommand();
       if (nodeFailed || startFailed) {

@@ -35,7 +35,10 @@ final class StepRunner {
   private final RollJournal journal;
   private final RollListener listener;
 
-  /** The results that {@link #poll} has yet to return. An executor reports a timeout only once. */
+  /**
+   * The results that {@link #poll} has yet to return, by node ID. They are kept here because the
+   * executor reports a command's timeout only once.
+   */
   private final SortedMap<Integer, StepResult> pendingResults = new TreeMap<>();
 
   StepRunner(StepExecutor executor, RollJournal journal, RollListener listener) {

@@ -184,7 +184,8 @@ public final class RollProgressPrinter implements RollListener {
     if (!(decision instanceof RollDecision.Halt halt)) {
       return false;
     }
-    // A completed rollback also ends in a halt, although the node's latest restart has succeeded.
+    // A roll that was rolled back ends in a halt that names the node. Do not print FAILED for that
+    // halt, because the restart that undid the change has succeeded.
     boolean rolledBack = halt.reason() instanceof HaltReason.RolledBack;
     return !rolledBack && halt.reason().nodeIds().contains(node.nodeId());
   }
@@ -211,7 +212,8 @@ public final class RollProgressPrinter implements RollListener {
     if (node.state().isServing()) {
       ends.putIfAbsent("start", now);
     }
-    // The checks run in order, and this check comes after the replicas have caught up.
+    // The checks run in order, and OFFLINE_PARTITIONS follows the ISR check. A node that has
+    // reached it has therefore caught up.
     if (node.hasPassed() || node.change().progress().hasReached(Check.OFFLINE_PARTITIONS)) {
       ends.putIfAbsent("sync", now);
     }
@@ -309,7 +311,8 @@ public final class RollProgressPrinter implements RollListener {
   }
 
   private static String describeActivity(NodeAssessment node, WaitReason reason) {
-    // A start command can run for as long as log recovery does, and the recovery says more.
+    // A start command may block until log recovery ends. Show the progress of the recovery then,
+    // which is more useful than "running the start command".
     boolean recovering = node.state() instanceof NodeState.Recovering;
     if (!recovering && reason instanceof WaitReason.MaintenanceInProgress(var steps, _)) {
       MaintenanceStep step = steps.get(node.nodeId());

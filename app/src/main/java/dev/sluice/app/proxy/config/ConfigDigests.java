@@ -85,7 +85,8 @@ public record ConfigDigests(
     if (clusters.equals(virtualClusters) && process.equals(next.process)) {
       return this;
     }
-    // The process runs a mixture of both files, which has no file digest.
+    // The reload applied only a part of the new file. The running configuration therefore matches
+    // neither the old nor the new file, and gets no file digest.
     return new ConfigDigests("", false, next.process, next.managementTls, clusters);
   }
 

@@ -85,7 +85,10 @@ public final class ConfigReloader {
   /** The files to watch. Replaced after each reload, because the watcher asks twice a second. */
   private volatile Set<Path> referencedFiles;
 
-  /** The digest that the configuration file had when it was last read, and who read it. */
+  /**
+   * The digest of the configuration file at its latest read, and the number of the reload that read
+   * it.
+   */
   private volatile FileVersion lastRead;
 
   private record FileVersion(SortedMap<Path, String> digests, long reloadNumber) {}
@@ -305,7 +308,8 @@ public final class ConfigReloader {
   private Optional<ReloadResult> completeRenewal(
       PendingReload pending, Optional<Disposition> managementError, ReloadReport report) {
     boolean nothingHappened = managementError.isEmpty() && report.outcome() == Outcome.UNCHANGED;
-    // After a failed renewal, even "unchanged" is recorded, because it clears that failure.
+    // A renewal of TLS and credential files that changes nothing is normally not recorded. After a
+    // failed renewal it is, so that the status stops reporting the failure.
     if (nothingHappened && !history.hasRenewalFailed()) {
       return Optional.empty();
     }
@@ -349,7 +353,8 @@ public final class ConfigReloader {
     management.tls().ifPresent(tls -> inUse.addAll(tls.files()));
     for (var cluster : proxy.virtualClusters()) {
       inUse.addAll(cluster.config().loginFiles());
-      // A virtual cluster that is stopped reads the other files when it starts.
+      // A stopped virtual cluster reads its keys and certificates when it starts, so edits to them
+      // do not count as unapplied.
       if (!(cluster.lifecycle().state() instanceof VirtualClusterState.Stopped)) {
         inUse.addAll(cluster.config().files());
       }
@@ -478,7 +483,8 @@ public final class ConfigReloader {
 
   private static void log(ReloadResult result) {
     for (var issue : result.issues()) {
-      // No reload can change this address, and the start has already warned about it.
+      // Skip the warning about the management API's address. It was logged at startup, and a reload
+      // cannot change the address.
       if (issue.severity() == Severity.WARNING && issue.path().equals("management.bindAddress")) {
         continue;
       }

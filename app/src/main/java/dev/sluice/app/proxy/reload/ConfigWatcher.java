@@ -59,7 +59,8 @@ public final class ConfigWatcher implements AutoCloseable {
         (digests, reloadEnded) -> {
           // The reload may have read content that no poll has seen.
           fileWatcher.onLoaded(digests);
-          // A slow reload may replace the files of a newer renewal, so the renewal is repeated.
+          // A slow reload may install a certificate that has been replaced on disk meanwhile, so
+          // check the files again when the reload ends.
           var _ = reloadEnded.thenRun(referenceWatcher::reportAgain);
         });
     watchers = List.of(fileWatcher, referenceWatcher);

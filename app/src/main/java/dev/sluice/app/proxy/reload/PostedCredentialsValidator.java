@@ -23,7 +23,10 @@ final class PostedCredentialsValidator {
 
   private PostedCredentialsValidator() {}
 
-  /** Returns an error for each virtual cluster that uses credentials as {@code own} does not. */
+  /**
+   * Returns an error for each posted virtual cluster that names a credentials file, or sends
+   * credentials to a server, that the proxy's own configuration does not.
+   */
   static List<ConfigIssue> validate(ProxyServerConfig posted, ProxyServerConfig own) {
     var permitted = new HashSet<Use>();
     own.proxy().virtualClusters().forEach(cluster -> permitted.addAll(usesOf(cluster)));

@@ -24,7 +24,10 @@ final class ReloadHistory {
     inProgress.add(number);
   }
 
-  /** Records a result. A successful reload also loads every file that a renewal would. */
+  /**
+   * Records the result of a reload or of a renewal of TLS and credential files. A successful reload
+   * loads those files too, so it also clears the failure of an earlier renewal.
+   */
   synchronized void recordResult(ReloadResult result, boolean renewal) {
     inProgress.remove(result.number());
     results.put(result.number(), result);

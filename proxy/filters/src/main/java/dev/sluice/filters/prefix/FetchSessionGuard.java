@@ -55,7 +55,8 @@ final class FetchSessionGuard {
   }
 
   private int onResponse(FetchMetadata requested, int sessionId) {
-    // A full request gets a new ID from a broker. An ID that the client chose proves nothing.
+    // A broker answers a full Fetch with a new session ID. If the response only echoes the ID that
+    // the client sent, the session may be another client's, so it is not accepted.
     if (sessionId == FetchMetadata.INVALID_SESSION_ID
         || (requested.isFull() && sessionId == requested.sessionId())) {
       next = FetchMetadata.INITIAL;

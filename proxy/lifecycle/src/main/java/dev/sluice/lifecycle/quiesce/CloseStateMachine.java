@@ -113,7 +113,8 @@ public final class CloseStateMachine {
       return false; // The pause is over.
     }
     if (throttled.inFetch() && kind == RequestKind.FETCH) {
-      // A client sends a Fetch only after it has read the previous response, with the throttle.
+      // The throttle time was in a Fetch response, and a client reads that response before its next
+      // Fetch. This client has therefore seen the throttle time and ignored it.
       return true;
     }
     boolean mayHaveBeenInTransit = elapsedNanos < client.inTransitNanos();
@@ -135,7 +136,8 @@ public final class CloseStateMachine {
     if (state instanceof AwaitingHandshake && kind != RequestKind.HANDSHAKE) {
       state = start(connection, /* served= */ true);
     }
-    // In the second half of a pause there may be too little time to close, so the pause is renewed.
+    // The proxy closes a connection while a throttle time keeps the client from sending. If half of
+    // that time has passed, the rest may be too short, so throttle the client again.
     boolean pauseHalfOver =
         state instanceof Throttled(long since, _)
             && connection.now() - since > connection.client().throttleNanos() / 2;
@@ -176,8 +178,9 @@ public final class CloseStateMachine {
   private static CloseState next(CloseState state, ConnectionSnapshot connection, Alarm alarm) {
     long now = connection.now();
     var deadline = connection.deadline();
-    // After the grace period, no further request is read. A client that is already pausing is
-    // exempt, because its connection may still close without failing a request.
+    // Stop reading requests when the drain's grace period ends. The exception is a client that is
+    // waiting out a throttle time, because its connection may still close without failing a
+    // request.
     boolean mustStopAfterGrace = servesRequests(state) && !(state instanceof Throttled);
     if (mustStopAfterGrace && alarm.isPast(deadline.graceEnd())) {
       return new ReadsStopped(now);
@@ -219,8 +222,9 @@ public final class CloseStateMachine {
       // A stream of acks=0 requests may never stop at a frame boundary, and is forwarded anyway.
       return connection.unwrittenAcksZero() > 0 && alarm.isPast(giveUpAt);
     }
-    // The Java client cancels an acks=0 request that it queues just as the EOF arrives. That is
-    // least likely right after it has sent one, so near the end of the wait, close at that moment.
+    // The Java producer loses an acks=0 request that it queues just as the connection closes. That
+    // is least likely right after it has sent a request. So if the wait for an idle moment is
+    // nearly over, close as soon as the producer has sent something.
     long nearEndAt = giveUpAt - client.throttleNanos();
     if (client.acksZeroProducer() && connection.lastActivityAt() - nearEndAt >= 0) {
       return true;

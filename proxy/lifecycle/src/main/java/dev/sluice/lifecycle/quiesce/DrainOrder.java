@@ -117,7 +117,8 @@ public final class DrainOrder<C> {
     int dueNodes = outOfTime ? waitingByNode.size() : 1;
     var due = new ArrayList<C>();
     for (int i = 0; i < dueNodes; i++) {
-      // The following node starts at the latest when this node's share of the time is used up.
+      // A client's connections close one broker at a time. Divide the remaining time evenly among
+      // the brokers, so that a slow connection cannot use up the time of the others.
       nextStartAt = now + remainingNanos / waitingByNode.size();
       currentNode = waitingByNode.firstKey();
       due.addAll(waitingByNode.pollFirstEntry().getValue());

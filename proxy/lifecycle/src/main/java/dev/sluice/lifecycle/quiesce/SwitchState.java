@@ -69,7 +69,8 @@ public sealed interface SwitchState {
     if (!waitingForBroker && connection.isLoginOverdue(alarm)) {
       return alarm.step(new TimedOut(), /* respondEarly= */ false);
     }
-    // The client's other requests are held back, so a long-polling Fetch gets little time.
+    // The proxy holds back the client's new requests until the responses in flight arrive. Wait
+    // only briefly for a long-polling Fetch, because it would stall those requests.
     long fetchEnd = state.since() + QuiesceLimits.SUSPENDED_FETCH_TIMEOUT.toNanos();
     return alarm.step(state, connection.needsEarlyResponse(alarm, fetchEnd));
   }

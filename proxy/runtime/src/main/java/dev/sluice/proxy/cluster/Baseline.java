@@ -10,19 +10,22 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The configuration with which a new generation is compared while it is prepared.
+ * The configuration that a virtual cluster had before a change. It shows which settings are new.
  *
  * <p>A rejected broker login, an unreachable identity provider or an unverified {@code bypass}
- * fails the new generation only if that setting differs from the baseline. In a process start,
- * {@code sluice start} and an automatic retry, the baseline is the configuration itself, so none of
- * these problems fails them.
+ * fails a change only if that setting is new, so that an existing problem cannot block an unrelated
+ * change. At process startup, in {@code sluice start} and in an automatic retry, no setting counts
+ * as new.
  *
  * @param config the previous configuration, or empty for a new virtual cluster or a take-over
  * @param failingClients in a take-over, the clients that the old process cannot serve either
  */
 public record Baseline(Optional<VirtualClusterConfig> config, List<String> failingClients) {
 
-  /** Treats every setting as new, so each of these problems fails the generation. */
+  /**
+   * Treats every setting as new, so every login, identity provider and bypass must be shown to
+   * work.
+   */
   public static final Baseline NONE = new Baseline(Optional.empty(), List.of());
 
   public static Baseline of(VirtualClusterConfig config) {

@@ -14,10 +14,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * A group of a virtual cluster's settings, as a reload names it to the operator.
+ * A group of a virtual cluster's settings. A reload reports which groups have changed, and uses
+ * them to decide whether clients can stay connected.
  *
- * <p>A reload notices a change by comparing whole {@link VirtualClusterConfig}s. A setting has to
- * be listed here only to have a name, or if open connections cannot adopt it.
+ * <p>A setting that belongs to no group is still reloaded. It is reported as {@link #OTHER}, and
+ * clients stay connected.
  */
 public enum ConfigSection {
   DRAIN_TIMEOUT("drainTimeout", SwitchMode.IN_PLACE),
@@ -32,9 +33,14 @@ public enum ConfigSection {
   CLIENT_CREDENTIALS("client credentials", SwitchMode.IN_PLACE),
   /** Everything about the gateways except their keys and whom they trust. */
   GATEWAYS("gateways", SwitchMode.HANDOVER),
-  /** A client presents its certificate only in the handshake. */
+  /**
+   * Clients must reconnect, because a client presents its certificate only in the TLS handshake.
+   */
   AUTHENTICATION("authentication", SwitchMode.HANDOVER),
-  /** To clients, a change of the names looks like a different Kafka cluster. */
+  /**
+   * With another topic prefix, clients see other topics and groups, as if they had moved to another
+   * Kafka cluster. All old connections must therefore close first.
+   */
   NAMES("topic and group names", SwitchMode.DRAIN),
   /** Stands for a difference that no other section shows. */
   OTHER("other settings", SwitchMode.IN_PLACE);

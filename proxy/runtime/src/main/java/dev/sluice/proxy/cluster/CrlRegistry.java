@@ -17,12 +17,11 @@ import java.util.SequencedMap;
 import java.util.stream.Stream;
 
 /**
- * Remembers the CRLs that each gateway and target has applied. Every generation is checked against
- * it, whether a reload, restart, retry, start or take-over creates it.
+ * Remembers the certificate revocation lists (CRLs) that were applied to client and broker
+ * connections, so that no reload, restart or take-over can undo a revocation with an older list.
  *
- * <p>An entry outlives its virtual cluster. Clients know a gateway only by its address, so one that
- * reuses the address under another name inherits the entry too, as does any gateway that reads the
- * same file.
+ * <p>The lists are kept after their virtual cluster is removed. They also apply to a renamed
+ * gateway that has the same address, and to any gateway that reads the same CRL file.
  *
  * <p>Thread-safe.
  */
@@ -30,7 +29,10 @@ public final class CrlRegistry {
 
   private static final int MAX_REMEMBERED = 100_000;
 
-  /** The keys are part of the take-over protocol. */
+  /**
+   * The map is sent to the process that takes over, which may be another version, so the format of
+   * its keys must not change.
+   */
   private final SequencedMap<String, AppliedCrls> applied = new LinkedHashMap<>();
 
   /** Returns what a process that takes over must {@link #inherit}. The keys are opaque. */
@@ -54,7 +56,8 @@ public final class CrlRegistry {
   void checkGateway(VirtualClusterConfig config, GatewayConfig gateway, SslContext context)
       throws TlsMaterialException {
     var known = find(gatewayKeys(config, gateway));
-    // A gateway with a new name and address may replace any other one.
+    // A gateway with an unknown name and address may be the replacement of another gateway of this
+    // virtual cluster, so it must keep their revocations.
     var inherited = new ArrayList<>(known.isEmpty() ? find(List.of(anyGatewayKey(config))) : known);
     inherited.addAll(find(fileKeys(gateway)));
     for (var previous : inherited) {

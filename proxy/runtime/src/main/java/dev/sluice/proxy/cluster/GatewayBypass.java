@@ -34,7 +34,10 @@ final class GatewayBypass {
   private final ProxyContext proxy;
   private final Map<Integer, Endpoint> clientAddresses = new HashMap<>();
 
-  /** Where the proxy reached each broker at its lookup. One that has moved is looked up again. */
+  /**
+   * By node ID, the address at which the proxy reached each broker when it verified the broker's
+   * client address. If that address changes, the broker is verified again.
+   */
   private final Map<Integer, Endpoint> verifiedBrokers = new HashMap<>();
 
   private boolean lookingUp;

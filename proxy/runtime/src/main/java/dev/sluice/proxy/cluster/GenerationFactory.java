@@ -214,7 +214,8 @@ final class GenerationFactory {
 
   /** Runs all steps. Blocks the virtual thread, and throws at the first step that fails. */
   private Generation prepare() throws Exception {
-    // Servers that are in use are not resolved again, so that a DNS outage cannot block a reload.
+    // Resolve only new bootstrap servers, so that a DNS outage cannot block a reload that keeps the
+    // same servers.
     if (!isServingSameBootstrapServers()) {
       await(() -> toStage(UpstreamCluster.resolveBootstrapServers(config, proxy)));
     }
@@ -275,7 +276,8 @@ final class GenerationFactory {
         bypasses.add(prepareBypass(gateway, upstream));
       }
     }
-    // Revocations reach only prepared generations, so catch up on any since the files were loaded.
+    // Read the CRLs and the users file again. If they were edited during this preparation, the edit
+    // was applied only to the generations that already existed.
     var _ = newlyLoadedContexts(tls).reloadCrls();
     var _ = logins.reloadUsers();
     var connections = new ConnectionRegistry(context, cluster.connectionLimiter());
@@ -331,8 +333,9 @@ final class GenerationFactory {
     if (serving.isEmpty()) {
       return;
     }
-    // The filter or login must be removed by an earlier reload. If its removal is a mistake, the
-    // operator can undo it only while the clients still connect to the proxy.
+    // Do not let one reload both remove a filter or login and send the clients directly to the
+    // brokers. If the removal is a mistake, it can be undone only while the clients still use the
+    // proxy.
     var runningObstacle = serving.get().config().findBypassObstacle(gateway.config());
     if (runningObstacle.isPresent()) {
       throw bypassRefused(gateway, "in the running configuration, " + runningObstacle.get());
@@ -371,8 +374,8 @@ final class GenerationFactory {
   }
 
   private List<BrokerLogin> findChangedLogins(SharedConnectionContext context) {
-    // A renewed certificate of the proxy can have another subject, which makes every login new to
-    // the brokers. The baseline cannot show that, so the loaded TLS settings are compared.
+    // If the proxy's own client certificate was replaced, the brokers may see another principal, so
+    // try all logins again. The file's path may be the same, so compare the loaded TLS settings.
     boolean upstreamTlsChanged =
         isServingSameBootstrapServers()
             && !context.hasSameUpstreamSettings(serving.get().connections().context());
@@ -604,7 +607,8 @@ final class GenerationFactory {
     if (error.isPresent()) {
       return error;
     }
-    // DryRun checks the tenant itself, because it knows which virtual clusters would be gone.
+    // A dry run must not reserve the topic prefix. DryRun looks for overlapping prefixes itself,
+    // because it knows which virtual clusters the reload would remove.
     if (!dryRun && identity.claim() instanceof Admission.Refused(var overlap)) {
       return Optional.of(tenantOverlap(overlap));
     }

@@ -19,7 +19,10 @@ final class InheritedRouting {
 
   private final VirtualClusterConfig config;
 
-  /** In ascending order of precedence. */
+  /**
+   * The old process's routing tables that apply to this virtual cluster. If they disagree, the
+   * later table wins.
+   */
   private final List<RoutingSnapshot> sources;
 
   InheritedRouting(VirtualClusterConfig config, List<RoutingSnapshot> previous) {

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tries the logins and signing keys of a virtual cluster that no client has used lately, so that a
- * problem appears and disappears without a client. Logs and counts the problems.
+ * Periodically tests the broker logins and OAuth signing keys that no client has used lately, and
+ * logs and counts the problems. A revoked password thus shows before a client needs it.
  *
  * <p>Use only on the control thread.
  */
@@ -28,7 +28,10 @@ final class LoginMonitor {
 
   private Future<?> trial;
 
-  /** The clients of each problem that was logged. A cause may differ in every attempt. */
+  /**
+   * The affected clients of each problem that was logged. Problems are compared by their clients,
+   * because the error text may differ in every attempt.
+   */
   private List<List<ClientPrincipal>> logged = List.of();
 
   LoginMonitor(String virtualCluster, ProxyContext proxy) {

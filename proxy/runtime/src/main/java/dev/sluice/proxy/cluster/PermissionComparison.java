@@ -134,7 +134,8 @@ final class PermissionComparison {
                 next.name());
     if (change.before().isEmpty()
         || (!before.isSuccess() && after.isSuccess() && after.getNow().isEmpty())) {
-      // This is no error, because a new tenant has no topics yet.
+      // Only warn if the login has no permissions, because the topics of a new application may not
+      // exist yet.
       return loop.newSucceededFuture(
           after.isSuccess() && after.getNow().isEmpty()
               ? List.of(

@@ -31,7 +31,8 @@ public record SwitchDecision(SwitchMode mode, Set<ConfigSection> changedSections
       Optional<String> nextClusterId,
       boolean closeConnections) {
     if (changed.contains(ConfigSection.UPSTREAM_ADDRESSES)) {
-      // Assuming the same cluster could commit one cluster's offsets to another.
+      // Without both cluster IDs, assume a different Kafka cluster. A consumer that stayed
+      // connected could otherwise commit the old cluster's offsets to the new cluster.
       if (currentClusterId.isEmpty() || nextClusterId.isEmpty()) {
         var reason = "the bootstrap servers changed and the cluster ID could not be verified";
         return new SwitchDecision(SwitchMode.DRAIN, changed, reason);

@@ -121,7 +121,10 @@ public final class VirtualCluster {
   /** Tells the next preparation which settings are new, if no generation is serving. */
   private Baseline baseline = Baseline.NONE;
 
-  /** Whether a restart committed the newest generation. A restart renews broker connections. */
+  /**
+   * Whether the newest generation comes from a restart command instead of a reload. In a restart,
+   * clients that stay connected get new broker connections.
+   */
   private boolean restarting;
 
   private boolean reservedForReload;
@@ -475,7 +478,8 @@ public final class VirtualCluster {
   public void setReservedForReload(boolean reserved) {
     reservedForReload = reserved;
     if (!reserved && state() instanceof VirtualClusterState.Failed failed) {
-      // A retry that became due during the reservation was skipped.
+      // Automatic retries are skipped while a reload has reserved the virtual cluster, so schedule
+      // the retry again.
       failed.retryDecision().nextRetry().ifPresent(this::scheduleRetry);
     }
     wakeWaiters();
@@ -592,8 +596,8 @@ public final class VirtualCluster {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
           prepare(generation, attempt, refreshFileDigests());
-      // The generation was prepared before the drain, so only the event is missing. The event is
-      // deferred so that the remaining actions of this transition run first.
+      // The reload prepared this generation before the drain, so just report it as prepared. Do so
+      // in a later task, so that the other actions of this transition run first.
       case LifecycleAction.InstallGeneration(int generation) ->
           proxy.controlExecutor().execute(() -> handle(new LifecycleEvent.Prepared(generation, 1)));
       case LifecycleAction.AdmitClients(int generation) -> {
@@ -652,7 +656,8 @@ public final class VirtualCluster {
     var previous = baseline.config();
     boolean sameSettings = previous.isPresent() && latestConfig.hasSameSettings(previous.get());
     Optional<Baseline> changedFrom = sameSettings ? Optional.empty() : Optional.of(baseline);
-    // If this attempt fails, its retry must not treat the same settings as new again.
+    // Only new settings must pass tests such as a trial login. From now on these settings count as
+    // old, so that an automatic retry can start despite a rejected login.
     baseline = Baseline.of(latestConfig);
     generations.prepare(
         generation,
@@ -692,7 +697,8 @@ public final class VirtualCluster {
   }
 
   private void onRetryDue(Instant retryAt) {
-    // The end of a reservation schedules the retry again.
+    // Skip the retry while a reload is about to change this virtual cluster. setReservedForReload
+    // schedules the retry again afterward.
     if (!reservedForReload) {
       handle(new LifecycleEvent.RetryDue(retryAt));
     }
@@ -719,8 +725,9 @@ public final class VirtualCluster {
     drainManager.start(scope, action.deadline(), onRetired);
 
     if (drainManager.outlivesDeadline()) {
-      // The change restricts nobody, so the deadline ends the reload without closing anything. A
-      // connection that is still busy then moves when its requests have completed.
+      // The new configuration takes no access away from any client, so nothing is force-closed at
+      // the deadline. The reload ends then, and a busy connection adopts the new configuration once
+      // its requests have completed.
       timers.schedule(VirtualClusterTimers.Type.DEADLINE, action.deadline(), onRetired);
     } else {
       scheduleDeadline(action.deadline());

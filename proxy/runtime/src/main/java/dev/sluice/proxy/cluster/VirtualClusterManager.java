@@ -169,7 +169,8 @@ public final class VirtualClusterManager {
 
   private Baseline initialBaseline(VirtualClusterConfig cluster) {
     if (takingOver) {
-      // Whatever works in the previous process must be shown to work in this one.
+      // Treat every setting as new, so that all logins are tested before this process replaces the
+      // old one. A login may fail only if it also fails in the old process.
       return new Baseline(Optional.empty(), failingClients.getOrDefault(cluster.name(), List.of()));
     }
     // No setting counts as new, so that one rejected login cannot keep the process from starting.

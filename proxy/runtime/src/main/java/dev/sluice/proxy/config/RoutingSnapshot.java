@@ -87,8 +87,9 @@ public record RoutingSnapshot(
   }
 
   /**
-   * Returns the nodes to which a port leads in the successors. Gateways on different IP addresses
-   * can use the same port number, so if the gateway of the same name has the port, only it counts.
+   * Returns the IDs of the brokers that a client would reach on a port with the new routing.
+   * Gateways on different IP addresses can share a port number, so if the same gateway still has
+   * the port, other gateways are ignored.
    */
   private List<Integer> nodeIdsAt(int port, String gateway, List<RoutingSnapshot> successors) {
     var nodeIds = new ArrayList<Integer>();

@@ -226,7 +226,8 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
   }
 
   private void closeNow() {
-    // A graceful close whose deadline has passed counts the connection for the drain report.
+    // Only a graceful close adds the connection to the drain report, so start one whose deadline
+    // has already passed.
     closeBy(DrainDeadline.after(System.nanoTime(), Duration.ZERO));
     path.closer().forceClose();
   }

@@ -86,8 +86,9 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
       return Optional.empty();
     }
     if (current.generation() != context.generation()) {
-      // The connection has yet to switch. If only its TLS protocol is no longer allowed, the switch
-      // can replace the broker connection without closing the client's.
+      // The connection still uses the old configuration, so check only the broker's certificate. If
+      // the TLS version is no longer allowed, the reload can replace the broker connection without
+      // disconnecting the client.
       return session.findCertificateProblem(tls);
     }
     return findTlsProblem(session, tls);

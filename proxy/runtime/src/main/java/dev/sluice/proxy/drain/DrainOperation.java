@@ -114,7 +114,8 @@ public final class DrainOperation
   /** Starts to switch a connection, and returns false if this drain must close it instead. */
   private boolean trySwitch(ClientConnection connection) {
     if (connection.isClosing()) {
-      // The connection is closing anyway. This drain takes over only to enforce its deadline.
+      // The connection is already closing. Leave it alone, unless this drain must force-close it at
+      // the deadline.
       return scope.outlivesDeadline();
     }
     var impact = connection.decide(scope.successor());
@@ -284,7 +285,8 @@ public final class DrainOperation
   }
 
   DrainReport report(Instant now) {
-    // Connections that may still switch after the deadline count as kept.
+    // If the deadline closes nothing, busy connections adopt the new configuration later, so report
+    // them as kept.
     long waiting = 0;
     if (scope.outlivesDeadline()) {
       waiting = connections().filter(connection -> !connection.isClosing()).count();

@@ -280,8 +280,9 @@ public final class ListenerManager {
   }
 
   /**
-   * Starts to accept at once if a new listener takes connections away from a wildcard listener. The
-   * serving generation's clients would otherwise wait in its backlog.
+   * Starts to accept at once on a socket for a specific IP address if a wildcard socket has the
+   * same port. The kernel prefers the specific socket, so clients would otherwise hang in its
+   * backlog until the reload completes.
    */
   private void acceptIfShadowing(
       PortListener listener, GatewayEndpoint endpoint, List<PortListener> overlapping) {

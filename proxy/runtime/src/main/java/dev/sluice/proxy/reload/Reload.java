@@ -64,7 +64,10 @@ final class Reload {
 
   private static final String STAYS_DRAINED = " It stays drained until you run 'sluice start'.";
 
-  /** If the start fails, the virtual cluster is removed, and the failure policy does not apply. */
+  /**
+   * For a virtual cluster that a reload adds. If it cannot start, it is removed again, instead of
+   * being retried or shutting the proxy down.
+   */
   private static final Setup REMOVE_ON_FAILURE = new Setup.Tentative(StopReason.REMOVED);
 
   private final VirtualClusterManager clusters;
@@ -192,7 +195,7 @@ final class Reload {
   /** Warns about the clients that keep their access only because a change has failed. */
   private void addStillAdmittedWarning(ClusterChange failed) {
     var running = clusters.cluster(failed.name());
-    // In a rename, the desired configuration has the successor's name.
+    // A rename is planned as a removal and an addition, so compare with the added virtual cluster.
     var desired = failed.kind() == Kind.REMOVED ? plan.successorOf(failed) : Optional.of(failed);
     if (running.isEmpty() || desired.isEmpty()) {
       return;
@@ -394,7 +397,8 @@ final class Reload {
       return report(change, Outcome.FAILED, failure.get(), outcome.drain());
     }
     cluster.generations().warnings().forEach(this::warn);
-    // Unlike the plan's message, the message of a switch also says whether clients must reconnect.
+    // Prefer the message of the completed switch, because it says whether clients must reconnect.
+    // The planned change only names the changed settings.
     boolean switchedGeneration = change.kind() == Kind.CHANGED && outcome.drain().isPresent();
     var message = switchedGeneration ? outcome.result().reason().message() : change.message();
     return report(change, Outcome.APPLIED, message, outcome.drain());

@@ -73,7 +73,8 @@ final class ReloadPlan {
     if (sections.isEmpty() && !(current.state() instanceof Failed)) {
       return new ClusterChange(name, Kind.UNCHANGED, Set.of(), Set.of());
     }
-    // Only a virtual cluster that serves or drains is sure to hold its current addresses already.
+    // A virtual cluster that serves or drains has its ports open, and needs only the added ports.
+    // In any other state, it may have to bind all of them.
     var needed =
         current.hasClients() ? addressesOnlyIn(config, current.config()) : bindAddresses(config);
     var kind = sections.isEmpty() ? Kind.RETRIED : Kind.CHANGED;

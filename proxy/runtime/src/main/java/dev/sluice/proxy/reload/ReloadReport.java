@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
  *
  * @param clusters all virtual clusters, including unchanged ones, sorted by name
  * @param warnings messages for the operator
- * @param configHash in a dry run, a value that stays the same while the request does
+ * @param configHash in a dry run, an ID that is the same for consecutive dry runs of the same
+ *     configuration
  */
 public record ReloadReport(
     Outcome outcome,
@@ -35,7 +36,7 @@ public record ReloadReport(
     APPLIED,
     /** Only some virtual clusters were changed as requested. */
     PARTIALLY_APPLIED,
-    /** Nothing was changed as requested or, for a virtual cluster in a dry run, would be. */
+    /** None of the changes was applied. In a dry run, this virtual cluster's change would fail. */
     FAILED,
     /** A newer reload replaced this one while it was queued. */
     SUPERSEDED,

@@ -1,13 +1,16 @@
 package dev.sluice.proxy.upstream;
 
-/** Says whether a generation may use a broker connection, or its tenant in a Kafka cluster. */
+/**
+ * Says whether a virtual cluster may use a broker connection, or a topic prefix. It may not if, for
+ * example, the broker belongs to another Kafka cluster or the prefix is taken.
+ */
 public sealed interface Admission {
 
-  /** The generation may use the connection or the tenant. */
+  /** The virtual cluster may use the connection or the topic prefix. */
   record Granted() implements Admission {}
 
   /**
-   * The generation must not use the connection or the tenant.
+   * The virtual cluster must not use the connection or the topic prefix.
    *
    * @param reason a sentence fragment for the operator
    */

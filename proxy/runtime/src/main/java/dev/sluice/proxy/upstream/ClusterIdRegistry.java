@@ -181,7 +181,10 @@ public final class ClusterIdRegistry {
     drained.remove(virtualCluster);
   }
 
-  /** Lets a generation serve its tenant in a Kafka cluster, unless it overlaps with another. */
+  /**
+   * Reserves a virtual cluster's topic prefix in a Kafka cluster, unless it overlaps with the
+   * prefix of another virtual cluster.
+   */
   synchronized Admission claim(ClusterIdentity identity, String clusterId) {
     if (clusterId.equals(claims.get(identity))) {
       return new Admission.Granted();

@@ -87,8 +87,8 @@ public final class ClusterIdentity {
       return expected.equals(route.clusterId());
     }
     if (reportsNoId) {
-      // There is no ID to compare. The mark keeps the connection usable in a later generation,
-      // which may not know yet that the brokers report no ID.
+      // These brokers report no cluster ID, so there is nothing to compare. Mark the connection as
+      // verified, so that it stays usable after a reload, before the brokers have been asked again.
       route.onClusterVerified(null);
     }
     return route.isClusterVerified();
@@ -112,7 +112,8 @@ public final class ClusterIdentity {
       return new Admission.Refused(onForeignBroker(route, reported, expected));
     }
     foreignAddresses.remove(route.address());
-    // A generation that began to serve without knowing the ID could not claim its tenant then.
+    // Topic prefixes are reserved by cluster ID. If the virtual cluster began to serve before that
+    // ID was known, its prefix must be reserved now.
     if (serving && claim() instanceof Admission.Refused overlap) {
       return overlap;
     }
@@ -173,7 +174,8 @@ public final class ClusterIdentity {
     var reason =
         "the bootstrap servers belong to different Kafka clusters (%s)"
             .formatted(String.join(", ", servers));
-    // This is never cleared: if one server goes down, the other may still be the wrong one.
+    // Keep refusing even if the servers stop disagreeing. One of them may just be down, and the
+    // remaining server may belong to the wrong cluster.
     disagreement = reason;
     LOG.atError()
         .addKeyValue("virtualCluster", config.name())
@@ -194,7 +196,10 @@ public final class ClusterIdentity {
     return clusterId().flatMap(id -> registry.findOverlap(config, id, ignored));
   }
 
-  /** Repeats a refused {@link #claim}, and returns how the tenant still overlaps, if it does. */
+  /**
+   * Tries again to reserve a topic prefix that was refused. Describes the overlap with another
+   * virtual cluster's prefix, if it remains.
+   */
   public Optional<String> overlap() {
     if (lastClaimRefused && claim() instanceof Admission.Refused(var overlap)) {
       return Optional.of(overlap);

@@ -147,7 +147,8 @@ public final class UpstreamCluster {
     // A change that enables TLS towards a plaintext listener must be rejected, but its failed
     // discovery looks like an outage. So check for such a listener before completing.
     discovery.refreshPeriodically().addListener(_ -> discovery.detectPlaintextListener(complete));
-    // Check halfway too, because a hung bootstrap server delays the discovery beyond the timeout.
+    // Also test for a plaintext listener after half of the timeout, because a hung bootstrap server
+    // can keep the discovery from ending in time.
     onTimeout(
         promise, executor, timeout.dividedBy(2), () -> discovery.detectPlaintextListener(() -> {}));
     return promise;
@@ -175,7 +176,8 @@ public final class UpstreamCluster {
         previous.isPresent() && previous.get().isTargetChanged(identity.config());
     var refusals = result.refusals();
     if (!refusals.isEmpty()) {
-      // Another Kafka cluster has answered. At servers that used to work, that counts as an outage.
+      // A bootstrap server has reported another cluster ID. Reject the configuration only if the
+      // servers are new. With servers that used to work, this is treated like a broker outage.
       boolean allRefused = !result.accepted() && refusals.keySet().containsAll(bootstrapServers);
       boolean firstStart = previous.isEmpty() && !identity.hasServedBefore();
       if (targetChanged || (firstStart && allRefused)) {
@@ -458,7 +460,8 @@ public final class UpstreamCluster {
   public long nextLoginDelayNanos(OptionalInt node, long maxNanos) {
     long earlierLogins = replacedLogins.merge(node, 1L, Long::sum) - 1;
     long delayNanos = earlierLogins * LOGIN_INTERVAL.toNanos();
-    // If the logins do not all fit, the delays start again at zero, which keeps them spread evenly.
+    // If the delay would exceed the maximum, wrap around to zero. Capping it would make all
+    // remaining connections log in at the same moment.
     return delayNanos % Math.max(1, maxNanos);
   }
 

@@ -238,8 +238,9 @@ public final class PodStateMapper {
   private List<RestartRequest> restartRequests(Instant since) {
     List<RestartRequest> requests = new ArrayList<>();
     for (RestartAnnotations.Request request : RestartAnnotations.parse(pod.annotations())) {
-      // Only a new pod fulfills this request, and removes the annotation. The request is therefore
-      // never dated before the current process, even if the container has restarted since.
+      // An annotation on a pod asks for a new pod, and disappears with the old pod. Date the
+      // request no earlier than the current process, so that a container restart does not seem to
+      // fulfill it.
       Instant annotatedAt =
           pod.annotationTimes().getOrDefault(request.annotation(), pod.createdAt());
       Instant requestedAt = annotatedAt.isAfter(since) ? annotatedAt : since;
@@ -268,7 +269,8 @@ public final class PodStateMapper {
     if (ownerReason.isPresent()) {
       return ownerReason;
     }
-    // A disruption budget counts only ready pods, so evicting another pod does not use it up.
+    // A PodDisruptionBudget counts only ready pods, so evicting a pod that is not ready does not
+    // use it up.
     return ready ? findBudgetConflict() : Optional.empty();
   }
 

@@ -102,7 +102,8 @@ public final class StepScheduler {
     }
     ObservedProcess process = observeProcess(node);
     if (process == ObservedProcess.STOPPED) {
-      // Run the command again, because it also cancels an automatic start by the service manager.
+      // The node is down, but repeat the stop command, so that a service manager such as systemd
+      // does not start the node again by itself.
       return Optional.of(runCurrentStep(node));
     }
     boolean mustStopForHook = node.change().owedSteps().contains(MaintenanceStep.WHILE_STOPPED);
@@ -202,11 +203,12 @@ public final class StepScheduler {
     if (history.direction().isForward()) {
       return hasDefect;
     }
-    // Another node's rollback has begun, which restores the dynamic configs of this node too.
+    // The roll is already rolling back because of another node. That restores the dynamic configs
+    // of all nodes, so this node's config update needs no rollback of its own.
     if (history.forNode(node.nodeId()).hasPendingUpdate()) {
       return false;
     }
-    // A repair would apply the bad change again, so a rollback takes its place.
+    // Restarting the broken node as it is would load the bad change again, so roll it back instead.
     return hasDefect || node.needsRepair();
   }
 

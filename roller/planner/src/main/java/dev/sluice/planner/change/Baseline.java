@@ -12,7 +12,8 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * What a node had just before its first change, and must have again.
+ * A node's listeners, storage and other properties just before the roll first changes it. The node
+ * passes its checks only if it is no worse afterward.
  *
  * @param listeners the listener properties that held
  * @param replicationEndpoint see {@link ListenerReport#replicationEndpoint}
@@ -65,7 +66,11 @@ public record Baseline(
         new StorageReport(storage.directories(), logs, storage.omittedLogs(), storage.retention()));
   }
 
-  /** Prefers the earlier state of a log if the later state could hide a loss of records. */
+  /**
+   * Chooses which of two readings of a log the restarted node is compared with. The earlier reading
+   * wins if the log has shrunk or had no other in-sync replica, because records may have been lost
+   * in between.
+   */
   private static StorageReport.Log logToKeep(StorageReport.Log earlier, StorageReport.Log later) {
     boolean topicWasRecreated = !earlier.topicId().equals(later.topicId());
     if (topicWasRecreated) {

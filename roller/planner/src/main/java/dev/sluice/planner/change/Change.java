@@ -90,7 +90,8 @@ public record Change(
   }
 
   /**
-   * Returns a copy that is superseded if the node's desired state is not what this change applied.
+   * Returns a copy that records whether the operator has edited the node's desired state since this
+   * change was applied.
    */
   public Change withDesiredStateOf(NodeStatus node) {
     return new Change(

@@ -2,26 +2,35 @@ package dev.sluice.planner.change;
 
 import java.util.Locale;
 
-/** What a changed node must pass, in order. The names are journaled. */
+/**
+ * The checks that a node must pass after a restart or a config update, in the order in which they
+ * run. The journal stores their names, so do not rename them.
+ */
 public enum Check {
   /** The broker is unfenced. */
   REGISTRATION,
-  /** It runs the expected Kafka version. */
+  /** The node runs the expected Kafka version. */
   VERSION,
-  /** Its listeners work as before. This precedes leadership, which sends clients to them. */
+  /**
+   * The node's listeners work as before. This is checked before leadership moves back, because
+   * clients then depend on those listeners.
+   */
   LISTENERS,
   /** Authorization, authentication and TLS protect no less than before. */
   SECURITY,
 
-  /** The same storage is back, and its logs end no earlier. */
+  /** The node has the same log directories as before, and no log's end offset has gone back. */
   STORAGE,
-  /** The controller has caught up with the metadata quorum, as the voter that it was. */
+  /** The controller has caught up with the metadata quorum, and is still a voter if it was one. */
   QUORUM,
-  /** Its replicas are back in the ISR. */
+  /** The broker's replicas are back in the ISR. */
   ISR,
-  /** Its partitions have a leader. */
+  /** The broker's partitions have a leader. */
   OFFLINE_PARTITIONS,
-  /** It leads the partitions that prefer it. Only then must the other brokers reach it. */
+  /**
+   * The broker leads the partitions of which it is the preferred leader. Followers connect only to
+   * leaders, so only this shows whether other brokers can reach it.
+   */
   LEADERSHIP,
   /** The followers of its partitions are in sync. */
   FOLLOWERS,
@@ -29,17 +38,25 @@ public enum Check {
   REPLICATION,
   /** The group and transaction coordinators that it leads have loaded. */
   COORDINATORS,
-  /** New canary connections work, and fail no more often than before. */
+  /**
+   * The roller's test clients (canaries) can reconnect to the broker, and fail no more often than
+   * before.
+   */
   CANARY,
   /** The operator's verify hook passes. */
   HOOK,
-  /** It has passed all of the above for {@code minReadyTime}. */
+  /** The node has passed all earlier checks for {@code minReadyTime} without interruption. */
   READY_TIME,
   /** The old process shut down in a controlled way. */
   SHUTDOWN,
-  /** No unannounced harm occurred during the change. */
+  /**
+   * Nothing unexpected, such as an offline partition, happened to the cluster during the change.
+   */
   IMPACT,
-  /** The first node of its roles has been watched for the soak time. */
+  /**
+   * If the node is the first with its roles to get the change, it has been watched for an extra
+   * time (the soak) to catch late faults.
+   */
   SOAK;
 
   /** Returns the name used in messages and options. */

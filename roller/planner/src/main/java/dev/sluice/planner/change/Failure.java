@@ -13,18 +13,30 @@ import java.util.Optional;
 public record Failure(
     Type type, Check check, String cause, Instant process, Optional<Progress.Milestone> stalledAt) {
 
-  /** Decides what may follow. The names are journaled. */
+  /**
+   * The kind of failure, which decides whether the node may be rolled back or restarted. The
+   * journal stores these names.
+   */
   public enum Type {
-    /** There is evidence against the node. It is rolled back, or restarted by the next run. */
+    /** The node is known to be broken. It is rolled back, or restarted by the next run. */
     DEFECT,
-    /** It was not seen to make progress, but may be healthy. It is not rolled back. */
+    /**
+     * The node timed out, but may be healthy, for example in a long log recovery. It is not rolled
+     * back.
+     */
     UNCONFIRMED,
-    /** It has less data than before. A restart or a rollback would only hide that. */
+    /** The node has less data than before. A restart or a rollback would only hide the loss. */
     STORAGE_LOST,
-    /** It was a voter, and is now only an observer. No restart makes it a voter again. */
+    /**
+     * The controller was a voter of the quorum, and is now only an observer. No restart makes it a
+     * voter again.
+     */
     NOT_A_VOTER,
 
-    /** This run lacks a check that the change began with. */
+    /**
+     * The roll was resumed without an option, such as {@code --canary}, that was in use when the
+     * node was changed.
+     */
     CHECK_MISSING
   }
 

@@ -12,7 +12,7 @@ import java.util.SortedMap;
  * the state.
  *
  * <p>The {@link Baseline} is taken when a change begins, and kept until the node is accepted, so
- * that a damaged node never becomes its own standard.
+ * that a second restart is compared with the healthy node, and not with the damage from the first.
  */
 public sealed interface NodeChange {
 
@@ -35,10 +35,12 @@ public sealed interface NodeChange {
    */
   record Applying(Change change, Steps steps, Progress progress) implements NodeChange {}
 
-  /** The change is in effect, and the node has yet to pass a check. */
+  /**
+   * The restart or config update has taken effect, and the node has not passed all its checks yet.
+   */
   record Verifying(Change change, Progress progress) implements NodeChange {}
 
-  /** The roll must roll the node back, or halt. */
+  /** The node has failed a check, so the roll must undo the node's change or halt. */
   record Failed(Change change) implements NodeChange {
 
     public Failure failure() {
@@ -57,7 +59,7 @@ public sealed interface NodeChange {
   record Finishing(Change change, Steps steps, Accepted verdict) implements NodeChange {}
 
   /**
-   * The node is at least as good as its baseline.
+   * The roll is done with the node, because no check finds it worse than before its change.
    *
    * @param unverified for each check that could not be made, why not
    * @param toleratedFailures for each check that failed without failing the node, the cause

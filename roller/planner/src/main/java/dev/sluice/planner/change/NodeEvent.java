@@ -33,7 +33,7 @@ public sealed interface NodeEvent {
   /**
    * An observation shows that the node has neither passed nor failed yet.
    *
-   * @param change includes what the observation has added, as in the other observed events
+   * @param change the pending change, updated with new facts such as how the old process ended
    */
   record Unfinished(Change change, Progress progress, boolean inEffect) implements NodeEvent {}
 
@@ -58,6 +58,9 @@ public sealed interface NodeEvent {
   /** The operator accepts the node's latest failure. */
   record Waived() implements NodeEvent {}
 
-  /** A different roll takes over. Of the earlier roll's steps, it runs only afterReady. */
+  /**
+   * A new roll replaces an unfinished roll. The old roll's remaining commands and hooks are
+   * dropped, except for the afterReady hook.
+   */
   record RollReplaced() implements NodeEvent {}
 }

@@ -134,7 +134,8 @@ public final class NodeStateMachine {
   private static NodeChange onStepStarted(NodeChange state, Instant time) {
     List<MaintenanceStep> remaining = state.steps().remaining();
     if (state instanceof Preparing(_, var attempt)) {
-      // An earlier stop has taken the node down after all, so that restart continues.
+      // The stop command reported a failure earlier, but the node is down now. Continue that
+      // restart instead of beginning another.
       return applying(attempt.orElseThrow(), Steps.running(upToStart(remaining), time));
     }
     return withSteps(state, Steps.running(remaining, time));
@@ -143,7 +144,8 @@ public final class NodeStateMachine {
   private static NodeChange onStepEnded(NodeChange state, Instant time, StepResult result) {
     Steps steps = state.steps();
     if (state instanceof Preparing(_, var attempt) && result instanceof StepResult.NotNeeded) {
-      // An earlier attempt has restarted the node after all, so that restart gets verified.
+      // The command reported a failure earlier, but the node now runs a new process. Verify that
+      // process instead of restarting the node again.
       return applying(attempt.orElseThrow(), steps.after(result, time));
     }
     if (state instanceof Applying applying) {
@@ -172,8 +174,9 @@ public final class NodeStateMachine {
     Change change = state.change();
     boolean requestSucceeded = result instanceof StepResult.Succeeded;
     if (change.isRepair() && !requestSucceeded) {
-      // If the old pod is in a crash loop, its next start looks like the result of this repair.
-      // Allow another repair, so that the pod still gets replaced.
+      // The broken pod may not have been deleted. If it is in a crash loop, its next container
+      // start would be mistaken for this restart. Allow another attempt, so that the pod is still
+      // replaced.
       change = change.withRetry();
     }
     return applying(change, state.steps().withoutCurrent(time));
@@ -205,7 +208,7 @@ public final class NodeStateMachine {
   /** Handles a restart whose steps have ended without replacing the node's process. */
   private static NodeChange onNeverBegan(NodeChange state, Change change, Progress progress) {
     if (change.isRepair()) {
-      // Forgetting the repair would let the broken node pass for a healthy node.
+      // The node is still broken, so keep it first in line for another restart.
       return new AwaitingRepair(change, Steps.NONE, progress);
     }
     if (change.hasStartCommand()) {
@@ -228,7 +231,8 @@ public final class NodeStateMachine {
   /** Checks a failed node again, repeats a failed step, and allows the repair of a broken node. */
   private static NodeChange onRetried(NodeChange state) {
     if (state instanceof Failed(Change change)) {
-      // A restart can neither supply a check that the run lacks, nor make the node a voter.
+      // Restarting the node cannot help if the run lacks an option such as --canary, or if the
+      // controller is no longer a voter.
       boolean restartCannotHelp =
           change.hasFailure(Failure.Type.CHECK_MISSING)
               || change.hasFailure(Failure.Type.NOT_A_VOTER);
@@ -245,7 +249,8 @@ public final class NodeStateMachine {
     if (hasFailure(state) || state instanceof AwaitingRepair) {
       return withChange(next, Change::withRetry);
     }
-    // A node that was merely catching up when something else failed needs no repair.
+    // This node has not failed, and may have been catching up when the roll halted. Reset its
+    // timers, but do not allow another restart.
     return next.withoutProgress();
   }
 

@@ -6,16 +6,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How far a changed node has come. It is not journaled, because its timers mean nothing while no
- * roller observes the node.
+ * How far a node has come after its restart or config update. It is not journaled, because its
+ * timers mean nothing while no roller observes the node.
  *
- * @param furthest only passing this point counts as progress, so a crash loop makes none
- * @param progressAt when the node last passed that point or fetched records; {@link Instant#MAX}
- *     before the first observation
+ * @param furthest the furthest milestone so far. Reaching it again is no progress, so a node in a
+ *     crash loop times out.
+ * @param progressAt when the node last passed its furthest milestone or fetched records; {@link
+ *     Instant#MAX} before the first observation
  * @param fetched see {@link ReplicaLag#fetched}
  * @param failingSince since when a check has failed without interruption
- * @param watch begins when the node first serves with the change
- * @param starts begins when the first new process is seen
+ * @param watch empty until the node first serves with the change
+ * @param starts empty until the first new process is seen
  */
 public record Progress(
     Milestone furthest,

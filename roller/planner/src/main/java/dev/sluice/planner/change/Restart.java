@@ -46,7 +46,8 @@ public record Restart(
     if (processStartedAt.isPresent()) {
       return !processStartedAt.get().equals(platform.since());
     }
-    // The old process is unknown, so only the clocks can tell.
+    // The old process's start time is unknown, so compare the current process's start time with the
+    // time at which the restart began.
     return !platform.localSince().isBefore(startedAt);
   }
 
@@ -56,7 +57,10 @@ public record Restart(
         || reasons.contains(new RestartReason.Rollback());
   }
 
-  /** Returns whether there is a healthy process to compare the new one with. */
+  /**
+   * Returns whether the node was healthy before this restart, so that a fault afterward can be
+   * blamed on the restart.
+   */
   public boolean replacesHealthyProcess() {
     return wasActive && !isRepair();
   }

@@ -37,7 +37,8 @@ public sealed interface RestartReason {
       case ReconfigurationFailed(List<String> keys) ->
           previous instanceof ReconfigurationFailed(List<String> previousKeys)
               && !Collections.disjoint(keys, previousKeys);
-      // The node served in between, so this is not a loop. The restart limit still applies.
+      // These reasons can recur although the previous restart worked, so they do not show a restart
+      // loop. The limit on restart attempts still applies.
       case NotServing _, Repair _, Rollback _ -> false;
       case RevisionChanged _, Requested _ -> equals(previous);
     };

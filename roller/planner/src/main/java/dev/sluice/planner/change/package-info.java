@@ -1,4 +1,7 @@
-/** What a roll is doing to one node, and what the node must have again afterward. */
+/**
+ * Tracks the restart or config update of one node, and the node's earlier state with which it is
+ * compared afterward.
+ */
 @NullMarked
 package dev.sluice.planner.change;
 

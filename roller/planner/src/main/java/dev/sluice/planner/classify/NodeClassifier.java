@@ -71,7 +71,8 @@ public final class NodeClassifier {
     Observed<ConfigDiff> configDiff = forward ? node.configDiff() : diffFromOriginals(node);
     Optional<List<ConfigOperation>> updates = configDiff.toOptional().map(ConfigDiff::operations);
 
-    // If the roll has changed the node, its checks refine the state and move the change on.
+    // If the roll has restarted or updated the node, run the node's checks. A serving node counts
+    // as ready only when it passes them.
     var verdict = ChangeVerifier.verify(snapshot, history, policy, node, classify(node), updates);
     NodeState state = verdict.state();
     NodeChange change = history.forNode(node.id()).change();
@@ -109,7 +110,8 @@ public final class NodeClassifier {
   /** Returns the updates that give a node the dynamic configs that it had before the roll. */
   private Observed<ConfigDiff> diffFromOriginals(NodeStatus node) {
     List<OriginalConfig> originals = history.forNode(node.id()).originalConfigs();
-    // Without a desired configuration, the observation lacks the node's current dynamic configs.
+    // Dynamic configs are read only if configuration.file is set. Without it, a rollback cannot
+    // tell which values it still has to restore.
     boolean notCompared =
         node.configDiff() instanceof Known<ConfigDiff>(var diff, _) && !diff.compared();
     if (notCompared && !originals.isEmpty()) {
@@ -168,7 +170,8 @@ public final class NodeClassifier {
       return new NodeState.NotRunning("stopped by this roll", platform.since());
     }
     if (platform.isStopped() && mayBeRepaired(node)) {
-      // Only the repair will start this node, so there is no startup timeout to wait for.
+      // The node has stopped after its change, and stays down until the roll starts it again, so do
+      // not wait for the startup timeout.
       return new NodeState.NotRunning(platform.describeReason(), platform.since());
     }
     if (hasClockSkew(platform)) {
@@ -308,7 +311,9 @@ public final class NodeClassifier {
       return new NodeState.Starting(since, platform.reason(), probeFailure);
     }
     boolean probeRulesOutRecovery = node.recovery() instanceof Known<LogRecoveryStatus>;
-    // Kafka unfences a broker only after log recovery, which is evidence enough for a repair.
+    // Never restart a node that may be in log recovery. If the roll itself has broken the node, it
+    // is enough that the node serves requests, because Kafka unfences a broker only after log
+    // recovery.
     if (probeRulesOutRecovery || (mayBeRepaired(node) && node.servesRequests())) {
       return new NodeState.NotReady(reason, since);
     }
@@ -369,7 +374,8 @@ public final class NodeClassifier {
       reasons.add(new RestartReason.Repair());
     }
     if (reasons.isEmpty() && nodeHistory.change() instanceof NodeChange.Preparing(Steps steps, _)) {
-      // The reason for the restart is gone, but its first steps have run, so the rest must follow.
+      // The node no longer needs a restart, but its beforeStop hook or stop command has already
+      // run. Finish the restart, so that the later hooks run too.
       var trigger = PlatformStatus.RestartTrigger.BY_HAND;
       reasons.add(new RestartReason.Requested(trigger, "unfinished maintenance", steps.since()));
     }

@@ -133,7 +133,8 @@ public record ConfigDiff(
       if (!current.equals(original.value())) {
         restores.add(operationToRestore(original, current));
       } else if (original.managed()) {
-        // The value is back, and Sluice had set it, so a later roll may change it again.
+        // The rollback has restored a value that an earlier roll had set. Record it as set by
+        // Sluice again, so that a later roll may change it.
         reclaimed.add(new ManagedConfig(key, original.value().orElseThrow()));
       }
     }

@@ -252,8 +252,9 @@ final class ConfigDiffCalculator {
     if (RESTART_KEYS.contains(key)) {
       return true;
     }
-    // A new keystore works only with its new password, and a listener's settings only with the
-    // listener. If the password or the listener needs a restart, they must change together.
+    // A new keystore works only with its new password, and a new listener's settings only once the
+    // listener exists. If a password or the listeners need a restart, apply the other security
+    // settings in that restart too.
     boolean restartsForListenerOrSecret =
         restartKeys.contains("listeners") || restartKeys.stream().anyMatch(catalog::mayBeSecret);
     return isVisibleSecurityKey(key) && restartsForListenerOrSecret;

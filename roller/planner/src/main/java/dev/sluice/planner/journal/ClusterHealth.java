@@ -26,12 +26,18 @@ public record ClusterHealth(
     PartitionSet offline,
     PartitionSet underMinIsr) {
 
-  /** Tolerates no problem. Stands in for a health that was never observed. */
+  /**
+   * A cluster without problems. If the health before the roll is unknown, this is assumed, so that
+   * no problem is excused as having existed before.
+   */
   public static final ClusterHealth PERFECT =
       new ClusterHealth(
           Set.of(), Set.of(), Set.of(), Map.of(), PartitionSet.EMPTY, PartitionSet.EMPTY);
 
-  /** Keeps the journal within the size of a ConfigMap. Beyond this, only counts are compared. */
+  /**
+   * The most names of out-of-sync partitions to store, so that the journal fits in a ConfigMap.
+   * With more partitions, only their number is compared.
+   */
   private static final int MAX_OUT_OF_SYNC_NAMES = 5 * PartitionSet.MAX_NAMES;
 
   public ClusterHealth {
@@ -88,7 +94,10 @@ public record ClusterHealth(
     return findOutOfSync(table, nodeId, partition -> !before.contains(partition)).count();
   }
 
-  /** Returns a copy that no longer tolerates the replicas that have caught up since. */
+  /**
+   * Returns a copy without the out-of-sync replicas that have since caught up. If such a replica
+   * falls behind again, that counts as a new problem.
+   */
   public ClusterHealth withCaughtUp(PartitionTable table) {
     Map<Integer, PartitionSet> stillLagging = new TreeMap<>();
     for (int nodeId : outOfSync.keySet()) {

@@ -106,7 +106,8 @@ public sealed interface JournalEntry {
     public static Optional<Checkpoint> between(
         RollHistory before, RollHistory after, Instant time) {
       Map<Integer, NodeHistory> changedNodes = changedNodes(before, after);
-      // Until the first action, every observation replaces the baseline, so it is not journaled.
+      // Until the first action, the cluster's "health before the roll" is replaced at every poll,
+      // so it is not worth journaling yet.
       Optional<ClusterHealth> newBaseline = after.health().baseline();
       if (after.lastActionAt().isEmpty() || newBaseline.equals(before.health().baseline())) {
         newBaseline = Optional.empty();

@@ -34,7 +34,8 @@ public final class JournalReplay implements Consumer<JournalEntry> {
     }
     RollHistory history =
         roll.get().history().afterWaivers(resolution.waivers()).withoutNodes(skippedIds);
-    // A run that was interrupted keeps its attempts, and reports a failure before it is retried.
+    // Retry only after a halt. If the last run was interrupted instead, the operator has not seen
+    // its failure yet, so keep the failure and the counts of attempts.
     if (resolution.retry() && roll.get().halt().isPresent()) {
       history = history.afterRetry();
     }
@@ -94,7 +95,8 @@ public final class JournalReplay implements Consumer<JournalEntry> {
       NodeHistory node = entry.getValue();
       NodeHistory next = node.forNextRoll();
       if (rolledAllNodes && node.lastRestart().isPresent()) {
-        // Every node has passed, so none still has the bad change waiting in its files.
+        // A roll of all nodes has succeeded, so no node's files still hold the change that was
+        // rolled back. Forget that this node was rolled back.
         next = next.withReverted(false);
       }
       inherited.put(entry.getKey(), next);

@@ -18,7 +18,8 @@ import java.util.TreeMap;
  * The dynamic configs that Sluice set and may therefore change again. Kept from one roll to the
  * next. Holds at most two values per node and key: the stored one and the one being set.
  *
- * @param fingerprints the unreported values that each node was last known to run with
+ * @param fingerprints by node ID, hashes of the values that the node runs with but Kafka does not
+ *     report, such as passwords
  */
 public record ManagedConfigs(
     Map<Integer, Set<ManagedConfig>> byNode, Map<Integer, NodeConfigFingerprint> fingerprints) {
@@ -79,7 +80,8 @@ public record ManagedConfigs(
     ConfigDiff diff = node.configDiff().get();
     Set<ManagedConfig> configs = new HashSet<>(diff.managed());
     for (ManagedConfig config : toBeSet(diff.operations())) {
-      // A recorded value that the node lacks is from an update that may still arrive.
+      // Keep a value that Sluice has sent even if the node does not report it yet, because the
+      // update may still take effect.
       if (claimsNewValues || recorded.contains(config)) {
         configs.add(config);
       }

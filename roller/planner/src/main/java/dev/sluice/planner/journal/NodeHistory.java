@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  * @param startup how far the node has come in a start that the roll did not cause; not journaled
  * @param lastRestart the last restart that was accepted
  * @param reverted whether the node was rolled back. The other nodes may still have the bad change
- *     in their files, so this node cannot try a change for them until a roll of all nodes has
- *     finished.
+ *     in their files, so a successful restart of this node does not show that they can restart
+ *     safely. A finished roll of all nodes clears the flag.
  * @param originalConfigs the earlier values of the dynamic configs that this roll changed
  */
 public record NodeHistory(
@@ -108,10 +108,9 @@ public record NodeHistory(
   }
 
   /**
-   * Returns whether a restart of this node is a valid trial of the change for other nodes. It is
-   * not if the node was unhealthy before, or was rolled back and so may lack the change. A retry,
-   * which resets the attempts, also voids the trial, because the operator may have edited the
-   * change.
+   * Returns whether the success of this restart would show that the change is safe for other nodes.
+   * It would not if the node was already unhealthy, or was rolled back and so may lack the change.
+   * Nor would a restart from before a retry, because the operator may have edited the change since.
    */
   public boolean isValidTrial(Restart restart) {
     boolean restartedSinceRetry = !attempts.restarts().isEmpty();
@@ -197,8 +196,8 @@ public record NodeHistory(
     if (pending.get().isUpdate() && !repairHasBegun) {
       return Attempts.NONE;
     }
-    // Reset only the restarts. The change stays superseded until the node restarts, so resetting
-    // the updates too would allow any number of them.
+    // Reset only the count of restarts. This code runs at every poll until the node restarts, so
+    // resetting the count of config updates would allow unlimited updates.
     return new Attempts(new TreeMap<>(), attempts.updates(), attempts.updatedAt());
   }
 
@@ -225,7 +224,10 @@ public record NodeHistory(
         .withUpdates(attempts.updates() + 1, Optional.of(time));
   }
 
-  /** Returns what a different roll inherits: a change that was never accepted. */
+  /**
+   * Returns the part of this history that a new roll must keep, such as a restart or update whose
+   * checks the node has not passed.
+   */
   NodeHistory forNextRoll() {
     return EMPTY.with(change).after(new NodeEvent.RollReplaced()).withReverted(reverted);
   }

@@ -30,7 +30,10 @@ public record RollDirection(SortedMap<Integer, String> rollbackCauses) {
     return rollbackCauses.containsKey(nodeId);
   }
 
-  /** A rollback waits for no maintenance window and no soak, and goes on while a node is down. */
+  /**
+   * Returns the policy for this direction. A rollback is urgent, so it ignores maintenance windows
+   * and the soak time, and continues while a node is down.
+   */
   public RollPolicy adjust(RollPolicy policy) {
     return isForward() ? policy : policy.forRollback();
   }

@@ -114,7 +114,8 @@ public record RollHistory(
       next.nodes.put(nodeId, reset.after(new NodeEvent.Retried()));
     }
     next.blockedSince = Optional.empty();
-    // Forget the latest health, so that what happened during the halt is no incident of the roll.
+    // Forget the last observed health, so that the roll is not blamed for what happened to the
+    // cluster while it was halted.
     next.health = new HealthHistory(health.baseline(), Optional.empty(), health.incidents());
     return next.build();
   }
@@ -192,7 +193,8 @@ public record RollHistory(
   }
 
   private RollHistory afterRollbackBegan(int nodeId, NodeEvent.RollbackBegan rollback) {
-    // The first rollback resets the count, so that restoring a config gets all its attempts.
+    // When the roll begins to roll back, reset the counts of config updates. Otherwise, applying
+    // the bad value could have used up the attempts that are needed to restore the old value.
     RollHistory before = direction.isForward() ? withoutUpdateAttempts() : this;
     var next = new Builder(before);
     next.nodes.put(nodeId, before.forNode(nodeId).after(rollback).withReverted(true));
@@ -221,8 +223,9 @@ public record RollHistory(
    */
   public Optional<Change> pendingChange(NodeStatus node) {
     NodeChange state = forNode(node.id()).change();
-    // A rollback ignores the desired state. Steps that have begun must end before a correction
-    // takes over, because a hook may be working on the node's disk.
+    // Ignore edits to the desired state during a rollback, which does not apply that state. Also
+    // ignore them until the node's commands and hooks have ended, because a hook may be working on
+    // its disk.
     if (!direction.isForward() || !state.steps().isEmpty()) {
       return state.pending();
     }

@@ -17,7 +17,10 @@ import java.util.TreeSet;
 public record UnfinishedRoll(
     RollRequest request, RollHistory history, Instant updatedAt, Optional<String> halt) {
 
-  /** Returns the nodes that have had their beforeStop hook at most, and were never stopped. */
+  /**
+   * Returns the nodes whose restart has begun, for example with the beforeStop hook, but whose stop
+   * has not been tried.
+   */
   public Set<Integer> preparedNodes() {
     Set<Integer> nodeIds = new TreeSet<>();
     for (var node : history.inMaintenance().entrySet()) {
@@ -46,7 +49,7 @@ public record UnfinishedRoll(
     return Optional.empty();
   }
 
-  /** Returns the roll that a different request would continue with. */
+  /** Returns a copy with only the history that a new roll would inherit from this roll. */
   public UnfinishedRoll replaced() {
     return new UnfinishedRoll(request, history.forNextRoll(), updatedAt, halt);
   }

@@ -20,7 +20,8 @@ public record KnownHalt(HaltReason reason) {
       return false;
     }
     if (wait.reason().isBlocked()) {
-      // These are the halts in which such a wait ends when it times out.
+      // A resumed roll would be blocked, and would time out with one of these two halts. If the
+      // last halt was one of them, nothing has changed.
       return known instanceof HaltReason.BlockedTimeout
           || known instanceof HaltReason.ClusterDegraded;
     }
@@ -39,7 +40,10 @@ public record KnownHalt(HaltReason reason) {
     return node.needsRepair() || node.isConfirmedDown() || node.failedCheck().isPresent();
   }
 
-  /** Returns what makes two halts the same. Most messages do not, because they include times. */
+  /**
+   * Returns a key that is equal for two halts with the same cause. Most messages cannot serve as
+   * the key, because they include times.
+   */
   private static String identity(HaltReason reason) {
     if (reason instanceof HaltReason.ConfigRejected || reason instanceof HaltReason.MissingAcls) {
       return reason.message();

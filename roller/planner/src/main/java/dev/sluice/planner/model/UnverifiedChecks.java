@@ -171,7 +171,8 @@ public final class UnverifiedChecks {
       String subject = "the listeners and security settings";
       findings.add(new Finding(subject, report.obstacle().get(), "", "", /* isLimit= */ false));
     }
-    // A lack of credentials goes last, so that it cannot hide another failure of the listener.
+    // Only the first failure of each listener is reported. Sort the tests that failed for lack of
+    // credentials last, so that they cannot hide a real fault.
     List<ListenerReport.Check> checks = new ArrayList<>(report.checks());
     checks.sort(Comparator.comparing(ListenerReport.Check::lacksCredentials));
     Set<String> named = new HashSet<>();

@@ -42,7 +42,10 @@ public record StorageReport(
   private static final String VOLUME_ONLY =
       "the platform cannot show whether a volume was emptied, so only end offsets are compared";
 
-  /** The gaps in the storage check that follow from the platform, and so recur in every roll. */
+  /**
+   * The reasons for an incomplete storage check that come from the kind of storage or platform.
+   * They recur in every roll, so they are printed as a note instead of a warning.
+   */
   public static final Set<String> PLATFORM_LIMITS = Set.of(EPHEMERAL, UNIDENTIFIED, VOLUME_ONLY);
 
   public StorageReport {

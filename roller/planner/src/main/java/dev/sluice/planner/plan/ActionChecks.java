@@ -99,7 +99,8 @@ final class ActionChecks {
 
   /** The active controller restarts after the other controllers, so that one election is enough. */
   private Optional<BlockReason> checkOtherControllersDone(NodeAssessment activeController) {
-    // A node that became the active controller during its beforeStop hook keeps its turn.
+    // This node became the active controller after its beforeStop hook began. Let its restart
+    // finish, because the other nodes are waiting for it.
     if (activeController.change().steps().awaitsBatch()) {
       return Optional.empty();
     }
@@ -139,7 +140,8 @@ final class ActionChecks {
    * their logs, they can elect a leader with an empty log, which erases the cluster's metadata.
    */
   private Optional<BlockReason> checkMetadataLog(NodeAssessment node) {
-    // If this roll has stopped the node, its storage is compared with its baseline instead.
+    // If this roll has stopped the controller, the roll has recorded its storage, and the storage
+    // check detects a lost log.
     if (node.change().pending().isPresent()) {
       return Optional.empty();
     }

@@ -77,8 +77,8 @@ final class BatchLimitAnalyzer {
   }
 
   /**
-   * Finds each batch that stops all the replicas that the partition can spare. The partition keeps
-   * its replicas in later batches from joining such a batch.
+   * Finds each batch that already stops as many of the partition's in-sync replicas as min ISR
+   * allows. Reports the partition's brokers in later batches, which cannot move into that batch.
    */
   private void visitConflicts(PartitionCursor partition, ConflictVisitor visitor) {
     if (partition.replicaCount() == 1) {

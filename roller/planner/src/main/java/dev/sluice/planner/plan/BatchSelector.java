@@ -81,7 +81,8 @@ final class BatchSelector {
     Optional<Restart> pending = nodeHistory.pendingRestart();
     boolean onTrial = pending.isPresent() && nodeHistory.isValidTrial(pending.get());
     if (onTrial && node.isChanging()) {
-      // No batch starts during a restart, so the caller builds a plan, which assumes success.
+      // The first broker is still restarting. A roll starts no batch meanwhile, so the caller is
+      // predicting later batches, and assumes that this restart succeeds.
       return true;
     }
     if (!node.isUpToDate()) {
@@ -115,7 +116,8 @@ final class BatchSelector {
   private List<NodeAssessment> selectBrokers(List<NodeAssessment> allowed) {
     Optional<PartitionSafety> partitions = safety.partitions();
     if (partitions.isEmpty()) {
-      // The partitions are unknown, so only their exemptions allow these brokers to restart.
+      // The partitions could not be described, so these brokers may restart only because the
+      // operator has exempted them. They may share a partition, so restart one at a time.
       return firstAlone(allowed);
     }
     var constraints = partitions.get().batchConstraints(NodeAssessment.ids(allowed), maxParallel);

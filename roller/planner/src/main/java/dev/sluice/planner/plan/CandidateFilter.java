@@ -30,7 +30,8 @@ final class CandidateFilter {
   CandidateFilter(List<NodeAssessment> nodes, RollHistory history) {
     this.history = history;
     awaitingRepair = nodes.stream().filter(NodeAssessment::needsRepair).toList();
-    // If several updates are incomplete, only the latest can have broken its node unnoticed.
+    // If several nodes have incomplete config updates, retry the node that was updated last. Only
+    // that update can have broken its node without the roll noticing yet.
     retryingUpdate =
         nodes.stream().filter(this::isRetryingUpdate).max(Comparator.comparing(this::updateTime));
     withUnverifiedUpdate = nodes.stream().filter(this::hasUnverifiedUpdate).toList();
@@ -121,8 +122,9 @@ final class CandidateFilter {
     if (withUnfinishedSteps.isEmpty() || node.change().steps().awaitsBatch()) {
       return Optional.empty();
     }
-    // Config updates may go ahead, unless a stop command has run: its node may already have
-    // restarted with the change, and has not been verified.
+    // Dynamic config updates need not wait for another node's hooks. They do wait after a failed
+    // stop command, because that node may have restarted with the change anyway, and has not been
+    // checked.
     boolean mayRunUnverifiedChange = stopWasTried && history.direction().isForward();
     if (stage == RollStage.RECONFIGURE && !mayRunUnverifiedChange) {
       return Optional.empty();

@@ -121,7 +121,8 @@ final class ConfigApprovalChecks {
   }
 
   private boolean lacksApproval(ConfigChange change, NodeAssessment node) {
-    // An unknown value, such as a placeholder, can change only when the node restarts.
+    // A value that Sluice cannot read, such as one from a config provider, changes only in a
+    // restart. If the node does not restart, no approval is needed.
     if (hasUnknownValues(change) && !node.needsRestart()) {
       return false;
     }

@@ -304,7 +304,8 @@ public final class NextStepPlanner {
       batch = List.of(batch.getFirst());
       violations = actionChecks.checkBatch(stage, batch);
     }
-    // Every violation that is left has an exemption, and the decision reports its use.
+    // The batch violates only rules from which the operator has exempted its nodes. The decision
+    // lists those violations, so that they are reported.
     List<AvailabilityWarning> warnings = availabilityWarnings(stage, batch);
     return new RollDecision.Execute(
         snapshot.now(), nodes, stage, targets(stage, batch), warnings, violations, blocked);
@@ -420,8 +421,8 @@ public final class NextStepPlanner {
   private List<NodeAssessment> nodesToWaitFor() {
     List<NodeAssessment> changing = new ArrayList<>();
     for (NodeAssessment node : nodes) {
-      // A node at these last checks is healthy. Waiting for it would delay the halt that an
-      // incident calls for.
+      // After an incident, such as an offline partition, the roll must halt. Do not delay the halt
+      // for a node that is healthy and is only being watched.
       boolean atLastChecks = node.awaits(Check.IMPACT) || node.isSoaking();
       boolean wouldDelayHalt = atLastChecks && hasIncidents();
       if (node.isChanging() && !wouldDelayHalt) {
@@ -448,7 +449,8 @@ public final class NextStepPlanner {
     }
     List<BlockedNode> unsafe = new ArrayList<>();
     for (BlockedNode node : withoutExempt(safety.checkStop(List.of(stopping)))) {
-      // Ignore the other rules, because the shutdown itself makes observations fail.
+      // Only the ISR and quorum rules count here. The other rules also block when a node cannot be
+      // observed, which is normal while it shuts down.
       if (node.reason() instanceof BlockReason.InsufficientIsr
           || node.reason() instanceof BlockReason.InsufficientVoters) {
         unsafe.add(node);
@@ -537,7 +539,8 @@ public final class NextStepPlanner {
     if (canaryFailure.isPresent()) {
       return canaryFailure;
     }
-    // A hook's result does not say since when it fails, so the time spent blocked stands in.
+    // Sluice does not record since when the verify hook has been failing, so use the time for which
+    // the roll has been blocked.
     return hasBeenBlockedFor(timeout) ? actionChecks.findHookFailure() : Optional.empty();
   }
 
@@ -568,7 +571,8 @@ public final class NextStepPlanner {
    * the roller's credentials. The Admin client sends its requests to any broker.
    */
   private boolean brokenNodeMayCauseAccessErrors() {
-    // A failing check gets its verdict after one check timeout, so two are enough to wait for it.
+    // A node fails once a check has kept failing for checkTimeout. Allow twice that time, so that
+    // the roll reports the broken node instead of an access error.
     Instant cutoff = snapshot.now().minus(policy.timeouts().checkTimeout().multipliedBy(2));
     for (NodeAssessment node : nodes) {
       Optional<Instant> failingSince = history.forNode(node.nodeId()).progress().failingSince();

@@ -41,7 +41,8 @@ public final class RollPlanBuilder {
   private static final long COST_PER_BROKER_PAIR = 10;
 
   /**
-   * A hint suggests at most one rack of a typical cluster, because the rest must carry the load.
+   * The suggested batch size is at most a third of the brokers, like one of three racks, because
+   * the other brokers must carry the load.
    */
   private static final int TYPICAL_RACK_COUNT = 3;
 

@@ -139,7 +139,8 @@ public final class PartitionSafety {
           }
         });
 
-    // Brokers that are exempt from the visibility rule may share a hidden partition.
+    // If some partitions of a broker could not be described, the broker may share one with any
+    // other broker, so restart one broker at a time.
     boolean complete = candidates.stream().allMatch(partitions.visibility()::covers);
     return constraints.build(complete ? maxBatchSize : 1);
   }

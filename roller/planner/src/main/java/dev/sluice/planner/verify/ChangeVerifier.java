@@ -191,7 +191,8 @@ public final class ChangeVerifier {
     NodeEvent event = chooseEvent(findings, state, progress, failure);
     if (previous instanceof NodeChange.Failed failed
         && !isFailureOutdated(failed.failure(), event, state, failure)) {
-      // The earlier failure stands, but late evidence of a kill must still reach the journal.
+      // The node stays failed. Still record how its old process ended, because the platform may
+      // report only now that the process was killed.
       Change failedChange = failed.change().withShutdown(change.shutdown());
       event = new NodeEvent.CheckFailed(failedChange, failed.failure());
     }
@@ -293,7 +294,8 @@ public final class ChangeVerifier {
       return false;
     }
     if (observed instanceof NodeState.NotRunning) {
-      // After a correction, a node that is down is repaired at once instead.
+      // If the operator has since corrected the desired state, do not wait for the earlier restart
+      // to take effect. The node is restarted with the correction at once.
       boolean downSinceBeforeRestart = history.forNode(node.id()).isReplacing(processStartedAt);
       return downSinceBeforeRestart && !change.isSuperseded();
     }
@@ -336,7 +338,8 @@ public final class ChangeVerifier {
     if (!mayRepair()) {
       return false;
     }
-    // A failed observation does not make a repair due, and does not cancel a repair that is due.
+    // If the node's progress cannot be observed, keep the previous decision. The node may be
+    // catching up, so missing data alone must not cause a restart.
     boolean alreadyDue = previous instanceof NodeChange.AwaitingRepair;
     // The exception is a process that started with a change that has since been corrected. That
     // change may be why the node cannot be observed, and only a restart removes the change.
@@ -435,8 +438,8 @@ public final class ChangeVerifier {
       }
       CheckResult result = runCheck(check, clients, replication, storage);
       if (result instanceof CheckResult.Pending && effect != Effect.FULL) {
-        // Waiting for a check would make the node unready, which would block the retry or the
-        // restart that completes its update.
+        // The config update is incomplete, so skip a check that is still waiting. It would mark the
+        // node as not ready, which would block the retry or restart that completes the update.
         continue;
       }
       if (!result.allowsNextCheck()) {
@@ -544,7 +547,9 @@ public final class ChangeVerifier {
     if (secondsLeft > 0) {
       return countdown("healthy, and watched for another ", secondsLeft);
     }
-    // Writes often arrive within minReadyTime, so the longer wait is announced only after it.
+    // A leader that gets no writes is watched for longer, because followers that cannot fetch stay
+    // in its ISR for a while. Writes often arrive within minReadyTime, so report this wait only
+    // afterward.
     long idleSecondsLeft = secondsUntil(healthySince().plus(policy.timeouts().idleReadyTime()));
     if (idleSecondsLeft > 0 && replication.isIdleLeader()) {
       return countdown(
@@ -601,8 +606,8 @@ public final class ChangeVerifier {
     }
     Optional<ShutdownReport> report =
         ShutdownReport.combine(change.shutdown(), node.checks().shutdown());
-    // Kafka recovers segments only after an unclean shutdown. That points at the old process,
-    // unless a new process has failed or exited in the meantime.
+    // Kafka recovers log segments only after an unclean shutdown. Conclude that the roll's stop was
+    // unclean, unless a newer process has since failed or exited, which could also be the cause.
     boolean recoversSegments =
         state instanceof NodeState.Recovering(RecoveryEvidence.Metrics metrics, _)
             && metrics.remainingSegments() > 0;
@@ -774,7 +779,8 @@ public final class ChangeVerifier {
     } else {
       return Optional.empty();
     }
-    // Falling back to an earlier check resets minReadyTime, but does not reset the soak.
+    // If the node stops passing a check, its minReadyTime starts over. The soak time, for which the
+    // first changed node is watched, keeps running.
     Optional<Instant> healthySince = Optional.empty();
     if (findings.hasReached(Check.READY_TIME)) {
       healthySince = Optional.of(healthySince());
@@ -807,7 +813,10 @@ public final class ChangeVerifier {
     return Optional.empty();
   }
 
-  /** A process that still fails for the same cause after a retry gets no second timeout. */
+  /**
+   * Returns whether a check has failed for long enough to fail the node. After a retry, there is no
+   * second wait if the same process still fails for the same cause.
+   */
   private boolean hasHadTimeToSettle(String cause, Progress progress) {
     if (mayRepair() && change.failure().isPresent()) {
       Failure earlier = change.failure().get();
@@ -829,7 +838,8 @@ public final class ChangeVerifier {
     }
     Instant failedProcess = processStartedAt.orElse(PlatformStatus.UNKNOWN_SINCE);
     if (findCrashLoop().isPresent()) {
-      // Blame the process that exited. If its successor becomes ready, the failure is cleared.
+      // In a crash loop, record the process that exited instead of the current process. The failure
+      // is then cleared if the current process becomes ready.
       failedProcess = previous.progress().starts().orElseThrow().latestProcess();
     }
     return new Failure(type, check, cause, failedProcess, stalledAt);

@@ -17,8 +17,9 @@ sealed interface CheckResult {
   record NotVerifiable(String reason) implements CheckResult {}
 
   /**
-   * The check has failed, but the node's current process is not at fault, so the other checks go
-   * on. The failure is an incident, which {@link Check#IMPACT} holds against the node instead.
+   * The check has failed, but the node's current process is not at fault, as when the old process
+   * was killed. The other checks go on. {@link Check#IMPACT} then holds the node back, unless the
+   * operator waives the failure or has exempted the node.
    */
   record ToleratedFailure(String cause) implements CheckResult {}
 
@@ -32,7 +33,10 @@ sealed interface CheckResult {
   /** The check has no answer yet. If it gets none, the roll halts without blaming the node. */
   record Unconfirmed(String condition) implements CheckResult {}
 
-  /** The node fails if this lasts for {@link RollTimeouts#checkTimeout}, which lets it settle. */
+  /**
+   * The check fails now, but a node that has just started may recover. The node fails if the check
+   * keeps failing for {@link RollTimeouts#checkTimeout}.
+   */
   record Failing(String cause) implements CheckResult {}
 
   /**

@@ -34,14 +34,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientChecks {
 
-  /** Fewer errors never fail a node, because a leader change disturbs a round trip or two. */
+  /**
+   * The fewest canary errors that can fail a node. Even a normal leader change makes one or two of
+   * the canary's round trips fail.
+   */
   private static final int MIN_CANARY_ERRORS = 3;
 
   private static final int MIN_CANARY_ROUND_TRIPS = 20;
   private static final double CANARY_RATE_FACTOR = 2;
   private static final double CANARY_RATE_MARGIN = 0.05;
 
-  /** Client checks cannot judge a node that was down, because other nodes may still be down. */
+  /**
+   * The result for a node that was down before its change. Other nodes may still be down, so a
+   * client's errors cannot be blamed on this node.
+   */
   private static final CheckResult WAS_DOWN =
       new CheckResult.NotVerifiable("it was not serving before the change");
 
@@ -196,8 +202,9 @@ public final class ClientChecks {
   }
 
   /**
-   * Returns the canary's round trips before the change. If a later run has added the canary,
-   * assumes that it had no errors, and that its records needed a key if they need one now.
+   * Returns the canary's counts from before the change. A canary that was added when the roll was
+   * resumed has none. It is then assumed to have had no errors, and its topic to have required
+   * record keys only if it does now.
    */
   private CanaryStatus.Counts countsBeforeChange(CanaryStatus canary) {
     var assumed = new CanaryStatus.Counts(0, 0, canary.counts().needsKey());

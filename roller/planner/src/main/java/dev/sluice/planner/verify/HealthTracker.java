@@ -126,8 +126,8 @@ public final class HealthTracker {
     if (partition.hasReplica(this::restartInterruptedService)) {
       return true;
     }
-    // A node that was down before its restart can be expected to restore the partition only if no
-    // other replica stays down.
+    // The restarted node was already down, so the roll did not cause the problem. Expect the
+    // partition to recover only if all its other replicas are serving or being restarted too.
     return partition.hasReplica(this::hasPendingRestart)
         && partition.allReplicasMatch(id -> hasPendingRestart(id) || servesRequests(id));
   }
@@ -145,7 +145,10 @@ public final class HealthTracker {
     return snapshot.nodes().containsKey(nodeId) && snapshot.node(nodeId).servesRequests();
   }
 
-  /** Returns the health without the lagging replicas, which only a baseline needs to list. */
+  /**
+   * Returns the cluster's health without the list of out-of-sync replicas, which is needed only for
+   * the health before the roll.
+   */
   private ClusterHealth currentHealth(PartitionTable table) {
     return health(table, _ -> true, Map.of());
   }
@@ -194,7 +197,8 @@ public final class HealthTracker {
         findUncleanShutdown(node).ifPresent(incidents::add);
       }
     }
-    // Other harm counts only once the roll has acted, and has an observation to compare with.
+    // The remaining incidents are differences from the previous observation. They need such an
+    // observation, and cannot be the roll's fault before its first action.
     if (history.lastActionAt().isEmpty() || history.health().latest().isEmpty()) {
       return incidents;
     }

@@ -195,7 +195,8 @@ final class ReplicationChecks {
 
   /** Checks that the node leads the partitions that have it as their preferred leader. */
   CheckResult leadership() {
-    // An update moves no leadership, so it needs an election only to let a canary reach the node.
+    // A config update takes no leadership away from the broker. Wait for an election only if the
+    // canary's partition has another leader, because the canary would then not test this broker.
     if (change.isUpdate() && !anotherBrokerServesCanary()) {
       return CheckResult.passed();
     }
@@ -275,8 +276,9 @@ final class ReplicationChecks {
     int total = 0;
     for (var follower : outOfSyncByFollower.entrySet()) {
       int behindThisNode = follower.getValue();
-      // If the follower lagged on too many partitions before the roll to record their names, the
-      // first count includes old lag. The growth of the follower's total limits it.
+      // behindThisNode can include lag from before the roll, if there were too many lagging
+      // partitions to record by name. So count at most the number by which the follower's lagging
+      // partitions have grown.
       int newlyBehindAnyNode =
           Math.max(0, healthBeforeRoll.newlyOutOfSync(table, follower.getKey()));
       total += Math.min(behindThisNode, newlyBehindAnyNode);

@@ -33,7 +33,8 @@ final class StorageCheck {
   static CheckResult check(
       NodeStatus node, Change change, Instant processStartedAt, RollPolicy policy) {
     if (change.hasLostStorage() && !policy.verify().ephemeralStorage()) {
-      // Catching up hides a loss, so the verdict stands for as long as the same process runs.
+      // Once the replicas have copied the lost data again, the loss no longer shows. So keep
+      // reporting it for as long as the same process runs.
       Failure loss = change.failure().orElseThrow();
       if (loss.process().equals(processStartedAt)) {
         return new CheckResult.Failed(Failure.Type.STORAGE_LOST, loss.cause());

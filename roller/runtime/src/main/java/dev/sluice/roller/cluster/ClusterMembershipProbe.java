@@ -73,7 +73,8 @@ final class ClusterMembershipProbe {
       adminClients.onControllerResponse();
       return members;
     } catch (ExecutionException e) {
-      // The check of metadata.version at startup misses an old cluster if all brokers are down.
+      // The cluster is too old for Admin requests to controllers (KIP-919). Sluice normally learns
+      // that from the brokers at startup, but cannot if all brokers are down.
       if (e.getCause() instanceof UnsupportedVersionException) {
         adminClients.disableControllerClient();
       }

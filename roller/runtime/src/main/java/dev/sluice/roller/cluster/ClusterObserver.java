@@ -75,8 +75,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterObserver implements ClusterStateSource, AutoCloseable {
 
   /**
-   * Describing partitions takes many requests. By default, a slower result would be too stale to
-   * use.
+   * Describing all partitions takes many requests, so it gets this multiple of the timeout. With
+   * the default settings, a result that took longer would be too old to use.
    */
   private static final int PARTITION_TIMEOUT_FACTOR = 3;
 
@@ -460,8 +460,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Callable<QuorumStatus> request =
         () -> QuorumProbe.describe(context.adminClients(), context.timeout());
     if (hasControllerClient()) {
-      // A denial would not prove that the Describe ACL is missing, because the controller client
-      // also needs Alter to bootstrap. Listing the reassignments tests Describe instead.
+      // Do not report an authorization error here as a missing Describe ACL, because connecting to
+      // controllers also needs Alter. The request that lists reassignments detects a missing
+      // Describe ACL.
       return request.call();
     }
     return missingAcls.requiring(DESCRIBE, NodeRole.BROKER, request).call();
@@ -546,7 +547,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     }
     boolean hasAddress = listenerProbe.hasAddress(node);
     if (hasAddress && results.listener() instanceof Missing<?>) {
-      // The probe may have reached a node of another cluster, which the quorum must not cover up.
+      // The probe of the node's address gave no result, perhaps because another cluster answered
+      // there. Report that, even if the quorum shows that the node is fetching.
       return probed;
     }
     if (quorum instanceof Known<QuorumStatus>(var status, Instant observedAt)

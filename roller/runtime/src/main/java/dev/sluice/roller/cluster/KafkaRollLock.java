@@ -58,7 +58,10 @@ final class KafkaRollLock implements AutoCloseable {
   /** How long the entry lasts before the lock is held. It is short because no command runs yet. */
   private static final Duration CONTENDER_LEASE = Duration.ofSeconds(15);
 
-  /** A rival that stays for this long must have held the lock, or it would have withdrawn. */
+  /**
+   * How long to wait for another roller to remove its entry. A roller that has never held the lock
+   * does so at once, so a roller that stays longer must have held the lock.
+   */
   private static final Duration MAX_CONTENTION = Duration.ofSeconds(10);
 
   /**
@@ -271,8 +274,8 @@ final class KafkaRollLock implements AutoCloseable {
     detectLostEntry(beforeWrite, now);
     boolean isNewcomer = !hasHeld && !lastSeen.containsKey(owner);
     if (isNewcomer) {
-      // A roller holds the lock only while its lock entry is the only live entry. Writing a second
-      // entry would interrupt that roller, so give up first.
+      // If another roller holds the lock, give up before writing an entry. The holder pauses its
+      // roll whenever it sees another unexpired entry.
       failIfOtherEntryIsLive(beforeWrite, now);
     }
     if (!lastSeen.containsKey(marker)) {
@@ -299,7 +302,8 @@ final class KafkaRollLock implements AutoCloseable {
 
   private void failIfOtherEntryIsLive(Map<String, Long> expiries, long now)
       throws LockHeldException {
-    // Comparing the entries with themselves finds only those that have not expired.
+    // findRival reports entries that are unexpired or have changed between two reads. There is only
+    // one read here, so it is passed twice.
     Optional<String> holder = findRival(expiries, expiries, now);
     if (holder.isPresent()) {
       throw heldBy(holder.get());
@@ -377,7 +381,8 @@ final class KafkaRollLock implements AutoCloseable {
       hasHeld = true;
       lapsed = false;
       heldUntilNanos = OptionalLong.of(writeNanos + VALIDITY.toNanos());
-      // This reason is reported only if heldUntilNanos passes without another renewal.
+      // Nothing has failed yet. This is the reason that whyNotHeld gives if the next renewal comes
+      // too late.
       lastFailure = new IOException("it has not been renewed in time");
     }
     lastWriteNanos = writeNanos;
@@ -400,8 +405,9 @@ final class KafkaRollLock implements AutoCloseable {
   }
 
   /**
-   * Keeps this roller's entry, without blocking. The lock is lost only if the entry had lapsed, so
-   * that the rival could take over, and the rival then stays.
+   * Keeps this roller's entry while another roller also has one, and returns at once. Gives up the
+   * lock only if this roller's entry had expired or been deleted, and the other roller has stayed
+   * for {@link #MAX_CONTENTION}.
    */
   private void waitForRivalToWithdraw(String rival) throws LockHeldException {
     if (rivalSinceNanos.isEmpty()) {

@@ -61,7 +61,8 @@ public final class RollRunner {
   private static final Duration ALTER_CONFIGS_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * After this long, the same command more likely asks for a new roll than for the rest of the old.
+   * An unfinished roll that is older than this is resumed only with {@code --resume}, because an
+   * operator who repeats the command probably wants a new roll.
    */
   private static final Duration MAX_RESUME_AGE = Duration.ofHours(24);
 
@@ -344,7 +345,8 @@ public final class RollRunner {
         observeWhileAcquiring(
             lock.get(), checks, history.withManagedConfigs(journal.managedConfigs()), policy);
       }
-      // The callback directs signals to this loop, so it must wait until the lock is not refused.
+      // The callback makes Ctrl-C stop this loop. Call it only after the wait for the lock, because
+      // the loop never runs if another roller holds the lock.
       startCallback.onStart(request, resumed.isPresent(), loop);
       if (resumed.isEmpty()) {
         journal.append(JournalEntry.Request.of(request, history));

@@ -77,8 +77,8 @@ final class CommandStepExecutor implements StepExecutor {
       return Optional.of(
           process.failure("timed out after " + PlannerMessageFormat.duration(timeout)));
     }
-    // A command without an exit status may never have run if an earlier roller was to start it.
-    // If this roller started it, then something has killed it.
+    // The command has left no exit status. If this process started the command, something has
+    // killed it. Otherwise, an earlier roller may have died before it started the command.
     boolean noExitStatus = result.isPresent() && result.get() instanceof StepResult.Lost;
     if (noExitStatus && startedNodeIds.contains(nodeId)) {
       return Optional.of(process.failure("was killed"));

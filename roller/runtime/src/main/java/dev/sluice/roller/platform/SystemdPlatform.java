@@ -37,7 +37,10 @@ public final class SystemdPlatform implements Platform {
 
   private static final String LOG_PREFIX = "log=";
 
-  /** Only this line of the journal shows the start limit; the unit keeps its earlier result. */
+  /**
+   * What systemd logs when it refuses to start a unit that has reached its start limit. The unit's
+   * Result property does not show this, because it keeps the earlier failure.
+   */
   private static final String START_LIMIT_HIT = "Start request repeated too quickly";
 
   private static final String SCRIPT = loadScript();

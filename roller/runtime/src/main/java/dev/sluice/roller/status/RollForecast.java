@@ -119,7 +119,7 @@ public record RollForecast(
     var last = report.batches().getLast();
     boolean running;
     if (decision instanceof RollDecision.Execute) {
-      // Until the decided batch starts, the report's last batch is the previous batch.
+      // The planner has chosen a batch, but the report lists that batch only once it has started.
       running = last.startedAt().equals(decision.time());
     } else {
       running = !Collections.disjoint(rollingIds, nodeIds(last));

@@ -131,7 +131,8 @@ final class AdvertisedListenerProbe {
     Outcome anonymousAnswer = exchange(anonymous, this::readMechanisms);
     boolean trusted = listener.usesTls() && checkCertificate();
 
-    // A listener that requires a client certificate answers only the trusted connection.
+    // A listener that requires a client certificate rejects the anonymous connection. It still
+    // passes if the connection with Sluice's keystore and truststore has worked.
     Outcome answers = trusted ? Outcome.PASSED : anonymousAnswer;
     record(Kind.ANSWERS, listener.usesTls() ? answers.forLackOfCredentials() : answers);
     if (!answers.passed()) {
@@ -196,7 +197,8 @@ final class AdvertisedListenerProbe {
 
   private boolean isUsedBySluice() {
     if (target.expected().isPresent()) {
-      // After a change, checkIdentity logs in only where a login succeeded before the change.
+      // The node has been changed. A login is then tried only on listeners where it succeeded
+      // before the change, so the credentials go to no new listener.
       return true;
     }
     if (listener.controller()) {

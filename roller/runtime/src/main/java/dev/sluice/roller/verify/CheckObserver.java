@@ -160,7 +160,8 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
       NodeChecks checks = collectChecks(node, history.forNode(id), snapshot, catchUpProbes.get(id));
       nodes.put(id, snapshot.node(id).withChecks(checks));
     }
-    // The snapshot gets a new time, so that the planner sees how old its other values are by now.
+    // These probes can be slow. Give the snapshot the current time, so that the planner notices if
+    // the values that were read before them have become too old.
     var checked =
         new ClusterSnapshot(
             clock.instant(),

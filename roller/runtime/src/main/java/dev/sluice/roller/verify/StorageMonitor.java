@@ -95,8 +95,9 @@ final class StorageMonitor implements AutoCloseable {
       if (!aboutToChange && !isDue(id, change)) {
         continue;
       }
-      // An unchanged node is due again only if its last probe failed. That may have been the
-      // baseline, so the node must stay blocked until a whole baseline can be read.
+      // A node that the roll has not changed is probed again only after a failed probe. That probe
+      // may have been reading the end offsets for a restart, so read them too. Otherwise, a simpler
+      // probe could succeed and unblock the restart.
       boolean retriesFailedProbe = change.isEmpty() && entries.containsKey(id);
       boolean readsBaseline = aboutToChange || retriesFailedProbe;
       Callable<StorageReport> probe =
@@ -143,8 +144,9 @@ final class StorageMonitor implements AutoCloseable {
   }
 
   /**
-   * Adds the metadata log to the directories. Emptying the directory that holds the metadata log
-   * changes the log's ID, so that directory is no longer identified only by its volume.
+   * Adds the metadata log to the directories. A volume's ID does not show whether the volume was
+   * emptied, but the metadata log's ID does. The directory that holds that log therefore counts as
+   * fully identified.
    */
   static List<Directory> withMetadataLog(
       List<Directory> directories, @Nullable String metadataPath, Optional<Directory> metadataLog) {

@@ -146,8 +146,9 @@ record StorageProbe(Brokers brokers, int brokerId) {
         Placement placement = Objects.requireNonNull(placements.get(partition));
         long logEnd = logEnds.getOrDefault(partition, Log.UNKNOWN);
         long highWatermark = highWatermarks.getOrDefault(partition, Log.UNKNOWN);
-        // Only a partition's sole replica never truncates. Being alone in the ISR is not enough,
-        // because an eligible leader replica can take over (KIP-966).
+        // Require the whole log only if the replication factor is 1. Even the last replica in the
+        // ISR may have to truncate, because an eligible leader replica can become the leader
+        // (KIP-966).
         boolean unreplicated = placement.partition().replicaNodes().size() == 1;
         long end = unreplicated ? logEnd : Math.min(logEnd, highWatermark);
         if (end >= 0) {
@@ -193,7 +194,8 @@ record StorageProbe(Brokers brokers, int brokerId) {
       long end = logEnds.getOrDefault(partitionOf(log), Log.UNKNOWN);
       boolean visiblyShorter = end != Log.UNKNOWN && end < log.endOffset();
       if (log.onlyCopy() && !visiblyShorter) {
-        // Producers can refill an emptied log, but not with records of the old leader epoch.
+        // If the log was emptied, new writes may already have passed the old end offset. They have
+        // a newer leader epoch, so compare where the old epoch ends instead.
         end = epochEnds.getOrDefault(partitionOf(log), Log.UNKNOWN);
       }
       logs.add(log.withEndOffset(end));

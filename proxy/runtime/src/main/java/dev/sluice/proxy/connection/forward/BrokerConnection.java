@@ -236,8 +236,8 @@ public final class BrokerConnection {
     if (!target.equals(upstream) || state.isClosing()) {
       return CompletableFuture.failedFuture(new IOException("the connection is closed"));
     }
-    // Sent like a filter's request, because that skips the broker's late response to a Fetch that
-    // the proxy has already answered.
+    // The broker may still owe a response to a Fetch that the proxy has answered itself. Use the
+    // path for filters' requests, which does not mistake that response for the SASL response.
     var response = new CompletableFuture<ByteBuf>();
     target.filterRequests().send(request, response);
     return response.thenApply(MessageCodec::stripLength);

@@ -26,7 +26,10 @@ final class LatestFetch {
   private long position = -1;
   private long frameBytes;
 
-  /** When the client expects its response, if the next Fetch is one that the proxy repeats. */
+  /**
+   * When the original Fetch's {@code max_wait_ms} runs out. Set only while the proxy is about to
+   * send that Fetch again.
+   */
   private OptionalLong repeatedFetchDueNanos = OptionalLong.empty();
 
   LatestFetch(InFlightRequests inFlight) {

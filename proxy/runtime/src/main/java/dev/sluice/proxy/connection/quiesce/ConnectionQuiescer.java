@@ -200,7 +200,8 @@ public abstract sealed class ConnectionQuiescer implements TrafficInterceptor
     if (connection.isClosing() || SocketChannels.isHandshaking(connection.clientChannel())) {
       return true;
     }
-    // Once a regular request is sent, the broker may serve it without a login, so it is awaited.
+    // If the client has sent a request that is not part of a login, the broker may answer it, so
+    // closing the connection could lose a response.
     return !path.clientInfo().hasSentRegularRequest() && connection.requiresSasl();
   }
 

@@ -48,8 +48,9 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   private final Listener listener;
 
   /**
-   * Whether the client's broker login changes. This is false for a client that logs in during the
-   * switch, because its first request afterwards replaces the login.
+   * Whether this switch must log in to the broker with other credentials for the client. If the
+   * client authenticates only during the switch, this is false, and its next request triggers the
+   * new login.
    */
   private final boolean replacesLogin;
 
@@ -184,10 +185,12 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   boolean canEndWait(long position) {
     if (path.inFlight().isFullFetch(position)) {
       if (path.canRepeatFetch()) {
-        // The wait of the repeated Fetch depends on which broker connection it goes to.
+        // Repeat the Fetch only once it is known whether there is a new broker connection. On the
+        // old connection, the copy queues behind the original, and needs a shorter max_wait_ms.
         return !isConnecting();
       }
-      // The proxy's response is an error for some clients, but a force-close is worse for all.
+      // The Fetch cannot be sent again. Some clients report the proxy's substitute response as an
+      // error, so use it only if waiting for the broker could end in a force-close.
       return mayOutlastGracePeriod(position);
     }
     return super.canEndWait(position);

@@ -64,7 +64,8 @@ public final class PermanentErrorDetector {
       }
     }
     boolean restartInProgress = !restartingKeys.isEmpty();
-    // All probes get the longer period, because the Admin client may ask the restarting node.
+    // During a restart, tolerate the errors of every probe for longer, because the Admin client may
+    // send any request to the restarting node.
     Instant cutoff = now.minus(restartInProgress ? RESTART_GRACE_PERIOD : GRACE_PERIOD);
 
     Map<String, List<String>> probesByError = new TreeMap<>();

@@ -114,7 +114,8 @@ public final class PartitionProbe {
     }
     builder.visibility(new PartitionVisibility(missingAcls.drain(), unverifiedBrokers(lister)));
 
-    // The replication probes choose their partitions from the table, and then add to it.
+    // The table is built twice: the replication probes need it to choose their partitions, and
+    // their results belong in the final table.
     PartitionTable table = builder.build();
     for (Node broker : scope.responding()) {
       ReplicationProbe probe = scope.replicationProbes().get(broker.id());
