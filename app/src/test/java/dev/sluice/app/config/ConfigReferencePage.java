@@ -4,7 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
-import java.util.Map;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 
 /** Generates the configuration reference from the JSON Schemas. */
 final class ConfigReferencePage {
@@ -14,14 +16,56 @@ final class ConfigReferencePage {
   private static final String TABLE_HEADER =
       "| Key | Valid values | Default | Description |\n| --- | --- | --- | --- |\n";
 
+  /** Keys that several settings accept. The page lists them once, and those settings link there. */
+  private record SharedBlock(String heading, JsonNode schema, String definitionName) {
+
+    JsonNode definition() {
+      return schema.required("$defs").required(definitionName);
+    }
+
+    boolean hasKey(String key) {
+      return definition().path("properties").has(key);
+    }
+
+    /** Compares the descriptions too, because keys with the same names can mean other things. */
+    boolean isPartOf(JsonNode mapping) {
+      for (var property : definition().required("properties").properties()) {
+        var other = mapping.path("properties").path(property.getKey());
+        var description = property.getValue().path("description");
+        if (other.isMissingNode() || !other.path("description").equals(description)) {
+          return false;
+        }
+      }
+      return true;
+    }
+
+    String link() {
+      return "[%s](#%s)".formatted(heading, heading.toLowerCase(Locale.ROOT).replace(' ', '-'));
+    }
+  }
+
   private final JsonNode schema;
+  private final List<SharedBlock> sharedBlocks;
   private final StringBuilder text = new StringBuilder();
 
-  private ConfigReferencePage(JsonNode schema) {
+  private ConfigReferencePage(JsonNode schema, List<SharedBlock> sharedBlocks) {
     this.schema = schema;
+    this.sharedBlocks = sharedBlocks;
   }
 
   static String render() throws IOException {
+    var proxy = MAPPER.readTree(ConfigSchema.loadProxy().json());
+    var roll = MAPPER.readTree(ConfigSchema.loadRoll().json());
+    var sharedBlocks =
+        List.of(
+            new SharedBlock("Target cluster", proxy, "targetCluster"),
+            new SharedBlock("PROXY protocol", proxy, "proxyProtocol"),
+            new SharedBlock("Proxy TLS", proxy, "tls"),
+            new SharedBlock("Allowed and denied names", proxy, "allowDenyList"),
+            new SharedBlock("Certificate and key", proxy, "tlsKey"),
+            new SharedBlock("Password", proxy, "password"),
+            new SharedBlock("Roller truststore", roll, "tlsTrust"),
+            new SharedBlock("Hook", roll, "hook"));
     return """
     # Configuration
 
@@ -34,11 +78,11 @@ final class ConfigReferencePage {
     ## Proxy configuration
 
     A key without a value is an error. Some keys of [Kroxylicious](../proxy/migrating-from-kroxylicious.md) are ignored with a warning.
-        A running proxy applies a change when you [reload](../proxy/reload.md) it.
-        Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.
+    A running proxy applies a change when you [reload](../proxy/reload.md) it.
+    Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.
 
     """
-        + renderSchema(ConfigSchema.loadProxy())
+        + new ConfigReferencePage(proxy, sharedBlocks).renderSections()
         + """
 
     ## Roll configuration
@@ -46,48 +90,67 @@ final class ConfigReferencePage {
     `sluice roll plan -c FILE` checks the file and previews the roll without making changes.
 
     """
-        + renderSchema(ConfigSchema.loadRoll());
+        + new ConfigReferencePage(roll, sharedBlocks).renderSections()
+        + """
+
+    ## Shared blocks
+
+    Several settings accept the same keys, and link to one of these tables. Write the table's keys below that setting,
+    as in `storePassword: { passwordFile: password.txt }`.
+    """
+        + renderSharedBlocks(sharedBlocks);
   }
 
-  private static String renderSchema(ConfigSchema schema) throws IOException {
-    var page = new ConfigReferencePage(MAPPER.readTree(schema.json()));
-    page.appendSections();
-    return page.text.toString().stripTrailing() + "\n";
+  private static String renderSharedBlocks(List<SharedBlock> sharedBlocks) {
+    var sections = new StringBuilder();
+    for (var block : sharedBlocks) {
+      sections.append(new ConfigReferencePage(block.schema(), sharedBlocks).renderBlock(block));
+    }
+    return sections.toString();
   }
 
-  /** Appends one section per top-level key. */
-  private void appendSections() {
+  private String renderBlock(SharedBlock block) {
+    text.append("\n### ").append(block.heading()).append("\n\n").append(TABLE_HEADER);
+    for (var property : block.definition().get("properties").properties()) {
+      appendKey("", block.definition(), property.getKey());
+    }
+    return text.toString();
+  }
+
+  /** Returns one section per top-level key. */
+  private String renderSections() {
     for (var property : schema.get("properties").properties()) {
-      var resolved = resolve(property.getValue());
-      text.append("### `").append(property.getKey()).append("`\n\n");
-      text.append(TABLE_HEADER);
-      appendRow(property.getKey(), resolved, isRequired(schema, property.getKey()));
-      appendChildren(property.getKey(), resolved);
+      text.append("### `").append(property.getKey()).append("`\n\n").append(TABLE_HEADER);
+      appendKey("", schema, property.getKey());
       text.append('\n');
     }
+    return text.toString().stripTrailing() + "\n";
   }
 
-  private void appendRows(String path, JsonNode parent) {
-    for (Map.Entry<String, JsonNode> property : parent.path("properties").properties()) {
-      var child = path + "." + property.getKey();
-      var resolved = resolve(property.getValue());
-      appendRow(child, resolved, isRequired(parent, property.getKey()));
-      appendChildren(child, resolved);
-    }
-  }
-
-  private void appendChildren(String path, JsonNode node) {
-
-    appendRows(path, node);
+  /** Appends the row of a key, and the rows of the keys below it that are in no shared block. */
+  private void appendKey(String prefix, JsonNode parent, String key) {
+    var path = prefix + key;
+    var node = resolve(parent.get("properties").get(key));
+    appendRow(path, node, isRequired(parent, key));
+    appendChildren(path + ".", node);
+    appendChildren(path + "[].", resolve(node.path("items")));
     if (node.path("additionalProperties").isObject()) {
       appendRow(path + ".*", resolve(node.get("additionalProperties")), false);
     }
-    if (node.has("items")) {
-      var items = resolve(node.get("items"));
-      if (items.has("properties")) {
-        appendRows(path + "[]", items);
+  }
+
+  private void appendChildren(String prefix, JsonNode mapping) {
+    var block = findSharedBlock(mapping);
+    for (var property : mapping.path("properties").properties()) {
+      boolean shared = block.isPresent() && block.get().hasKey(property.getKey());
+      if (!shared) {
+        appendKey(prefix, mapping, property.getKey());
       }
     }
+  }
+
+  private Optional<SharedBlock> findSharedBlock(JsonNode mapping) {
+    return sharedBlocks.stream().filter(block -> block.isPartOf(mapping)).findFirst();
   }
 
   private void appendRow(String path, JsonNode node, boolean required) {
@@ -96,8 +159,13 @@ final class ConfigReferencePage {
             .formatted(path, expected(node), defaultValue(node, required), description(node)));
   }
 
-  private static String expected(JsonNode node) {
-    return escapeCell(node.path("title").asText());
+  private String expected(JsonNode node) {
+    var title = escapeCell(node.path("title").asText());
+    var block = findSharedBlock(node.has("items") ? resolve(node.get("items")) : node);
+    if (block.isPresent()) {
+      return title + " with the keys of " + block.get().link();
+    }
+    return title;
   }
 
   private static String defaultValue(JsonNode node, boolean required) {

@@ -28,6 +28,24 @@ class ConfigReferencePageTest {
         .allSatisfy(key -> assertThat(page).containsPattern("`([^`]+\\.)?" + key + "`"));
   }
 
+  @Test
+  void shouldDescribeEveryRow() throws IOException {
+    assertThat(ConfigReferencePage.render().lines())
+        .filteredOn(line -> line.startsWith("| `"))
+        .isNotEmpty()
+        .allMatch(row -> row.endsWith(". |"));
+  }
+
+  @Test
+  void shouldListKeysOfSharedBlocksOnce() throws IOException {
+    var page = ConfigReferencePage.render();
+
+    assertThat(
+            List.of(
+                "logins", "trustedSenders", "crlFile", "denied", "privateKeyFile", "passwordFile"))
+        .allSatisfy(key -> assertThat(page).containsOnlyOnce(key + "` |"));
+  }
+
   private static List<String> keys(ConfigSchema schema) throws IOException {
     var keys = new ArrayList<String>();
     for (JsonNode properties :
