@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -40,7 +41,7 @@ public final class CommandLineFactory {
         List.of(new CommandLine(new MissingToolCommand()).setUnmatchedArgumentsAllowed(true)));
   }
 
-  /** Creates the root command with the given commands ahead of the product's own. */
+  /** Creates the root command with the given commands in addition to the product's own. */
   public static CommandLine create(Terminal terminal, List<?> toolCommands) {
     var root = new RootCommand();
     var commandLine = new CommandLine(root);
@@ -63,6 +64,10 @@ public final class CommandLineFactory {
         .addSubcommand(RollCommand.create(terminal))
         .addSubcommand(new CompletionCommand(terminal));
     configureHelp(commandLine);
+    commandLine
+        .getHelpSectionMap()
+        .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, new GroupedCommandsRenderer());
+    commandLine.getHelpSectionMap().remove(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING);
     return commandLine
         // Otherwise an argument of 'roll exec' such as @vars.yml is replaced with that file.
         .setExpandAtFiles(false)

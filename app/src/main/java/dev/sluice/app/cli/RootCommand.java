@@ -13,6 +13,15 @@ import picocli.CommandLine.Spec;
     name = "sluice",
     description =
         "A Kafka proxy with live reconfiguration, and a rolling restart tool for KRaft clusters.",
+    exitCodeListHeading = "%nExit status:%n",
+    exitCodeList = {
+      "0:The command succeeded.",
+      "1:The command failed or force-closed a connection, or a roll was interrupted.",
+      "2:The command line is invalid.",
+      "3:A roll halted or was rolled back, or a restart would be unsafe.",
+      "4:The proxy stopped as requested, but force-closed a connection.",
+      "5:The command did its work, but printed a warning that needs action."
+    },
     footer = {
       "",
       "Examples:",
@@ -21,7 +30,7 @@ import picocli.CommandLine.Spec;
       "  sluice status --watch           Watch the status of a running proxy",
       "  sluice roll plan -c roll.yaml   Preview a rolling restart",
       "",
-      "Exit status: 0 success, 1 failure, 2 usage error, 3 roll halted for safety, 4 proxy stopped but force-closed connections."
+      "Run 'sluice COMMAND --help' for the options of a command."
     })
 final class RootCommand implements Runnable {
 

@@ -63,6 +63,24 @@ class CommandLineFactoryTest {
   }
 
   @Test
+  void shouldListMainCommandsFirstAndOmitToolsInHelp() {
+    run("--help");
+
+    assertThat(out.toString())
+        .containsSubsequence("Main commands:", "\n  proxy ", "\n  roll ", "Configure a proxy:")
+        .doesNotContain("Try and test", "demo");
+  }
+
+  @Test
+  void shouldExplainEveryExitStatusInHelp() throws IllegalAccessException {
+    run("--help");
+
+    for (var status : ExitStatus.class.getFields()) {
+      assertThat(out.toString()).contains("\n  " + status.getInt(null) + " ");
+    }
+  }
+
+  @Test
   void shouldPrintDateOfDeadlineBeforeRollConnects() throws IOException {
     run("roll", "run", "--until", "06:00", "-c", writeRollConfig("invalid"));
 

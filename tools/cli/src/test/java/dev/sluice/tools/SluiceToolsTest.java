@@ -32,6 +32,20 @@ class SluiceToolsTest {
   }
 
   @Test
+  void shouldListEachCommandOnceAndOnOneLine() {
+    var commandLine = commandLine();
+    commandLine.execute("--help");
+
+    int width = commandLine.getUsageHelpWidth();
+    for (String name : commandLine.getSubcommands().keySet()) {
+      assertThat(output.toString().lines())
+          .filteredOn(line -> line.startsWith("  " + name + " "))
+          .hasSize(1)
+          .allMatch(line -> line.endsWith(".") && line.length() <= width);
+    }
+  }
+
+  @Test
   void shouldReportUsageErrorWhenPortIsOutOfRange() {
     assertThat(commandLine().execute("up", "--base-port", "70000"))
         .isEqualTo(ExitStatus.USAGE_ERROR);

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "await-reload",
     description = {
-      "Wait until several proxies have applied a configuration file that you have given them.",
+      "Wait until several proxies have applied a configuration file.",
       "The command changes nothing, and has no timeout. It takes the management port, token and certificate from the file. The exit status is 1 as soon as one proxy has rejected the file."
     },
     footer = {"", "Example:", "  sluice await-reload -c proxy.yaml proxies.example"})

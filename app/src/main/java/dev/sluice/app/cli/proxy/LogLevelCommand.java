@@ -12,8 +12,10 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code sluice log-level}. */
 @Command(
     name = "log-level",
-    description =
-        "Show the log level of a running proxy, or change it until the proxy exits. Libraries keep their level.",
+    description = {
+      "Show the log level of a running proxy, or turn its debug log on or off.",
+      "A change lasts until the proxy exits. It applies to Sluice's own messages, not to those of libraries such as Netty."
+    },
     footer = {"", "Examples:", "  sluice log-level debug", "  sluice log-level reset"})
 public final class LogLevelCommand implements Callable<Integer> {
 

@@ -10,8 +10,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "restart",
     description = {
-      "Restart a virtual cluster with its current configuration and wait for the result.",
-      "Clients stay connected: each client connection is switched to a new broker connection when it has no requests in flight. SASL clients and share consumers keep their broker connection. A connection that is still busy after drainTimeout is switched later."
+      "Restart a virtual cluster while its clients stay connected.",
+      "The configuration does not change. Each client connection is switched to a new broker connection when it has no requests in flight. SASL clients and share consumers keep their broker connection. A connection that is still busy after drainTimeout is switched later."
     },
     footer = {
       "",

@@ -9,7 +9,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "start",
     description = {
-      "Start a stopped or failed virtual cluster with its last configuration and wait for the result.",
+      "Start a stopped or failed virtual cluster with its last configuration.",
       "The exit status is 0 if the virtual cluster is serving, otherwise 1."
     },
     footer = {"", "Examples:", "  sluice start orders", "  sluice start orders -o json"})

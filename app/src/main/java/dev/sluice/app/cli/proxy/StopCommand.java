@@ -15,8 +15,10 @@ import picocli.CommandLine.Mixin;
 /** Implements {@code sluice stop}. */
 @Command(
     name = "stop",
-    description =
-        "Gracefully shut down a running proxy and wait for it to exit. The exit status is 1 if a connection is force-closed or a request may have been lost.",
+    description = {
+      "Gracefully shut down a running proxy and wait for it to exit.",
+      "The exit status is 1 if a connection is force-closed or a request may have been lost."
+    },
     footer = {"", "Example:", "  sluice stop"})
 public final class StopCommand implements Callable<Integer> {
 

@@ -10,9 +10,7 @@ import picocli.CommandLine.Spec;
 /** Parent of the {@code sluice roll} subcommands. */
 @Command(
     name = "roll",
-    description = {
-      "Safely restart or reconfigure the nodes of a Kafka cluster, in as few batches as its partitions allow."
-    },
+    description = {"Safely restart or reconfigure the nodes of a Kafka cluster."},
     footer = {
       "",
       "Examples:",

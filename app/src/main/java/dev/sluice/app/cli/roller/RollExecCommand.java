@@ -43,7 +43,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "exec",
     description = {
-      "Restart one node with your own command, for Ansible and scripts. Waits for the cluster's lock and until the node can stop safely, runs the command, and verifies the node.",
+      "Restart one node with your own command, for Ansible and scripts.",
+      "Waits for the cluster's lock and until the node can stop safely, runs the command, and verifies the node.",
       "Exit status: 0 if the node restarted and is healthy, 1 if Sluice failed or was stopped early, 3 if the command failed or Sluice halted for safety."
     },
     footer = {

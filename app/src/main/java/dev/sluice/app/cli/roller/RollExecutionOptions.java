@@ -43,7 +43,7 @@ final class RollExecutionOptions {
   @Option(
       names = "--no-resume",
       description =
-          "Discard an unfinished roll and start a new one. This accepts nothing: nodes that it changed must still pass their checks.")
+          "Start a new roll instead of resuming an unfinished one. Nodes that the unfinished roll changed must still pass their checks. To continue despite a failed check, use --waive.")
   private boolean noResume;
 
   @Option(
@@ -51,7 +51,7 @@ final class RollExecutionOptions {
       split = ",",
       paramLabel = "ID",
       description =
-          "Accept the failure that an earlier run halted for, by the ID that it printed. Later failures have other IDs.")
+          "Continue despite the failed check that halted an earlier run. Give the ID that the halt printed. It covers only that failure, so a new failure halts the roll again.")
   private List<String> waivers = List.of();
 
   @Mixin private final NoLockOption noLock = new NoLockOption();

@@ -15,8 +15,10 @@ import picocli.CommandLine.Option;
 /** Implements {@code sluice roll forget}. */
 @Command(
     name = "forget",
-    description =
-        "Remove decommissioned nodes from the saved inventory, so that rolls no longer treat them as down. Does not change the cluster.",
+    description = {
+      "Forget decommissioned nodes, so that rolls no longer treat them as down.",
+      "Changes only the list of nodes that Sluice has saved, not the cluster."
+    },
     footer = {"", "Examples:", "  sluice roll forget --bootstrap-server kafka-1:9092 --node 7"})
 final class RollForgetCommand implements Callable<Integer> {
   private final Terminal terminal;

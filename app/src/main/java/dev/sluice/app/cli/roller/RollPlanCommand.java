@@ -22,8 +22,10 @@ import picocli.CommandLine.Mixin;
 /** Implements {@code sluice roll plan}. */
 @Command(
     name = "plan",
-    description =
-        "Show the state of each node, its required action and restart batch without making changes. Without --ssh or a platform, show a full restart.",
+    description = {
+      "Show the state of each node and what a roll would do, without changing anything.",
+      "Without --ssh or a platform section in the file, the plan assumes that every node needs a restart."
+    },
     footer = {
       "",
       "Examples:",

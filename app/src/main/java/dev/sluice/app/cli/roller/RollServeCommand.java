@@ -41,7 +41,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "serve",
     description = {
-      "Run as a Kubernetes controller that rolls Kafka pods whenever they need it. SIGINT or SIGTERM stops it after the current batch.",
+      "Run as a Kubernetes controller that rolls Kafka pods whenever they need it.",
+      "SIGINT or SIGTERM stops it after the current batch.",
       "With several replicas, the holder of the cluster's Lease is active and the others stand by. After a halt, no node is restarted until the cause is gone, the desired state is corrected, or you run a kubectl command that the halt names.",
       "With a webhook certificate, every replica also serves the eviction webhook, which makes kubectl drain wait until a Kafka pod can stop safely.",
       "If Kafka or the API server is unreachable at startup, the controller keeps retrying. Meanwhile, /livez succeeds and /readyz fails with the reason."

@@ -41,7 +41,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "status",
     description = {
-      "Show the status of a running roll, or the journal of the latest roll and the owner of the lock.",
+      "Show the progress of the running or latest roll, and who holds the lock.",
       "Exit status: 3 if the roll halted or was rolled back, 1 if it was stopped early or cannot be read, and otherwise 0."
     },
     footer = {

@@ -11,8 +11,10 @@ import picocli.CommandLine.Mixin;
 /** Implements {@code sluice roll unlock}. */
 @Command(
     name = "unlock",
-    description =
-        "Release the lock that a killed roller left in Kafka, unless it is still being renewed. First make sure that the roller's restart command has ended.",
+    description = {
+      "Release the lock that a killed roller left in Kafka.",
+      "First make sure that the roller's restart command has ended. A lock that a roller still renews is not released."
+    },
     footer = {"", "Examples:", "  sluice roll unlock --bootstrap-server kafka-1:9092"})
 final class RollUnlockCommand implements Callable<Integer> {
   private final Terminal terminal;

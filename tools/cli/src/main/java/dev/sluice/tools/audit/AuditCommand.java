@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "audit",
     description = {
-      "Run real Kafka clients and report lost, duplicated or reordered records and client errors.",
+      "Run Kafka clients, and report errors and lost, duplicated or reordered records.",
       "The audit warms up the clients, measures a baseline, and then enters the event phase, during which you run the operation to test, such as a reload or a roll. Exits with status 0 if every client stays within the --max-* limits."
     },
     footer = {

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "demo",
     description = {
-      "Reconfigure a proxy and roll a local Kafka cluster under load, then verify every record.",
+      "Change a proxy and roll a local Kafka cluster under load, and check every record.",
       "Exits with status 0 if every step behaves as expected, no record is lost, duplicated,"
           + " reordered or corrupted, and the proxy changes cause no rebootstrap or rebalance on"
           + " the virtual cluster that keeps serving."
