@@ -40,6 +40,7 @@ class GuideCommandsIT {
   private static final String RELOAD = "docs/proxy/reload.md";
   private static final String DRAIN = "docs/proxy/drain.md";
   private static final String CONFIG_FILE = "sluice.yaml";
+  private static final String TUTORIAL_LIMITS = "limits: { maxConnections: 5000 }";
 
   /** The bootstrap port, the automatic broker ports and the management port. */
   private static final int PORTS = 66;
@@ -84,13 +85,13 @@ class GuideCommandsIT {
     var topic = new JavaClients(kafka.bootstrapServers()).createTopic();
     var shell = createShell(kafka, port).withReplacement("greetings", topic);
 
-    verifyPage(shell, GETTING_STARTED);
     var clients = new JavaClients("localhost:" + port);
+    followTutorial(shell, clients, topic);
     try (var producer = clients.producer(Map.of(CommonClientConfigs.CLIENT_ID_CONFIG, "shop"))) {
       JavaClients.produce(producer, topic, 1);
       verifyPage(shell, "docs/proxy/monitoring.md");
       verifyPage(shell, "docs/proxy/troubleshooting.md");
-      addToVirtualCluster("limits: { maxConnections: 20000 }");
+      editConfig(TUTORIAL_LIMITS, "limits: { maxConnections: 20000 }");
       Files.copy(dir.resolve(CONFIG_FILE), dir.resolve("new.yaml"));
       verifyPage(shell, RELOAD);
       shell.runSuccessfully("sluice reload"); // Rejects a wrong checksum.
@@ -126,14 +127,34 @@ class GuideCommandsIT {
     return shell;
   }
 
-  private void verifyPage(GuideShell shell, String page) throws Exception {
-    for (var example : GuidePage.read(page).examples()) {
+  /** Follows the tutorial, with a Java client in place of the consumer that its reader starts. */
+  private void followTutorial(GuideShell shell, JavaClients clients, String topic)
+      throws Exception {
+    var examples = GuidePage.read(GETTING_STARTED).examples();
+    int reloadIndex = commands(GETTING_STARTED).indexOf("sluice reload");
+    for (var example : examples.subList(0, reloadIndex)) {
       var command = example.command();
       if (command.startsWith("sluice proxy") && !command.contains("--print-config")) {
         replaceProxy(shell, command);
       } else {
-        shell.runAndVerify(page, example);
+        shell.runAndVerify(GETTING_STARTED, example);
       }
+    }
+    assertThat(GuidePage.findBlock(GETTING_STARTED, "limits:")).contains(TUTORIAL_LIMITS);
+    addToVirtualCluster(TUTORIAL_LIMITS);
+    try (var producer = clients.producer(Map.of())) {
+      JavaClients.produce(producer, topic, 1);
+      for (var example : examples.subList(reloadIndex, examples.size())) {
+        shell.runAndVerify(GETTING_STARTED, example);
+      }
+      JavaClients.produce(producer, topic, 1); // Reconnects after the drain.
+    }
+    awaitHealthy(shell);
+  }
+
+  private static void verifyPage(GuideShell shell, String page) throws Exception {
+    for (var example : GuidePage.read(page).examples()) {
+      shell.runAndVerify(page, example);
     }
   }
 
@@ -153,6 +174,10 @@ class GuideCommandsIT {
             .map(word -> word.equals(CONFIG_FILE) ? dir.resolve(word).toString() : word);
     proxies.add(SluiceProcess.start(arguments.toArray(String[]::new)));
     proxies.getLast().awaitOutput("Management API is listening");
+    awaitHealthy(shell);
+  }
+
+  private static void awaitHealthy(GuideShell shell) {
     await()
         .atMost(JavaClients.TIMEOUT)
         .pollInterval(Duration.ofMillis(500))
@@ -168,8 +193,12 @@ class GuideCommandsIT {
   }
 
   private void addToVirtualCluster(String setting) throws IOException {
-    var file = dir.resolve(CONFIG_FILE);
     var name = "  - name: kafka\n";
-    Files.writeString(file, Files.readString(file).replace(name, name + "    " + setting + "\n"));
+    editConfig(name, name + "    " + setting + "\n");
+  }
+
+  private void editConfig(String original, String replacement) throws IOException {
+    var file = dir.resolve(CONFIG_FILE);
+    Files.writeString(file, Files.readString(file).replace(original, replacement));
   }
 }
