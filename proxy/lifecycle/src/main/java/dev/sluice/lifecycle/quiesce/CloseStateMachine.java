@@ -136,8 +136,9 @@ public final class CloseStateMachine {
     if (state instanceof AwaitingHandshake && kind != RequestKind.HANDSHAKE) {
       state = start(connection, /* served= */ true);
     }
-    // The proxy closes a connection while a throttle time keeps the client from sending. If half of
-    // that time has passed, the rest may be too short, so throttle the client again.
+    // The proxy sends a throttle time on purpose, so that the client pauses and has no request in
+    // flight when the connection closes. If half of the pause has passed, the client might resume
+    // before the close, so throttle it again.
     boolean pauseHalfOver =
         state instanceof Throttled(long since, _)
             && connection.now() - since > connection.client().throttleNanos() / 2;

@@ -438,8 +438,9 @@ public final class ChangeVerifier {
       }
       CheckResult result = runCheck(check, clients, replication, storage);
       if (result instanceof CheckResult.Pending && effect != Effect.FULL) {
-        // The config update is incomplete, so skip a check that is still waiting. It would mark the
-        // node as not ready, which would block the retry or restart that completes the update.
+        // The node does not show all of its dynamic config updates yet, so it may need another
+        // update or a restart. The roll takes neither step while it waits for a check of this node,
+        // such as the wait for minReadyTime. So skip the checks that have no result yet.
         continue;
       }
       if (!result.allowsNextCheck()) {

@@ -144,9 +144,9 @@ final class StorageMonitor implements AutoCloseable {
   }
 
   /**
-   * Adds the metadata log to the directories. A volume's ID does not show whether the volume was
-   * emptied, but the metadata log's ID does. The directory that holds that log therefore counts as
-   * fully identified.
+   * Adds the metadata log to a node's log directories. A Kubernetes volume keeps its ID when it is
+   * emptied, but Kafka's {@code directory.id} changes, and the quorum reports that ID for the
+   * metadata log. Sluice can therefore tell if the directory that holds that log was emptied.
    */
   static List<Directory> withMetadataLog(
       List<Directory> directories, @Nullable String metadataPath, Optional<Directory> metadataLog) {
