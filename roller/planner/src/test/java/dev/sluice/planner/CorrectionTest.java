@@ -99,6 +99,18 @@ class CorrectionTest {
   }
 
   @Test
+  void shouldSayHowToRepairNodeThatMayBeInLogRecovery() {
+    roll.step();
+    cluster.agentUnavailable(1).unresponsive(1).fenced(true, 1).shrinkIsr("a", 1);
+    roll.runFor(Duration.ofMinutes(1));
+
+    cluster.desiredRevision("1");
+
+    assertThat(roll.step().message()).contains("restart this node yourself");
+    assertThat(roll.finish().restartOrder()).containsExactly(1);
+  }
+
+  @Test
   void shouldLeaveNodeInLogRecoveryAlone() {
     roll.step();
     cluster.recovering(1, 3, 9).unresponsive(1).fenced(true, 1).shrinkIsr("a", 1);

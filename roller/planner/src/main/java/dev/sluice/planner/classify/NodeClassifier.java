@@ -317,8 +317,14 @@ public final class NodeClassifier {
     if (probeRulesOutRecovery || (mayBeRepaired(node) && node.servesRequests())) {
       return new NodeState.NotReady(reason, since);
     }
-    return new NodeState.Unknown(
-        reason + ", and log recovery cannot be ruled out: " + probeFailure);
+    String problem = reason + ", and log recovery cannot be ruled out: " + probeFailure;
+    if (mayBeRepaired(node)) {
+      // The operator expects the roll to repair this node, so say what to do instead.
+      return new NodeState.Unknown(
+          problem
+              + "; if Kafka's log shows no recovery and the other nodes are healthy, restart this node yourself");
+    }
+    return new NodeState.Unknown(problem);
   }
 
   /** A node that responds is ready once it is unfenced and has run for {@code minReadyTime}. */
