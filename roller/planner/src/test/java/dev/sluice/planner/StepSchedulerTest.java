@@ -13,6 +13,7 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
@@ -139,6 +140,26 @@ class StepSchedulerTest {
     assertThat(roll.findConflictWithRun(STEPS, Set.of(1)).orElseThrow()).contains("skipped");
     assertThat(roll.findConflictWithRun(withoutHook, Set.of(0, 1)).orElseThrow())
         .contains("whileStopped hook is no longer configured");
+  }
+
+    @Test
+  void shouldAllowNewRollIfRollbackWouldNeverRetryFailedStop() {
+    cluster.startedNow(0);
+    history = history.after(decide());
+    var request = new RollRequest(MockCluster.START, Optional.empty(), Set.of());
+    var forward = new UnfinishedRoll(request, history, cluster.now, Optional.empty());
+    assertThat(forward.canBeAbandoned()).isFalse();
+
+    var steps = List.of(MaintenanceStep.ROLLBACK, MaintenanceStep.STOP, MaintenanceStep.START);
+    history =
+        history
+            .withNodes(Map.of(1, history.forNode(0)), Optional.empty())
+            .after(1, new NodeEvent.RollbackBegan(cluster.now, steps, "node 1 is faulty"))
+            .after(1, new NodeEvent.StepEnded(cluster.now, new StepResult.Succeeded()));
+    var rollback = new UnfinishedRoll(request, history, cluster.now, Optional.empty());
+
+    assertThat(rollback.canBeAbandoned()).isTrue();
+    assertThat(rollback.replaced().history().forNode(0).hasPendingRestart()).isTrue();
   }
 
   private Steps node() {

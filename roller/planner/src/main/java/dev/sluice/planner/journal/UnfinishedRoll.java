@@ -18,14 +18,17 @@ public record UnfinishedRoll(
     RollRequest request, RollHistory history, Instant updatedAt, Optional<String> halt) {
 
   /**
-   * Returns the nodes whose restart has begun, for example with the beforeStop hook, but whose stop
-   * has not been tried.
+   * Returns the nodes whose restart has begun, for example with the beforeStop hook, and whose
+   * remaining steps the operator may give up. These nodes have yet to be stopped.
    */
   public Set<Integer> preparedNodes() {
     Set<Integer> nodeIds = new TreeSet<>();
     for (var node : history.inMaintenance().entrySet()) {
       NodeChange state = node.getValue();
-      if (state.steps().awaitsBatch() && !state.isRetryingStop()) {
+      // A resumed roll retries a failed stop, but a rollback does not. Insisting on that node's steps
+      // during a rollback would leave no command that can restart the node.
+      boolean resumingRetriesStop = state.isRetryingStop() && history.direction().isForward();
+      if (state.steps().awaitsBatch() && !resumingRetriesStop) {
         nodeIds.add(node.getKey());
       }
     }

@@ -537,7 +537,7 @@ public final class RollRunner {
     if (options.resumes(roll.request())) {
       return roll.findConflictWithRun(maintenanceSteps(), includedIds);
     }
-    // --no-resume gives up the remaining steps only of nodes that were never stopped.
+    // --no-resume gives up the remaining steps only of nodes that have yet to be stopped.
     Set<Integer> abandonedIds = options.noResume() ? roll.preparedNodes() : Set.of();
     Optional<String> conflict = roll.findConflictWithNewRoll(abandonedIds);
     if (conflict.isPresent()) {
