@@ -1,5 +1,6 @@
 package dev.sluice.bench;
 
+import static dev.sluice.bench.process.ProxyVariant.BASELINE;
 import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
@@ -51,7 +52,8 @@ final class BenchCommand implements Callable<Integer> {
 
   /** The variants for 1,000-byte records. */
   private static final List<ProxyVariant> THROUGHPUT =
-      List.of(SLUICE, TENANT, HAPROXY, SLUICE_TLS, BASELINE_TLS, SLUICE_SASL, SLUICE_LOGINS);
+      List.of(
+          SLUICE, BASELINE, TENANT, HAPROXY, SLUICE_TLS, BASELINE_TLS, SLUICE_SASL, SLUICE_LOGINS);
 
   private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY);
   private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT);
@@ -59,7 +61,8 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--baseline",
       paramLabel = "DIR",
-      description = "The unpacked distribution of the previous build, for the TLS target.")
+      description =
+          "The unpacked distribution of the previous build. Run its bin/warm-up first, so that both builds have an AOT cache.")
   private @Nullable Path baseline;
 
   @Option(

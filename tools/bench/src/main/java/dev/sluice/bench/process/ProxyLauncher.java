@@ -80,10 +80,8 @@ public final class ProxyLauncher {
             virtualClusters:
             %s"""
                 .formatted(managementPort, filters, virtualClusters));
-    // The baseline may have no AOT cache, so the build that it is compared with gets none either.
-    var cache = "SLUICE_CACHE=" + (variant.security() == ProxyVariant.Security.TLS ? "none" : "");
     return RunningProxy.start(
-        pinned("env", cache, executable(variant.program()), "proxy", "-c", config.toString()),
+        pinned(executable(variant.program()), "proxy", "-c", config.toString()),
         config,
         port,
         managementPort);

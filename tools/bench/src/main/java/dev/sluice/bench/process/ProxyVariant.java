@@ -34,6 +34,8 @@ public record ProxyVariant(
 
   public static final ProxyVariant SLUICE =
       new ProxyVariant("sluice", Program.SLUICE, Security.NONE, "", "");
+  public static final ProxyVariant BASELINE =
+      new ProxyVariant("baseline", Program.BASELINE, Security.NONE, "", "");
   public static final ProxyVariant TENANT =
       new ProxyVariant(
           "sluice-prefix", Program.SLUICE, Security.NONE, "tenant.", "filters: [ tenant ]");

@@ -1,5 +1,6 @@
 package dev.sluice.bench.report;
 
+import static dev.sluice.bench.process.ProxyVariant.BASELINE;
 import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
@@ -66,6 +67,13 @@ public record PerformanceGoal(
               BenchMetric.CPU,
               SLUICE,
               HAPROXY,
+              1),
+          new PerformanceGoal(
+              "CPU per GB, without TLS",
+              Workload.RECORDS_1000,
+              BenchMetric.CPU,
+              SLUICE,
+              BASELINE,
               1),
           new PerformanceGoal(
               "CPU per GB, TLS on both sides",
