@@ -49,7 +49,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @ExtendWith(SharedClusterExtension.class)
 class FranzGoSuiteIT {
 
-  private static final Path BINARY = DeliveryAudits.CLIENTS_DIR.resolve("go/franz-go-tests");
+  private static final Path BINARY = DeliveryAudits.CLIENTS_DIR.resolve("bin/franz-go-tests");
   private static final Path LOGS = Path.of("target", "failsafe-reports", "franz-go");
   private static final Duration CHANGE_INTERVAL = Duration.ofSeconds(3);
 
