@@ -37,6 +37,10 @@ final class ProxyDeployment implements AutoCloseable {
   /** For a start or exit. Shorter than the drain timeout, which must never end a drain. */
   private static final Duration PROCESS_TIMEOUT = Duration.ofMinutes(3);
 
+  /** The clients can slow a new JVM so much that its first initialization times out. */
+  private static final String RETRY =
+      "proxy: { onVirtualClusterFailure: { retry: { maxRetries: 3, backoff: 1s } } }\n";
+
   private final int bootstrapPort = FreePorts.allocateRange(BROKERS + 2);
   private final int managementPort = bootstrapPort + BROKERS + 1;
   private final TargetCluster target;
@@ -76,7 +80,7 @@ final class ProxyDeployment implements AutoCloseable {
   /** Starts all instances and waits until they are ready. */
   void start() throws IOException {
     for (int instance = 0; instance < hosts.size(); instance++) {
-      instances.add(launch(instance, config(instance)));
+      instances.add(launch(instance, RETRY + config(instance)));
     }
     for (int instance = 0; instance < hosts.size(); instance++) {
       awaitReady(instance);
@@ -134,13 +138,13 @@ final class ProxyDeployment implements AutoCloseable {
     if (signal.equals("TERM")) {
       assertThat(status).as("exit status after SIGTERM").isZero();
     }
-    instances.set(instance, launch(instance, config(instance)));
+    instances.set(instance, launch(instance, RETRY + config(instance)));
     awaitReady(instance);
   }
 
   /** Replaces the first instance with {@code --take-over}. */
   void takeOver() throws IOException, InterruptedException {
-    var next = launch(0, config(0), "--take-over");
+    var next = launch(0, RETRY + config(0), "--take-over");
     var old = instances.set(0, next);
     await("either process to exit")
         .atMost(PROCESS_TIMEOUT)
