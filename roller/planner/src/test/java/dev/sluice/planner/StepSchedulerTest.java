@@ -142,7 +142,7 @@ class StepSchedulerTest {
         .contains("whileStopped hook is no longer configured");
   }
 
-    @Test
+  @Test
   void shouldAllowNewRollIfRollbackWouldNeverRetryFailedStop() {
     cluster.startedNow(0);
     history = history.after(decide());
