@@ -20,6 +20,7 @@ import dev.sluice.bench.report.MachineInfo;
 import dev.sluice.bench.report.PerformanceGoal;
 import dev.sluice.bench.scenario.GrowthScenario;
 import dev.sluice.bench.scenario.LargeResponseScenario;
+import dev.sluice.bench.scenario.ReloadPauseScenario;
 import dev.sluice.bench.scenario.ThroughputScenario;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -56,6 +57,7 @@ final class BenchCommand implements Callable<Integer> {
           SLUICE, BASELINE, TENANT, HAPROXY, SLUICE_TLS, BASELINE_TLS, SLUICE_SASL, SLUICE_LOGINS);
 
   private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY);
+  private static final List<ProxyVariant> RELOADS = List.of(SLUICE, BASELINE);
   private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT);
 
   @Option(
@@ -81,7 +83,7 @@ final class BenchCommand implements Callable<Integer> {
       names = "--variants",
       paramLabel = "NAME",
       split = ",",
-      description = "Measure only the cost per gigabyte of these variants, such as sluice,haproxy.")
+      description = "Compare only these variants, such as sluice,haproxy.")
   private List<String> variantNames = new ArrayList<>();
 
   /** Set by the launcher script. */
@@ -128,6 +130,11 @@ final class BenchCommand implements Callable<Integer> {
                 new LargeResponseScenario(cluster, launcher, schedule, samples)
                     .run(LARGE_RESPONSES));
         measure("growth", () -> new GrowthScenario(launcher, schedule, samples).run());
+      }
+      if (variants.containsAll(RELOADS)) {
+        measure(
+            "reloads",
+            () -> new ReloadPauseScenario(cluster, launcher, schedule, samples).run(RELOADS));
       }
       measure(
           "throughput",

@@ -42,6 +42,7 @@ class BenchCommandIT {
             "| sluice-logins |",
             "| 100-byte records |",
             "| 48 MB responses |",
+            "| reloads under Java clients |",
             "| 500 |");
     assertThat(samples).content().doesNotContain("NaN", "Infinity");
     assertThat(status).as("one round verifies no target").isOne();

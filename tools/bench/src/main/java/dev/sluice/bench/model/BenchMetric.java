@@ -16,7 +16,8 @@ public enum BenchMetric {
   RSS("Resident (MB)", 0),
   IDLE_CPU("Idle CPU (% of a core)", 1),
   STARTUP("Startup (s)", 1),
-  RELOAD("Reload of one (ms)", 0);
+  RELOAD("Reload of one (ms)", 0),
+  PAUSE("Longest delivery of a record (ms)", 1);
 
   private final String title;
   private final int decimals;

@@ -8,6 +8,7 @@ public enum Workload {
   RECORDS_1000("1,000-byte records"),
   RECORDS_100("100-byte records"),
   LARGE_RESPONSES("48 MB responses"),
+  RELOADS("reloads under Java clients"),
   GROWTH("idle virtual clusters");
 
   private final String title;

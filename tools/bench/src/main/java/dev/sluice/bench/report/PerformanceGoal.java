@@ -83,6 +83,8 @@ public record PerformanceGoal(
               BASELINE_TLS,
               1),
           new PerformanceGoal(
+              "Pause of a reload", Workload.RELOADS, BenchMetric.PAUSE, SLUICE, BASELINE, 1),
+          new PerformanceGoal(
               "CPU per GB with mapped logins",
               Workload.RECORDS_1000,
               BenchMetric.CPU,

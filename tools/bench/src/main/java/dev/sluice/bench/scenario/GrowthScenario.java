@@ -1,6 +1,5 @@
 package dev.sluice.bench.scenario;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.bench.model.BenchMetric;
 import dev.sluice.bench.model.SampleLog;
 import dev.sluice.bench.model.Schedule;
@@ -10,8 +9,6 @@ import dev.sluice.bench.process.ProxyVariant;
 import dev.sluice.bench.process.RunningProxy;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +20,6 @@ import java.util.stream.IntStream;
 public record GrowthScenario(ProxyLauncher launcher, Schedule schedule, SampleLog samples) {
 
   private static final List<Integer> SIZES = List.of(1, 50, 500);
-  private static final String LIMIT = "limits: { maxConnections: %d }";
 
   /** Runs all rounds. */
   public void run() throws IOException, InterruptedException {
@@ -39,7 +35,7 @@ public record GrowthScenario(ProxyLauncher launcher, Schedule schedule, SampleLo
                             "c" + i,
                             port + 2 * i,
                             ProxyVariant.Security.NONE,
-                            i == 0 ? LIMIT.formatted(1) : ""))
+                            i == 0 ? LimitReload.INITIAL_KEY : ""))
                 .collect(Collectors.joining());
         for (int round = 1; round <= schedule.shortRounds(); round++) {
           Optional.ofNullable(proxies.remove(size)).ifPresent(RunningProxy::close);
@@ -54,9 +50,11 @@ public record GrowthScenario(ProxyLauncher launcher, Schedule schedule, SampleLo
       for (int round = 1; round <= schedule.shortRounds(); round++) {
         measureIdle(proxies, round);
       }
+      // Reloads are rare, so they get no warm-up.
       for (var proxy : proxies.entrySet()) {
         for (int round = 1; round <= schedule.rounds(); round++) {
-          add(proxy.getKey(), round, BenchMetric.RELOAD, reloadMillis(proxy.getValue(), round));
+          double millis = LimitReload.apply(proxy.getValue(), round).toNanos() / 1e6;
+          add(proxy.getKey(), round, BenchMetric.RELOAD, millis);
         }
       }
     } finally {
@@ -77,23 +75,6 @@ public record GrowthScenario(ProxyLauncher launcher, Schedule schedule, SampleLo
           100 * seconds / (schedule.idle().toNanos() / 1e9));
       add(proxy.getKey(), round, BenchMetric.RSS, proxy.getValue().residentBytes() / 1e6);
     }
-  }
-
-  /** Changes a limit of the first virtual cluster. Reloads are rare, so there is no warm-up. */
-  private static double reloadMillis(RunningProxy proxy, int round)
-      throws IOException, InterruptedException {
-    var yaml = Files.readString(proxy.config());
-    Files.writeString(
-        proxy.config(), yaml.replace(LIMIT.formatted(round), LIMIT.formatted(round + 1)));
-    long start = System.nanoTime();
-    var result = proxy.reload();
-    double millis = (System.nanoTime() - start) / 1e6;
-    var outcomes =
-        new ObjectMapper().readTree(result).path("virtualClusters").findValuesAsText("outcome");
-    if (Collections.frequency(outcomes, "applied") != 1) {
-      throw new IOException("The reload did not change exactly one virtual cluster: " + result);
-    }
-    return millis;
   }
 
   private void add(int size, int round, BenchMetric metric, double value) throws IOException {
