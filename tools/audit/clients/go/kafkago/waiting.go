@@ -1,7 +1,7 @@
 package main
 
 // KafkaGoReloadIT uses the roles in this file. Each waits for the records of partition 0 with one of
-// kafka-go's three APIs, reports every connection that it opens, and exits at its first error.
+// kafka-go's three APIs, reports every connection that it closes, and exits at its first error.
 
 import (
 	"context"
@@ -16,9 +16,21 @@ import (
 
 const maxBytes = 1 << 20
 
+// reportingConn reveals a reconnect, which begins by closing the old connection. A new connection proves
+// nothing, because a Client opens another whenever its last one has not yet returned to the pool.
+type reportingConn struct{ net.Conn }
+
+func (conn reportingConn) Close() error {
+	harness.Emit("closed", nil)
+	return conn.Conn.Close()
+}
+
 func reportingDial(ctx context.Context, network, address string) (net.Conn, error) {
-	harness.Emit("connected", nil)
-	return new(net.Dialer).DialContext(ctx, network, address)
+	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return reportingConn{conn}, nil
 }
 
 func waitWithReader(task *harness.Task) {
@@ -29,7 +41,7 @@ func waitWithReader(task *harness.Task) {
 		Dialer:          dialer,
 		Topic:           task.Topic,
 		MaxWait:         time.Hour, // A Reader reconnects if a busy machine answers just after this time.
-		ReadLagInterval: -1,        // Each measurement of the lag opens a connection.
+		ReadLagInterval: -1,        // Each measurement of the lag opens and closes a connection.
 		ErrorLogger:     errorLogger,
 	})
 	for {
@@ -50,7 +62,7 @@ func waitWithConn(task *harness.Task) {
 func waitWithClient(task *harness.Task) {
 	transport := newTransport(task)
 	transport.Dial = reportingDial
-	transport.MetadataTTL = 1000 * time.Hour // A refresh can open a connection.
+	transport.IdleTimeout = time.Hour // The pool closes a connection that is idle for longer.
 	client := kafka.Client{Addr: kafka.TCP(brokers(task)...), Transport: transport}
 	request := kafka.FetchRequest{Topic: task.Topic, MinBytes: 1, MaxBytes: maxBytes}
 	for {

@@ -78,7 +78,8 @@ class KafkaGoReloadIT {
       try {
         startConsumers(task);
         assertDelivered(producer, topic);
-        long connections = countConnections();
+        long closedBefore = countClosedConnections();
+        assertThat(closedBefore).as("closed bootstrap connections").isPositive();
 
         for (int i = 1; i <= OPERATIONS; i++) {
           await()
@@ -98,7 +99,7 @@ class KafkaGoReloadIT {
           }
         }
 
-        assertThat(countConnections()).isEqualTo(connections);
+        assertThat(countClosedConnections()).as("closed connections").isEqualTo(closedBefore);
       } finally {
         consumers.forEach(ClientProcess::close);
       }
@@ -146,7 +147,7 @@ class KafkaGoReloadIT {
     assertThat(consumers.stream().flatMap(consumer -> consumer.lastError().stream())).isEmpty();
   }
 
-  private long countConnections() {
-    return consumers.stream().flatMap(consumer -> consumer.events("connected")).count();
+  private long countClosedConnections() {
+    return consumers.stream().flatMap(consumer -> consumer.events("closed")).count();
   }
 }
