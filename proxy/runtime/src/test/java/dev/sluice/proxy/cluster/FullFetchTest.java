@@ -20,6 +20,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -35,6 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Reloads and drains while the broker holds a Fetch that is not part of a session. */
 class FullFetchTest {
   private static final short VERSION = 12;
+  private static final short KAFKA_GO_API_VERSIONS = 0;
+  private static final short KAFKAJS_API_VERSIONS = 2;
   private static final int HOUR_MS = 3_600_000;
   private static final byte[] RESPONSE =
       KafkaFrames.response(ApiKeys.FETCH, VERSION, 2, new FetchResponseData().setSessionId(77));
@@ -122,8 +126,8 @@ class FullFetchTest {
   }
 
   @Test
-  void shouldNameEveryPartitionInDrain() throws Exception {
-    var topic = drain(fetch(2)).responses().getFirst();
+  void shouldNameEveryPartitionToKafkaGoInDrain() throws Exception {
+    var topic = drain(KAFKA_GO_API_VERSIONS, fetch(2)).responses().getFirst();
 
     assertThat(topic.topic()).isEqualTo("orders");
     assertThat(topic.partitions())
@@ -132,17 +136,31 @@ class FullFetchTest {
   }
 
   @Test
-  void shouldThrottleLargeFetchInDrainWithoutConfirmingItsSession() throws Exception {
-    var response = drain(fetch(1000).setSessionId(5).setSessionEpoch(0));
+  void shouldReportNoErrorToKafkaJsInDrain() throws Exception {
+    var response = drain(KAFKAJS_API_VERSIONS, fetch(2));
 
     assertThat(response.throttleTimeMs()).isPositive();
     assertThat(response.setThrottleTimeMs(0)).isEqualTo(new FetchResponseData());
   }
 
-  private FetchResponseData drain(FetchRequestData fetch) throws Exception {
+  @Test
+  void shouldThrottleLargeFetchInDrainWithoutConfirmingItsSession() throws Exception {
+    var response = drain(KAFKA_GO_API_VERSIONS, fetch(1000).setSessionId(5).setSessionEpoch(0));
+
+    assertThat(response.throttleTimeMs()).isPositive();
+    assertThat(response.setThrottleTimeMs(0)).isEqualTo(new FetchResponseData());
+  }
+
+  private FetchResponseData drain(short apiVersionsVersion, FetchRequestData fetch)
+      throws Exception {
     try (var broker = new StubBroker(this::holdFetches);
         var proxy = ProxyFixture.serving(broker);
         var client = proxy.connect()) {
+      client
+          .write(
+              KafkaFrames.request(
+                  ApiKeys.API_VERSIONS, apiVersionsVersion, 0, new ApiVersionsRequestData()))
+          .readFrame();
       send(client, fetch, new byte[0]);
       ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
       var response = client.readFrame();
@@ -174,7 +192,15 @@ class FullFetchTest {
   private void holdFetches(TestSocket peer) throws IOException, InterruptedException {
     for (var frame = peer.tryReadFrame(); frame.isPresent(); frame = peer.tryReadFrame()) {
       var request = ByteBuffer.wrap(frame.get()).position(Integer.BYTES);
-      if (RequestHeader.parse(request).apiKey() == ApiKeys.FETCH) {
+      var header = RequestHeader.parse(request);
+      if (header.apiKey() == ApiKeys.API_VERSIONS) {
+        peer.write(
+            KafkaFrames.response(
+                ApiKeys.API_VERSIONS,
+                header.apiVersion(),
+                header.correlationId(),
+                new ApiVersionsResponseData()));
+      } else if (header.apiKey() == ApiKeys.FETCH) {
         received.add(new FetchRequestData(new ByteBufferAccessor(request), VERSION));
         mayRespond.await();
         peer.write(RESPONSE);

@@ -192,8 +192,11 @@ public final class ForwardingPath {
    */
   public void respondEarly() {
     long position = inFlight.respondedPosition();
-    // Some libraries, such as kafka-go, take a throttled Fetch response for a missing topic.
-    boolean needsPartitions = inFlight.isFullFetch(position) && !clientInfo.isKnownLibrary();
+    // Listing the partitions means reporting an error for each, which makes KafkaJS rejoin its
+    // group.
+    // Only the clients that need the list therefore get it.
+    boolean needsPartitions =
+        inFlight.isFullFetch(position) && clientInfo.needsPartitionsInFetchResponse();
     if (needsPartitions && latestFetch.isCopyOf(position)) {
       responseWriter.respondNotLeader(latestFetch.frame());
     } else {

@@ -210,7 +210,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     if (!clientIdentified && !identifyClient(in, index)) {
       return false;
     }
-    clientInfo.onRequestHeader(headerParser.apiKey());
+    clientInfo.onRequestHeader(headerParser);
     boolean needsBroker = !needsLocalResponse();
     if (!state.setup().tryPass(headerParser, needsBroker) || (needsBroker && !tryReserveMemory())) {
       return false;

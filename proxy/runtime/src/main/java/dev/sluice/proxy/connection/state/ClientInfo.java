@@ -36,6 +36,9 @@ public final class ClientInfo {
   /** KafkaJS starts a connection with this version of ApiVersions, or with SaslHandshake v1. */
   private static final short KAFKAJS_API_VERSIONS_VERSION = 2;
 
+  /** kafka-go sends this version of ApiVersions on every connection, before its first Fetch. */
+  private static final short KAFKA_GO_API_VERSIONS_VERSION = 0;
+
   private volatile String clientId = "";
   private volatile ClientIdentity identity = ClientIdentity.ANONYMOUS;
   private volatile List<RemovedApiVersion> removedApiVersions = List.of();
@@ -46,6 +49,7 @@ public final class ClientInfo {
   private volatile Optional<VerifiedClient> verified = Optional.empty();
   private boolean sentRegularRequest;
   private boolean librdkafka;
+  private boolean mayBeKafkaGo;
   private boolean needsReroutingBeforeLogin;
   private boolean acksZeroProducer;
   private boolean fetches;
@@ -100,7 +104,11 @@ public final class ClientInfo {
   }
 
   /** Called when a request's header has arrived, before the request is admitted. */
-  public void onRequestHeader(short apiKey) {
+  public void onRequestHeader(RequestHeaderParser header) {
+    short apiKey = header.apiKey();
+    if (apiKey == ApiKeys.API_VERSIONS.id && header.apiVersion() == KAFKA_GO_API_VERSIONS_VERSION) {
+      mayBeKafkaGo = true;
+    }
     sentRegularRequest =
         sentRegularRequest
             || !(apiKey == ApiKeys.API_VERSIONS.id || ApiRegistry.isAuthentication(apiKey));
@@ -198,9 +206,12 @@ public final class ClientInfo {
         fetches ? OptionalLong.empty() : nextCommitAt);
   }
 
-  /** Returns whether the client has named a library whose handling of throttling is known. */
-  public boolean isKnownLibrary() {
-    return throttleSupport != ThrottleBehavior.UNKNOWN;
+  /**
+   * Returns whether the response to a full Fetch must list the requested partitions. kafka-go
+   * reports a missing topic if it gets the empty response with which a broker throttles a client.
+   */
+  public boolean needsPartitionsInFetchResponse() {
+    return mayBeKafkaGo;
   }
 
   /** Returns the kernel's round-trip estimate, or 0 if it is unavailable. */
