@@ -503,14 +503,14 @@ public final class ChangeVerifier {
   }
 
   /**
-   * Checks what all other checks rely on: this run has the options that the change began with, such
-   * as {@code --canary}, and the node still runs the process that was being watched.
+   * Checks what all other checks rely on: this run has the options of the run that changed the
+   * node, such as {@code --canary}, and the node still runs the process that was being watched.
    */
   private CheckResult checkPreconditions(ClientChecks clients) {
     SortedMap<Check, String> missingOptions = clients.findMissingOptions();
     if (!missingOptions.isEmpty()) {
       String option = missingOptions.firstEntry().getValue();
-      String cause = "has yet to pass a check that its change began with, which needs " + option;
+      String cause = "cannot be verified without " + option + ", which an earlier run used";
       return new CheckResult.Failed(Failure.Type.CHECK_MISSING, cause);
     }
     if (watch().isPresent() && !isCurrentProcess(watch().get().process())) {
