@@ -16,8 +16,8 @@ import (
 
 const maxBytes = 1 << 20
 
-// reportingConn reveals a reconnect, which begins by closing the old connection. A new connection proves
-// nothing, because a Client opens another whenever its last one has not yet returned to the pool.
+// reportingConn reports when it is closed, which is how the test detects a reconnect. Counting new
+// connections would not work, because kafka-go's Client sometimes adds a spare connection to its pool.
 type reportingConn struct{ net.Conn }
 
 func (conn reportingConn) Close() error {

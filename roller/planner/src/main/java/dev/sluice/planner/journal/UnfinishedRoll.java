@@ -18,15 +18,16 @@ public record UnfinishedRoll(
     RollRequest request, RollHistory history, Instant updatedAt, Optional<String> halt) {
 
   /**
-   * Returns the nodes whose restart has begun, for example with the beforeStop hook, and whose
-   * remaining steps the operator may give up. These nodes have yet to be stopped.
+   * Returns the nodes whose restart has begun, for example with the beforeStop hook, but which have
+   * not been stopped. {@code --no-resume} may cancel these restarts, because no node stays down.
    */
   public Set<Integer> preparedNodes() {
     Set<Integer> nodeIds = new TreeSet<>();
     for (var node : history.inMaintenance().entrySet()) {
       NodeChange state = node.getValue();
-      // A resumed roll retries a failed stop, but a rollback does not. Insisting on that node's steps
-      // during a rollback would leave no command that can restart the node.
+      // If a node's stop command failed, the operator should resume the roll, which runs the
+      // command
+      // again. A resumed rollback never does that, so a new roll must be allowed to take its place.
       boolean resumingRetriesStop = state.isRetryingStop() && history.direction().isForward();
       if (state.steps().awaitsBatch() && !resumingRetriesStop) {
         nodeIds.add(node.getKey());

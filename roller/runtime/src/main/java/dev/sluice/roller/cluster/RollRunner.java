@@ -537,7 +537,8 @@ public final class RollRunner {
     if (options.resumes(roll.request())) {
       return roll.findConflictWithRun(maintenanceSteps(), includedIds);
     }
-    // --no-resume gives up the remaining steps only of nodes that have yet to be stopped.
+    // --no-resume cancels a restart only before the node has stopped. A stopped node still needs
+    // its start and its hooks.
     Set<Integer> abandonedIds = options.noResume() ? roll.preparedNodes() : Set.of();
     Optional<String> conflict = roll.findConflictWithNewRoll(abandonedIds);
     if (conflict.isPresent()) {

@@ -36,7 +36,10 @@ public final class ClientInfo {
   /** KafkaJS starts a connection with this version of ApiVersions, or with SaslHandshake v1. */
   private static final short KAFKAJS_API_VERSIONS_VERSION = 2;
 
-  /** kafka-go sends this version of ApiVersions on every connection, before its first Fetch. */
+  /**
+   * kafka-go sends no software name, but can be recognized by this version of ApiVersions, which it
+   * sends on every connection before it fetches.
+   */
   private static final short KAFKA_GO_API_VERSIONS_VERSION = 0;
 
   private volatile String clientId = "";
