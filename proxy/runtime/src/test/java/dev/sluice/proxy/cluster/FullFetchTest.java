@@ -126,6 +126,24 @@ class FullFetchTest {
   }
 
   @Test
+  void shouldNotWaitForFetchOfClientThatHasLeft() throws Exception {
+    try (var broker = new StubBroker(this::holdFetches);
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      // A reload waits for a Fetch of this size and wait while its client is connected.
+      send(client, fetch(1000).setMaxWaitMs(1000), new byte[0]);
+      client.halfClose();
+
+      ProxyOperations.switchTo(proxy, proxy.status().config(), SwitchMode.IN_PLACE);
+
+      var body = KafkaFrames.responseBody(ApiKeys.FETCH, VERSION, client.readFrame());
+      assertThat(new FetchResponseData(body, VERSION).throttleTimeMs()).isPositive();
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts().forceClosed()).isZero();
+      mayRespond.countDown();
+    }
+  }
+
+  @Test
   void shouldNameEveryPartitionToKafkaGoInDrain() throws Exception {
     var topic = drain(KAFKA_GO_API_VERSIONS, fetch(2)).responses().getFirst();
 

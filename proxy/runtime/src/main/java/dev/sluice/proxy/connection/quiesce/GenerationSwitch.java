@@ -189,6 +189,9 @@ public final class GenerationSwitch extends ConnectionQuiescer {
         // old connection, the copy queues behind the original, and needs a shorter max_wait_ms.
         return !isConnecting();
       }
+      if (connection.isClientInputClosed()) {
+        return true; // The client has left, so its Fetch must not hold up the reload.
+      }
       // The Fetch cannot be sent again. Some clients report the proxy's substitute response as an
       // error, so use it only if waiting for the broker could end in a force-close.
       return mayOutlastGracePeriod(position);
