@@ -2,6 +2,7 @@ package dev.sluice.app.config;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Optional;
 
 /** Suggests the closest known name for a misspelled one. */
 public final class SpellingSuggester {
@@ -17,14 +18,19 @@ public final class SpellingSuggester {
   public static String hint(String input, Collection<String> candidates, String label) {
     var all =
         candidates.isEmpty() ? "none are defined" : label + ": " + String.join(", ", candidates);
+    return closest(input, candidates)
+        .map(name -> "; did you mean '" + name + "'?")
+        .orElse("; " + all);
+  }
+
+  /** Returns the candidate of which the input is most likely a misspelling, if any. */
+  public static Optional<String> closest(String input, Collection<String> candidates) {
     return candidates.stream()
         .filter(
             name ->
                 distance(input, name) <= Math.max(2, Math.max(name.length(), input.length()) / 3))
         .sorted()
-        .min(Comparator.comparingInt(name -> distance(input, name)))
-        .map(name -> "; did you mean '" + name + "'?")
-        .orElse("; " + all);
+        .min(Comparator.comparingInt(name -> distance(input, name)));
   }
 
   /** Returns the Levenshtein distance, ignoring case. */

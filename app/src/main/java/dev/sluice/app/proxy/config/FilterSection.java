@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.config.SpellingSuggester;
+import dev.sluice.filter.FilterFactory;
 import dev.sluice.filter.Setting;
 import dev.sluice.filter.Settings;
 import dev.sluice.proxy.config.FilterConfig;
@@ -24,17 +25,25 @@ record FilterSection(
   private Optional<FilterConfig> toConfig(FilterFactoryRegistry factories) {
     var factory = factories.find(type);
     if (factory.isEmpty()) {
-      var hint =
-          KroxyliciousKeys.describeFilter(type)
-              .map(alternative -> "; " + alternative)
-              .orElse(SpellingSuggester.hint(type, factories.typeNames(), "available"));
-      node.error(
-          "type",
-          "unknown filter type '" + type + "' (Sluice cannot run Kroxylicious filters)" + hint);
+      node.error("type", "unknown filter type '" + type + "'" + adviceForUnknownType(factories));
       return Optional.empty();
     }
     return toSettings(factory.get().settings())
         .map(settings -> new FilterConfig(name, factory.get(), settings, timeout));
+  }
+
+  private String adviceForUnknownType(FilterFactoryRegistry factories) {
+    Optional<String> alternative = KroxyliciousKeys.describeFilter(type);
+    if (alternative.isPresent()) {
+      return " (Sluice cannot run Kroxylicious filters); " + alternative.get();
+    }
+    String hint = SpellingSuggester.hint(type, factories.typeNames(), "available");
+    if (SpellingSuggester.closest(type, factories.typeNames()).isPresent()) {
+      return hint;
+    }
+    return hint
+        + ". Sluice cannot run Kroxylicious filters. Your own filter needs a readable JAR in the filters directory, which names its factory in META-INF/services/"
+        + FilterFactory.class.getName();
   }
 
   private Optional<Settings> toSettings(List<Setting<?>> declared) {

@@ -71,7 +71,7 @@ class FilterSectionTest {
   void shouldSuggestClosestTypeForUnknownFilter() {
     assertThat(issues("filterDefinitions: [ { name: a, type: TopicPrefx } ]\n", "[ a ]"))
         .containsExactly(
-            "f:1:39: filterDefinitions[0].type: unknown filter type 'TopicPrefx' (Sluice cannot run Kroxylicious filters); did you mean 'TopicPrefix'?");
+            "f:1:39: filterDefinitions[0].type: unknown filter type 'TopicPrefx'; did you mean 'TopicPrefix'?");
   }
 
   @Test

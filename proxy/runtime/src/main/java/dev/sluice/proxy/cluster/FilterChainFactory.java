@@ -66,13 +66,17 @@ final class FilterChainFactory {
 
   private static InitializationException initializationFailure(
       FilterConfig config, Throwable failure) {
-    var reason = failure.getMessage();
     return new InitializationException(
         "filter_failed",
         "Cannot initialize filter '%s' of type %s: %s"
-            .formatted(
-                config.name(),
-                config.factory().type(),
-                reason == null ? failure.getClass().getSimpleName() : reason));
+            .formatted(config.name(), config.factory().type(), describe(failure)));
+  }
+
+  private static String describe(Throwable failure) {
+    if (failure instanceof NoClassDefFoundError) {
+      return failure + ". Include the filter's dependencies in its JAR.";
+    }
+    var message = failure.getMessage();
+    return message == null ? failure.getClass().getSimpleName() : message;
   }
 }
