@@ -113,7 +113,7 @@ final class ConnectivityCheck {
           send(
               socket,
               request,
-              "it closed the connection after ApiVersions, so it probably requires SASL authentication; pass the settings with --command-config");
+              "it closed the connection after ApiVersions, so it probably requires SASL authentication; pass the settings with --command-config, including security.protocol");
       return ((MetadataResponse) response).brokers();
     }
   }
@@ -172,6 +172,6 @@ final class ConnectivityCheck {
       throw new IOException("its response is not valid in the Kafka protocol", e);
     }
     throw new IOException(
-        "it is not a plaintext Kafka listener and may require TLS; pass the settings with --command-config");
+        "it is not a plaintext Kafka listener and may require TLS; pass the settings with --command-config, including security.protocol");
   }
 }

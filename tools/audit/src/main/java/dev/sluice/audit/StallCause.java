@@ -25,13 +25,14 @@ enum StallCause {
 
   /** Returns the first cause that matches, followed by the client's own message. */
   static Optional<String> find(ClientLedger ledger) {
-    var messages = ledger.incidents().incidentsByMessage(AuditPhase.WARM_UP).keySet();
-    return Arrays.stream(values())
-        .flatMap(
-            cause ->
-                messages.stream()
-                    .filter(cause.pattern.asPredicate())
-                    .map(message -> "%s (%s)".formatted(cause.description, message)))
+    return Arrays.stream(values()).flatMap(cause -> cause.findIn(ledger).stream()).findFirst();
+  }
+
+  /** Returns this cause, followed by the client's own message, if the client has reported it. */
+  Optional<String> findIn(ClientLedger ledger) {
+    return ledger.incidents().incidentsByMessage(AuditPhase.WARM_UP).keySet().stream()
+        .filter(pattern.asPredicate())
+        .map(message -> "%s (%s)".formatted(description, message))
         .findFirst();
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -72,13 +73,28 @@ public final class WarmUp {
   /**
    * Runs the warm-up and returns the clients that made no progress.
    *
-   * @throws IllegalStateException if no record is acknowledged, or a producer cannot succeed
+   * @throws IllegalStateException if no record is acknowledged, or a client cannot succeed
    */
   List<String> run() throws InterruptedException {
     startClients();
     await(timeouts.step(), () -> stalledClients().isEmpty());
+    checkPermissions();
     rampUp();
     return stalledClients();
+  }
+
+  /**
+   * Fails if a client, such as a consumer without a group ACL, is stalled for lack of permission.
+   */
+  private void checkPermissions() {
+    for (ClientDefinition client : pendingClients) {
+      ClientLedger ledger = client.ledger();
+      Optional<String> denial = StallCause.AUTHORIZATION.findIn(ledger);
+      if (!ledger.incidents().hasProgressed() && denial.isPresent()) {
+        throw new IllegalStateException(
+            "%s made no progress: %s.".formatted(ledger.client(), denial.get()));
+      }
+    }
   }
 
   /** Ramps up to the full rate or falls back, because overload would invalidate the audit. */

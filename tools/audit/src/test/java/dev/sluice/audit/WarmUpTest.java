@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import dev.sluice.audit.client.AuditedClient;
 import dev.sluice.audit.config.LoadProfile;
 import dev.sluice.audit.ledger.AuditMetric;
+import dev.sluice.audit.ledger.ClientReport;
+import dev.sluice.audit.ledger.ConsumerLedger;
 import dev.sluice.audit.ledger.ProducerLedger;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -146,6 +148,26 @@ class WarmUpTest {
     assertThatIllegalStateException()
         .isThrownBy(() -> warmUp(SHORT_TIMEOUT, pendingClient("one", true), rejected))
         .withMessageContainingAll("rejected", cause, incident);
+  }
+
+  @Test
+  void shouldFailWithCauseWhenConsumerLacksPermission() {
+    var producer = ProducerLedger.of("topic", "one");
+    var consumer = ConsumerLedger.of("reader", producer, ClientReport.Role.CONSUMER, true);
+    var denial = "GroupAuthorizationException: Not authorized to access group";
+    consumer.incidents().record(AuditMetric.EXCEPTIONS, denial);
+    var unused = ProducerLedger.of("topic", "unused");
+
+    assertThatIllegalStateException()
+        .isThrownBy(
+            () ->
+                warmUp(
+                    SHORT_TIMEOUT,
+                    new ClientDefinition(
+                        producer, () -> new FakeProducer(producer, LOAD::recordsPerSecond)),
+                    new ClientDefinition(
+                        consumer, () -> new FakeProducer(unused, () -> NO_CAPACITY))))
+        .withMessageContainingAll("reader made no progress", denial);
   }
 
   @Test
