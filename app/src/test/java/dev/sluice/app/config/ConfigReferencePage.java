@@ -77,7 +77,8 @@ final class ConfigReferencePage {
 
     ## Proxy configuration
 
-    A key without a value is an error. Some keys of [Kroxylicious](../proxy/migrating-from-kroxylicious.md) are ignored with a warning.
+    A key without a value is an error, except for `filterDefinitions` and `clusterDefinitions`.
+    Some keys of [Kroxylicious](../proxy/migrating-from-kroxylicious.md) are ignored with a warning.
     A running proxy applies a change when you [reload](../proxy/reload.md) it.
     Check the file with `sluice validate -c FILE` and run it with `sluice proxy -c FILE`.
 
