@@ -2,6 +2,7 @@ package dev.sluice.audit.ledger;
 
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,14 +43,10 @@ public final class ClientIncidents {
   }
 
   /** Records an exception that reached the application. */
-  public void recordException(Throwable error) {
-    Throwable cause = error.getCause();
-    record(
-        AuditMetric.EXCEPTIONS,
-        error.getClass().getSimpleName()
-            + (cause == null ? "" : " (" + cause.getClass().getSimpleName() + ")")
-            + ": "
-            + error.getMessage());
+  public synchronized void recordException(Throwable error) {
+    var type = ExceptionType.of(error);
+    record(AuditMetric.EXCEPTIONS, type.label() + ": " + error.getMessage());
+    statsFor(currentPhase).exceptionsByType.merge(type, 1L, Long::sum);
   }
 
   /** Records the exception passed to a callback, if any. */
@@ -102,6 +99,11 @@ public final class ClientIncidents {
     return new TreeMap<>(statsFor(phase).incidentsByMessage);
   }
 
+  /** Returns the number of exceptions of each type in a phase. */
+  public synchronized Map<ExceptionType, Long> exceptionsByType(AuditPhase phase) {
+    return Map.copyOf(statsFor(phase).exceptionsByType);
+  }
+
   /** Returns the statistics since the previous call. */
   public synchronized IntervalIncidents takeIntervalStats() {
     var snapshot =
@@ -128,6 +130,7 @@ public final class ClientIncidents {
   private static final class Stats {
 
     private final Map<String, Long> incidentsByMessage = new TreeMap<>();
+    private final Map<ExceptionType, Long> exceptionsByType = new HashMap<>();
     private long longestPauseNanos;
 
     void add(String text) {

@@ -27,11 +27,14 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
    * @param counts the value of each applicable metric
    * @param longestPause the longest time without progress
    * @param incidentsByMessage the number of occurrences of each incident message
+   * @param exceptionsByType the number of Java exceptions of each type; omits the errors of
+   *     external clients
    */
   public record PhaseStats(
       Map<AuditMetric, Long> counts,
       Duration longestPause,
-      SortedMap<String, Long> incidentsByMessage) {}
+      SortedMap<String, Long> incidentsByMessage,
+      Map<ExceptionType, Long> exceptionsByType) {}
 
   /** Builds a report by comparing a producer's records with the verified topic contents. */
   public static ClientReport forProducer(ConsumedSequences verified, ClientIncidents incidents) {
@@ -130,6 +133,9 @@ public record ClientReport(String client, Role role, Map<AuditPhase, PhaseStats>
   private static PhaseStats phaseStats(
       Map<AuditMetric, Long> counts, ClientIncidents incidents, AuditPhase phase) {
     return new PhaseStats(
-        counts, incidents.longestPause(phase), incidents.incidentsByMessage(phase));
+        counts,
+        incidents.longestPause(phase),
+        incidents.incidentsByMessage(phase),
+        incidents.exceptionsByType(phase));
   }
 }

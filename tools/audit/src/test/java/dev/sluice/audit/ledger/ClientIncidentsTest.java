@@ -3,6 +3,8 @@ package dev.sluice.audit.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ClientIncidentsTest {
@@ -67,6 +69,18 @@ class ClientIncidentsTest {
         .hasSizeLessThan(60)
         .containsKey("other messages");
     assertThat(incidents.count(AuditMetric.WARNINGS, AuditPhase.WARM_UP)).isEqualTo(1_000);
+  }
+
+  @Test
+  void shouldCountExceptionsByTypeBeyondMessageLimit() {
+    for (int i = 0; i < 100; i++) {
+      incidents.recordException(new IllegalStateException("kind " + i, new InterruptedException()));
+    }
+
+    var type =
+        new ExceptionType(IllegalStateException.class, Optional.of(InterruptedException.class));
+    assertThat(incidents.exceptionsByType(AuditPhase.WARM_UP)).isEqualTo(Map.of(type, 100L));
+    assertThat(incidents.exceptionsByType(AuditPhase.EVENT)).isEmpty();
   }
 
   @Test
