@@ -24,12 +24,8 @@ public final class SluiceTools {
     return CommandLineFactory.create(
         terminal,
         List.of(
-            new DemoCommand(terminal, loaderFactory, SluiceTools::execute),
+            new DemoCommand(terminal, loaderFactory),
             new UpCommand(terminal, loaderFactory),
             new AuditCommand(terminal)));
-  }
-
-  private static int execute(Terminal terminal, String... arguments) {
-    return CommandLineFactory.create(terminal).execute(arguments);
   }
 }

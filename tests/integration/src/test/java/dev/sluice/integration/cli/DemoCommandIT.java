@@ -34,7 +34,14 @@ class DemoCommandIT {
       assertThat(progress.lines()).hasSizeLessThanOrEqualTo(60);
       assertThat(progress)
           .containsOnlyOnce("MAX PAUSE")
-          .contains("[3/3] node ", "PASSED")
+          .containsSubsequence(
+              "payments has failed",
+              "payments is serving",
+              "nothing changed",
+              "Next: start stopped nodes",
+              "is needed by the quorum",
+              "[3/3] node ",
+              "PASSED")
           .doesNotContain(" WARN ", " ERROR ");
     }
   }

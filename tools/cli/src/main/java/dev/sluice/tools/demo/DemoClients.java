@@ -12,39 +12,34 @@ import java.util.List;
  */
 record DemoClients(String cluster, String clients, AuditThresholds thresholds, String description) {
 
-  /** Tolerates client exceptions, but no lost, duplicated, reordered or corrupted records. */
+  /** Leaves exceptions to {@link DemoExceptions}, which judges them by their type. */
   private static final AuditThresholds DATA_INTEGRITY_ONLY =
       AuditThresholds.DEFAULT.withMaxCount(AuditMetric.EXCEPTIONS, Long.MAX_VALUE);
 
-  /** Returns clients for one virtual cluster that keeps serving and one that is stopped briefly. */
+  /** Returns clients for the virtual cluster that serves while the other fails. */
   static List<DemoClients> forProxyScenario() {
     // This consumer reads from a non-idempotent producer with five requests in flight, which is the
     // most sensitive client.
     return List.of(
         new DemoClients(
-            "orders",
+            Playground.ORDERS,
             "java-classic",
             // Exceptions and cancellations are allowed: the Java client reports a retriable
             // failure for a commit during its reconnect backoff, and retries a cancelled fetch.
             DATA_INTEGRITY_ONLY
                 .withMaxCount(AuditMetric.REBOOTSTRAPS, 0)
                 .withMaxCount(AuditMetric.REBALANCES, 0),
-            "served throughout; retries are reported but allowed"),
-        new DemoClients(
-            "payments",
-            "java-idempotent",
-            DATA_INTEGRITY_ONLY,
-            "stopped briefly; client errors are expected, data loss is not"));
+            "served throughout; retries are reported but allowed"));
   }
 
-  /** Returns clients for a rolling restart of the brokers. */
+  /** Returns clients for a rolling restart. They also prove that {@code payments} has recovered. */
   static List<DemoClients> forRollScenario() {
     // Without idempotence, Kafka itself may duplicate a record when the leader changes.
     return List.of(
         new DemoClients(
-            "orders",
+            Playground.PAYMENTS,
             "java-idempotent,java-consumer",
             DATA_INTEGRITY_ONLY,
-            "brokers restarted; only data integrity is checked"));
+            "brokers killed and restarted; only data integrity is checked"));
   }
 }

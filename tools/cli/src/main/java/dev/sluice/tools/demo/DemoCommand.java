@@ -23,10 +23,12 @@ import picocli.CommandLine.Option;
 @Command(
     name = "demo",
     description = {
-      "Change a proxy and roll a local Kafka cluster under load, and check every record.",
+      "Show how the proxy and the roller handle failures, and check every record.",
+      "A virtual cluster fails and recovers, a reload is rejected, and a local Kafka cluster is"
+          + " rolled after one of its nodes has been killed.",
       "Exits with status 0 if every step behaves as expected, no record is lost, duplicated,"
-          + " reordered or corrupted, and the proxy changes cause no rebootstrap or rebalance on"
-          + " the virtual cluster that keeps serving."
+          + " reordered or corrupted, no client sees an unexpected exception, and the proxy"
+          + " changes cause no rebootstrap or rebalance."
     },
     footer = {
       "",
@@ -39,7 +41,6 @@ public final class DemoCommand implements Callable<Integer> {
 
   private final Terminal terminal;
   private final ProxyConfigOption.LoaderFactory loaderFactory;
-  private final InProcessCommandRunner commandRunner;
   @Mixin private final PlaygroundMixin playground = new PlaygroundMixin();
   @Mixin private final OutputOption output = new OutputOption();
 
@@ -53,13 +54,9 @@ public final class DemoCommand implements Callable<Integer> {
               + " SLUICE_LOG_LEVEL=INFO to see the full proxy log.")
   private boolean verbose;
 
-  public DemoCommand(
-      Terminal terminal,
-      ProxyConfigOption.LoaderFactory loaderFactory,
-      InProcessCommandRunner commandRunner) {
+  public DemoCommand(Terminal terminal, ProxyConfigOption.LoaderFactory loaderFactory) {
     this.terminal = terminal;
     this.loaderFactory = loaderFactory;
-    this.commandRunner = commandRunner;
   }
 
   @Override
@@ -72,17 +69,18 @@ public final class DemoCommand implements Callable<Integer> {
       throws InterruptedException {
     var file = UpCommand.writeConfig(kafka, config);
     var configFile = new ReloadableConfigFile(loaderFactory.create(), Optional.of(file));
-    try (var server = ProxyServer.start(config, configFile)) {
+    // The redirection begins before the proxy starts, because payments logs its failure at once.
+    try (var conflictingSocket = DemoPortConflict.occupyPort(config);
+        var logRedirection = ConsoleLogOutput.redirectTo(demoOutput.details().err());
+        var server = ProxyServer.start(config, configFile)) {
       var env =
           new DemoEnvironment(
-              server, config, kafka, demoOutput.details(), progressTerminal(), commandRunner);
+              server, config, kafka, demoOutput.details(), progressTerminal(), conflictingSocket);
 
       demoOutput.println("Dashboard: " + env.managementUrl());
       int status = runScenarios(env, demoOutput);
       if (keep) {
-        server.installSignalHandlers();
-        demoOutput.println("");
-        demoOutput.println("Still running at " + env.managementUrl() + ". Press Ctrl-C to stop.");
+        keepRunning(env, demoOutput, logRedirection);
       } else {
         server.proxy().stop("the demo finished");
       }
@@ -91,6 +89,14 @@ public final class DemoCommand implements Callable<Integer> {
     } catch (IOException e) {
       throw new CommandFailedException("Cannot bind a port for the demo: " + e.getMessage(), e);
     }
+  }
+
+  private static void keepRunning(
+      DemoEnvironment env, DemoOutput demoOutput, ConsoleLogOutput.Redirection logRedirection) {
+    logRedirection.close();
+    env.server().installSignalHandlers();
+    demoOutput.println("");
+    demoOutput.println("Still running at " + env.managementUrl() + ". Press Ctrl-C to stop.");
   }
 
   /** Sends progress to standard error when standard output carries JSON or YAML. */
@@ -104,10 +110,8 @@ public final class DemoCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     var runner = new DemoRunner(env, demoOutput);
     boolean passed = false;
-    try (var _ = ConsoleLogOutput.redirectTo(demoOutput.details().err())) {
-      for (var scenario : DemoScenario.all()) {
-        runner.run(scenario);
-      }
+    try {
+      runner.run(DemoScenario.all());
       passed = runner.passed();
     } finally {
       if (!passed) {

@@ -13,6 +13,8 @@ final class DemoOutput {
     T run() throws IOException, InterruptedException;
   }
 
+  private static final int WIDTH = 96;
+
   private final Terminal terminal;
   private final boolean verbose;
   private final StringWriter buffer = new StringWriter();
@@ -27,6 +29,20 @@ final class DemoOutput {
 
   void println(String line) {
     terminal.out().println(line);
+  }
+
+  /** Prints an indented text, and breaks it between words if it is too long for one line. */
+  void printIndented(String text) {
+    var line = new StringBuilder(" ");
+    for (String word : text.split(" ", -1)) {
+      boolean fits = line.length() + 1 + word.length() <= WIDTH;
+      if (!fits && !line.toString().isBlank()) {
+        println(line.toString());
+        line = new StringBuilder("   ");
+      }
+      line.append(' ').append(word);
+    }
+    println(line.toString());
   }
 
   /** Returns the destination for command output, logs and per-client reports. */

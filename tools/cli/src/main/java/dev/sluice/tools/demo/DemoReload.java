@@ -1,26 +1,35 @@
 package dev.sluice.tools.demo;
 
+import static dev.sluice.tools.demo.Playground.ORDERS;
+import static dev.sluice.tools.demo.Playground.PAYMENTS;
+
 import dev.sluice.app.cli.proxy.ReloadTable;
-import dev.sluice.app.console.Plurals;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ReloadJson;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
+import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Demo step that reloads the {@code orders} virtual cluster through the management API. */
+/** Demo steps that change {@code orders} with a reload, first from a file that has a typo. */
 final class DemoReload {
 
-  private static final String CLUSTER = "orders";
+  private static final String MISSPELLED_KEY = "drainTimout";
   private static final DrainConfig DRAIN = DrainConfig.ofTimeout(Duration.ofSeconds(5));
   private static final LimitsConfig LIMITS =
       new LimitsConfig(
@@ -28,29 +37,86 @@ final class DemoReload {
 
   private DemoReload() {}
 
-  /** Succeeds if the reload was applied in place without closing any connection. */
-  static DemoStep.Result run(DemoEnvironment env) throws InterruptedException {
-    var previous = env.config();
-    var next = withChanges(previous);
-    printChange(env, clusterConfig(previous), clusterConfig(next));
-    UpCommand.writeConfig(env.kafka(), next);
+  /** Succeeds if the proxy rejects the whole file, including its valid change to {@code orders}. */
+  static DemoStep.Result reloadWithTypo(DemoEnvironment env)
+      throws IOException, InterruptedException {
+    var before = runningClusters(env);
+    // The appended key belongs to the last virtual cluster, which is payments.
+    Files.writeString(
+        writeChange(env), "    " + MISSPELLED_KEY + ": 5s\n", StandardOpenOption.APPEND);
+    var result = reload(env);
+    var issues = new ArrayList<String>();
+    boolean foundTypo = false;
+    for (var issue : Objects.requireNonNullElse(result.issues(), List.<ReloadJson.Issue>of())) {
+      issues.add("sluice.yaml:%d:%d: %s".formatted(issue.line(), issue.column(), issue.message()));
+      foundTypo |= issue.message().contains(MISSPELLED_KEY);
+    }
+    if (!result.outcome().equals("invalid") || !foundTypo) {
+      return DemoStep.Result.failure("The proxy did not reject the typo: " + result);
+    }
+    var after = runningClusters(env);
+    if (!after.equals(before)) {
+      return DemoStep.Result.failure(
+          "The rejected reload changed %s to %s".formatted(before, after));
+    }
+    return DemoStep.Result.success(
+            "nothing changed, and orders still allows %d connections"
+                .formatted(connectionLimit(env)))
+        .withObservations(issues);
+  }
+
+  /** Succeeds if the new limit applies, and the connections stayed open. */
+  static DemoStep.Result reloadCorrected(DemoEnvironment env) throws InterruptedException {
+    writeChange(env);
+    var result = reload(env);
+    boolean limitApplies = connectionLimit(env) == LIMITS.maxConnections();
+    if (!result.outcome().equals("applied") || !limitApplies) {
+      return DemoStep.Result.failure("The new limit was not applied: " + result);
+    }
+    var counts = Objects.requireNonNullElse(clusterResult(result).connections(), DrainCounts.NONE);
+    // The clients may close a few connections by themselves.
+    boolean keptConnections = counts.kept() > counts.closed() && counts.forceClosed() == 0;
+    if (!keptConnections) {
+      return DemoStep.Result.failure("The connections were not kept: " + result);
+    }
+    return DemoStep.Result.success(
+        "orders now allows %d connections, and kept %d of the %d that were open"
+            .formatted(connectionLimit(env), counts.kept(), counts.total()));
+  }
+
+  /** What a rejected reload must not change. The state includes the generation. */
+  private record RunningCluster(
+      VirtualClusterState state, Instant since, VirtualClusterConfig config) {}
+
+  private static List<RunningCluster> runningClusters(DemoEnvironment env) {
+    var clusters = new ArrayList<RunningCluster>();
+    for (var name : List.of(ORDERS, PAYMENTS)) {
+      var status = env.status(name);
+      clusters.add(
+          new RunningCluster(
+              status.lifecycle().state(), status.lifecycle().since(), status.config()));
+    }
+    return clusters;
+  }
+
+  private static int connectionLimit(DemoEnvironment env) {
+    return env.status(ORDERS).config().limits().maxConnections();
+  }
+
+  private static Path writeChange(DemoEnvironment env) {
+    var next = withChanges(env.config());
+    printChange(
+        env,
+        Playground.clusterConfig(env.config(), ORDERS),
+        Playground.clusterConfig(next, ORDERS));
+    return UpCommand.writeConfig(env.kafka(), next);
+  }
+
+  private static ReloadJson reload(DemoEnvironment env) throws InterruptedException {
     env.printDetail("$ sluice reload");
     var response = env.reload();
     ReloadTable.format(response).forEach(env::printDetail);
-    var result = Json.fromTree(response, ReloadJson.class);
-    var cluster = clusterResult(result);
-    // The clients may close a few connections by themselves.
-    var counts = Objects.requireNonNullElse(cluster.connections(), DrainCounts.NONE);
-    boolean succeeded =
-        result.outcome().equals("applied")
-            && counts.kept() > counts.closed()
-            && counts.forceClosed() == 0;
-    return new DemoStep.Result(
-        succeeded,
-        succeeded
-            ? "%d of %s stayed open and use the new configuration"
-                .formatted(counts.kept(), Plurals.count(counts.total(), "connection"))
-            : "The connections were not kept: " + response);
+    return Json.fromTree(response, ReloadJson.class);
   }
 
   private static void printChange(
@@ -69,7 +135,7 @@ final class DemoReload {
     var proxy = current.proxy();
     var clusters =
         proxy.virtualClusters().stream()
-            .map(cluster -> cluster.name().equals(CLUSTER) ? withChanges(cluster) : cluster)
+            .map(cluster -> cluster.name().equals(ORDERS) ? withChanges(cluster) : cluster)
             .toList();
     return new ProxyServerConfig(
         current.management(),
@@ -93,16 +159,9 @@ final class DemoReload {
         RedactedSource.NONE);
   }
 
-  private static VirtualClusterConfig clusterConfig(ProxyServerConfig config) {
-    return config.proxy().virtualClusters().stream()
-        .filter(cluster -> cluster.name().equals(CLUSTER))
-        .findFirst()
-        .orElseThrow();
-  }
-
   private static ReloadJson.Cluster clusterResult(ReloadJson result) {
     return Objects.requireNonNull(result.virtualClusters()).stream()
-        .filter(cluster -> cluster.name().equals(CLUSTER))
+        .filter(cluster -> cluster.name().equals(ORDERS))
         .findFirst()
         .orElseThrow();
   }

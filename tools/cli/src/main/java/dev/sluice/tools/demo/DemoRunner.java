@@ -1,5 +1,6 @@
 package dev.sluice.tools.demo;
 
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
@@ -16,8 +17,8 @@ import java.util.Map;
 /** Runs demo scenarios and collects their results. Not thread-safe. */
 final class DemoRunner {
 
-  /** Time under load before the first step and after each step. */
-  private static final Duration STEP_INTERVAL = Duration.ofSeconds(2);
+  /** Time under load before the first step, as a baseline, and after the last step. */
+  private static final Duration QUIET_TIME = Duration.ofSeconds(1);
 
   /** Explains the report columns. Printed after the first report. */
   private static final List<String> LEGEND =
@@ -49,42 +50,45 @@ final class DemoRunner {
     return new Result(List.copyOf(scenarios), stepsSucceeded, passed());
   }
 
-  void run(DemoScenario scenario) throws IOException, InterruptedException {
+  /** Runs the scenarios until a step fails, because each step depends on the earlier ones. */
+  void run(List<DemoScenario> demoScenarios) throws IOException, InterruptedException {
+    for (var scenario : demoScenarios) {
+      if (stepsSucceeded) {
+        runScenario(scenario);
+      }
+    }
+  }
+
+  private void runScenario(DemoScenario scenario) throws IOException, InterruptedException {
     output.println("");
     output.println(scenario.description());
-    try (var load =
-        output.withProgress("Starting clients", () -> DemoLoad.start(scenario.clients(), env))) {
-      sustain(load); // The baseline.
+    var clusters = scenario.clients().stream().map(DemoClients::cluster).toList();
+    var label = "Starting producers and consumers on " + String.join(" and ", clusters);
+    try (var load = output.withProgress(label, () -> DemoLoad.start(scenario.clients(), env))) {
+      Thread.sleep(QUIET_TIME);
       load.startEventPhase();
       for (var step : scenario.steps()) {
-        runStep(step, load);
+        if (stepsSucceeded) {
+          runStep(step, load);
+        }
       }
+      Thread.sleep(QUIET_TIME);
       reportAudits(scenario, output.withProgress("Verifying every record", load::finish));
     }
   }
 
   private void runStep(DemoStep step, DemoLoad load) throws IOException, InterruptedException {
-    DemoOutput.Task<DemoStep.Result> task =
-        () -> {
-          var stepResult = step.action().run(env);
-          env.printDetail("%d records sent so far".formatted(sustain(load)));
-          return stepResult;
-        };
     DemoStep.Result result;
     if (step.printsProgress()) {
       output.println(step.description());
-      result = task.run();
+      result = step.action().run(env);
     } else {
-      result = output.withProgress(step.description(), task);
+      result = output.withProgress(step.description(), () -> step.action().run(env));
     }
+    env.printDetail("%d records sent so far".formatted(load.recordsSent()));
     stepsSucceeded &= result.succeeded();
-    output.println((result.succeeded() ? "  OK: " : "  FAILED: ") + result.summary());
-  }
-
-  /** Lets the load run for one interval and returns the total number of records sent. */
-  private static long sustain(DemoLoad load) throws InterruptedException {
-    Thread.sleep(STEP_INTERVAL);
-    return load.recordsSent();
+    result.observations().forEach(output::printIndented);
+    output.printIndented((result.succeeded() ? "OK: " : "FAILED: ") + result.summary());
   }
 
   private void reportAudits(DemoScenario scenario, Map<DemoClients, AuditReport> reports) {
@@ -93,12 +97,14 @@ final class DemoRunner {
     for (var entry : reports.entrySet()) {
       var clients = entry.getKey();
       var verdict = clients.thresholds().evaluate(entry.getValue());
-      verdict
-          .violations()
-          .forEach(
-              violation ->
-                  violations.add(
-                      "%s, %s: %s".formatted(scenario.name(), clients.cluster(), violation)));
+      var exceptions = new DemoExceptions(entry.getValue());
+      var problems = new ArrayList<>(verdict.violations());
+      if (exceptions.unexplainedCount() > 0) {
+        problems.add(Plurals.count(exceptions.unexplainedCount(), "unexpected exception"));
+      }
+      for (var problem : problems) {
+        violations.add("%s, %s: %s".formatted(scenario.name(), clients.cluster(), problem));
+      }
       audits.put(clients.cluster(), ReportJson.of(entry.getValue(), verdict));
       env.printDetail("");
       env.printDetail("Clients of %s (%s):".formatted(clients.cluster(), clients.description()));
@@ -106,7 +112,7 @@ final class DemoRunner {
       if (auditResults.isEmpty()) {
         LEGEND.forEach(env::printDetail);
       }
-      auditResults.add(new AuditResult(clients, scenario, entry.getValue()));
+      auditResults.add(new AuditResult(clients, scenario, entry.getValue(), exceptions));
     }
   }
 
@@ -126,8 +132,13 @@ final class DemoRunner {
     auditResults.forEach(audit -> rows.add(audit.toRow()));
     output.println("");
     TableFormatter.format(rows).forEach(output::println);
-    output.println(
-        "Clients reconnect and retry when payments is drained and when a broker restarts.");
+    for (var audit : auditResults) {
+      var explanations = audit.exceptions().describe();
+      if (!explanations.isEmpty()) {
+        output.println("Exceptions in the clients of " + audit.clients().cluster() + ":");
+        explanations.forEach(output::printIndented);
+      }
+    }
     output.println("");
     violations.forEach(violation -> output.println("FAILED: " + violation));
     if (!stepsSucceeded) {
@@ -144,7 +155,8 @@ final class DemoRunner {
   record ScenarioResult(String name, Map<String, ReportJson> audits) {}
 
   /** The audit report of one virtual cluster in one scenario. */
-  private record AuditResult(DemoClients clients, DemoScenario scenario, AuditReport report) {
+  private record AuditResult(
+      DemoClients clients, DemoScenario scenario, AuditReport report, DemoExceptions exceptions) {
 
     List<String> toRow() {
       var row = new ArrayList<>(List.of(scenario.name(), clients.cluster()));

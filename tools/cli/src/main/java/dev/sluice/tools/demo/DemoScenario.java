@@ -16,12 +16,12 @@ record DemoScenario(
     return List.of(
         new DemoScenario(
             "proxy",
-            "Part 1: Change two virtual clusters of the proxy, orders and payments, under load",
+            "Part 1: The proxy has two virtual clusters, but the port of one is already in use",
             DemoClients.forProxyScenario(),
             DemoStep.proxySteps()),
         new DemoScenario(
             "kafka",
-            "Part 2: Roll Kafka under load, with idempotent and transactional producers",
+            "Part 2: Kafka needs a rolling restart under load, but one of its nodes crashes first",
             DemoClients.forRollScenario(),
             DemoStep.rollSteps()));
   }

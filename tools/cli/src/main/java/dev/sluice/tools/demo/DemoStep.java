@@ -11,8 +11,25 @@ import java.util.List;
  */
 record DemoStep(String description, boolean printsProgress, Action action) {
 
-  /** Whether a step behaved as expected, with a one-line summary. */
-  record Result(boolean succeeded, String summary) {}
+  /**
+   * Whether a step behaved as expected.
+   *
+   * @param observations what Sluice reported, which is printed before the summary
+   */
+  record Result(boolean succeeded, String summary, List<String> observations) {
+
+    static Result success(String summary) {
+      return new Result(true, summary, List.of());
+    }
+
+    static Result failure(String summary) {
+      return new Result(false, summary, List.of());
+    }
+
+    Result withObservations(List<String> lines) {
+      return new Result(succeeded, summary, List.copyOf(lines));
+    }
+  }
 
   interface Action {
     Result run(DemoEnvironment env) throws IOException, InterruptedException;
@@ -20,33 +37,19 @@ record DemoStep(String description, boolean printsProgress, Action action) {
 
   static List<DemoStep> proxySteps() {
     return List.of(
+        new DemoStep("Checking both virtual clusters", false, DemoPortConflict::checkIsolation),
+        new DemoStep("Freeing the port of payments", false, DemoPortConflict::freePort),
         new DemoStep(
-            "Changing the connection limit of orders (sluice reload)", false, DemoReload::run),
-        new DemoStep(
-            "Restarting orders in place (sluice restart orders)",
+            "Reloading a file with a new limit for orders, and a typo (sluice reload)",
             false,
-            env ->
-                env.runCommand(
-                    "orders has new broker connections and is serving", "restart", "orders")),
-        new DemoStep(
-            "Taking payments offline and back (sluice drain, sluice start)",
-            false,
-            DemoStep::drainAndStart));
+            DemoReload::reloadWithTypo),
+        new DemoStep("Reloading the corrected file", false, DemoReload::reloadCorrected));
   }
 
   static List<DemoStep> rollSteps() {
     return List.of(
-        new DemoStep(
-            "Restarting all " + Playground.NODE_COUNT + " Kafka nodes (sluice roll run)",
-            true,
-            DemoRoll::run));
-  }
-
-  private static Result drainAndStart(DemoEnvironment env) {
-    var drain = env.runCommand("payments is stopped", "drain", "payments");
-    return drain.succeeded()
-        ? env.runCommand(
-            "no connection was force-closed, and payments is serving again", "start", "payments")
-        : drain;
+        new DemoStep("Killing a Kafka node with SIGKILL", false, DemoCrash::killNode),
+        new DemoStep("Planning a restart of all nodes (sluice roll plan)", false, DemoRoll::plan),
+        new DemoStep("Restarting all nodes (sluice roll run)", true, DemoRoll::run));
   }
 }

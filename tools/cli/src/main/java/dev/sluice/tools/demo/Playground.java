@@ -7,6 +7,7 @@ import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.app.proxy.config.ReloadConfig;
 import dev.sluice.lifecycle.Readiness;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.DrainConfig;
@@ -18,6 +19,7 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.ProxyConfig;
 import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -38,10 +40,17 @@ public record Playground(int basePort, int managementPort) {
   /** Distance between the bootstrap ports of consecutive virtual clusters. */
   public static final int PORT_OFFSET = 100;
 
+  static final String ORDERS = "orders";
+  static final String PAYMENTS = "payments";
+
+  /** A virtual cluster that has failed recovers within a second of the end of the cause. */
+  private static final Retry RETRY =
+      new Retry(Retry.UNLIMITED, Duration.ofSeconds(1), Duration.ofSeconds(1));
+
   private static final int MAX_PORT = 65_535;
   private static final String HOST = "localhost";
   private static final String LOOPBACK = "127.0.0.1";
-  private static final List<String> CLUSTER_NAMES = List.of("orders", "payments");
+  private static final List<String> CLUSTER_NAMES = List.of(ORDERS, PAYMENTS);
 
   /** Returns an error message if the ports are out of range or overlap. */
   public Optional<String> validate() {
@@ -93,7 +102,7 @@ public record Playground(int basePort, int managementPort) {
         IntStream.range(0, CLUSTER_NAMES.size())
             .mapToObj(clusterIndex -> virtualCluster(clusterIndex, servers))
             .toList();
-    var policy = new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.empty());
+    var policy = new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.of(RETRY));
     return new ProxyServerConfig(
         new ManagementConfig(
             LOOPBACK,
@@ -106,6 +115,10 @@ public record Playground(int basePort, int managementPort) {
         Optional.empty(),
         new ReloadConfig(false),
         ConfigDigests.NONE);
+  }
+
+  static VirtualClusterConfig clusterConfig(ProxyServerConfig config, String name) {
+    return config.proxy().virtualClusters().get(CLUSTER_NAMES.indexOf(name));
   }
 
   private VirtualClusterConfig virtualCluster(int clusterIndex, List<Endpoint> servers) {

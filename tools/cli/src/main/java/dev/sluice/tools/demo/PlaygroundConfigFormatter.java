@@ -14,14 +14,21 @@ public final class PlaygroundConfigFormatter {
    * limit. All other settings are omitted.
    */
   public static String toYaml(ProxyServerConfig config) {
+    var retry = config.proxy().onFailure().retry().orElseThrow();
     return """
         management: { port: %d }
         reload: { watch: false }
-        proxy: { onVirtualClusterFailure: { serve: remaining } }
+        proxy:
+          onVirtualClusterFailure:
+            serve: remaining
+            retry: { maxRetries: %d, backoff: %ds, maxBackoff: %ds }
         virtualClusters:
         %s"""
         .formatted(
             config.management().port(),
+            retry.maxRetries(),
+            retry.backoff().toSeconds(),
+            retry.maxBackoff().toSeconds(),
             config.proxy().virtualClusters().stream()
                 .map(PlaygroundConfigFormatter::toYaml)
                 .collect(Collectors.joining()));

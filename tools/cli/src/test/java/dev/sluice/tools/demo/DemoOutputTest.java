@@ -41,6 +41,16 @@ class DemoOutputTest {
     assertThat(text.toString()).hasLineCount(1).endsWith("\n");
   }
 
+  @Test
+  void shouldBreakLongTextBetweenWords() {
+    var output = new DemoOutput(new Terminal(writer, writer, false), false);
+
+    output.printIndented("x".repeat(90) + " and more words");
+
+    assertThat(text.toString().lines())
+        .containsExactly("  " + "x".repeat(90) + " and", "    more words");
+  }
+
   private DemoOutput runStep(boolean verbose) throws Exception {
     var output = new DemoOutput(new Terminal(writer, writer, false), verbose);
     output.withProgress("Draining", () -> output.details().err().append("3 connections\n"));
