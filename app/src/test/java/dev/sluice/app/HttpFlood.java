@@ -2,11 +2,11 @@ package dev.sluice.app;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -46,13 +46,8 @@ public final class HttpFlood implements AutoCloseable {
 
   /** Floods from 127.0.0.2, and reconnects whenever the server closes a connection. */
   public static HttpFlood fromOtherAddress(int port, Attack attack) {
-    var source = InetAddress.ofLiteral("127.0.0.2");
-    try (var socket = new Socket()) {
-      socket.bind(new InetSocketAddress(source, 0));
-    } catch (IOException _) {
-      abort("127.0.0.2 is not a local address");
-    }
-    return start(source, port, attack, true);
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
+    return start(InetAddress.ofLiteral("127.0.0.2"), port, attack, true);
   }
 
   /** Floods from the test's own address, without reconnecting. */

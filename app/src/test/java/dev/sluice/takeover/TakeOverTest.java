@@ -19,6 +19,7 @@ import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.lifecycle.ProxyState;
 import dev.sluice.lifecycle.TransitionResult;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.Proxy;
@@ -118,6 +119,7 @@ class TakeOverTest {
 
   @Test
   void shouldKeepLocalhostGatewayOnLoopback() throws Exception {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
     var localhost = cluster("orders", orders).replace("bindAddress: 127.0.0.1, ", "");
     start(config("", cluster("orders", orders)));
     var ipv6 = InetAddress.ofLiteral("::1");

@@ -1,5 +1,7 @@
 package dev.sluice.proxy;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
@@ -10,6 +12,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.condition.OS;
 
 /**
  * A server on which connection attempts hang. Its backlog is full, so the kernel drops further SYN
@@ -23,6 +26,7 @@ public final class BlackholeServer implements AutoCloseable {
   private final List<Socket> backlog = new ArrayList<>();
 
   public BlackholeServer() throws IOException {
+    assumeTrue(OS.LINUX.isCurrentOs(), "other systems may reset connections to a full backlog");
     serverSocket = new ServerSocket(FreePorts.allocate(), 1, InetAddress.getLoopbackAddress());
     boolean hasRoom = true;
     while (hasRoom) {

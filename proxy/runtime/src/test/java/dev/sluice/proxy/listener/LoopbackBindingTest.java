@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +53,11 @@ class LoopbackBindingTest {
   @TempDir private Path dir;
   private final StubBroker broker = StubBroker.echo();
   private final int port = FreePorts.allocateRange(ProxyFixture.NODES + 1);
+
+  @BeforeEach
+  void assumeOtherAddress() {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
+  }
 
   @AfterEach
   void tearDown() throws IOException {

@@ -1,9 +1,11 @@
 package dev.sluice.proxy.listener;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -62,6 +64,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldBindOnlyNarrowedAddressExclusively() throws Exception {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
     int port = FreePorts.allocateRange(PORTS_PER_CLUSTER);
     try (var proxy = startProxy(cluster(ProxyFixture.NAME, WILDCARD, port))) {
       reload(proxy, cluster(ProxyFixture.NAME, LOOPBACK, port));
@@ -76,6 +79,7 @@ class PortReassignmentTest {
 
   @Test
   void shouldKeepPreviousAddressWhenBindFails() throws Exception {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
     int port = FreePorts.allocateRange(PORTS_PER_CLUSTER);
     try (var proxy = startProxy(cluster(ProxyFixture.NAME, LOOPBACK, port));
         var _ = new ServerSocket(port + 1, 1, InetAddress.getByName("127.0.0.2"))) {

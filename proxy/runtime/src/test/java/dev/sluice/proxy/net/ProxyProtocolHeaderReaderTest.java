@@ -4,10 +4,12 @@ import static dev.sluice.proxy.ConfigOverrides.withGateways;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.proxy.ConfigOverrides;
 import dev.sluice.proxy.KafkaFrames;
 import dev.sluice.proxy.ProxyFixture;
@@ -266,6 +268,7 @@ class ProxyProtocolHeaderReaderTest {
   }
 
   private static TestSocket connectFrom(String source, int port) throws IOException {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
     return new TestSocket(new Socket("127.0.0.1", port, InetAddress.ofLiteral(source), 0));
   }
 

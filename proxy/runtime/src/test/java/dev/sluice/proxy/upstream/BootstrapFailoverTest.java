@@ -3,13 +3,14 @@ package dev.sluice.proxy.upstream;
 import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static dev.sluice.proxy.ProxyFixture.assertEchoedAt;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThatCode;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.BlackholeServer;
@@ -252,8 +253,8 @@ class BootstrapFailoverTest {
   }
 
   private static StubBroker echoAtSecondAddress(int port) throws IOException {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
     var address = InetAddress.ofLiteral("127.0.0.2");
-    assumeThatCode(() -> new ServerSocket(0, 1, address).close()).doesNotThrowAnyException();
     return new StubBroker(
         new ServerSocket(port, 100, address), StubBroker::echo, StubBroker::advertiseNothing);
   }

@@ -10,6 +10,7 @@ import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -73,6 +74,7 @@ final class ProxyDeployment implements AutoCloseable {
 
   static ProxyDeployment loadBalanced(String name, TargetCluster target, Duration shutdownDelay)
       throws IOException {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
     assumeTrue(HaProxy.executable().isPresent(), "HAProxy is not installed");
     return new ProxyDeployment(name, target, true, shutdownDelay);
   }

@@ -3,6 +3,7 @@ package dev.sluice.integration.filter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
@@ -12,6 +13,7 @@ import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -44,6 +46,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -66,6 +69,11 @@ class TenantProducerIdIT {
   private final int plaintextPort = saslPort + 4;
   private final List<SluiceProcess> proxies = new ArrayList<>();
   @TempDir Path directory;
+
+  @BeforeEach
+  void assumeAddressForEachProxy() {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
+  }
 
   @AfterEach
   void stopProxies() throws IOException {

@@ -1,6 +1,7 @@
 package dev.sluice.integration.login;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
@@ -8,6 +9,7 @@ import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.protocol.Endpoint;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,6 +42,7 @@ class LoginFloodIT {
   @Test
   void shouldServeOtherClusterAndOtherAddress(
       SharedSecuredClusters clusters, @TempDir Path directory) throws Exception {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
     var cluster = clusters.get(KafkaVersion.V4_4);
     int otherPort = FreePorts.allocateRange(4);
     try (var proxy = new LoginProxy(directory, "alice")) {

@@ -19,6 +19,7 @@ import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.FilterConfig;
 import dev.sluice.proxy.config.GatewayConfig;
@@ -71,7 +72,8 @@ class ProxyProtocolIT {
   private final int port = FreePorts.allocateRange(NODES + 1);
 
   @BeforeEach
-  void assumeToolsInstalled() {
+  void assumeToolsAndAddresses() {
+    assumeTrue(LoopbackAliases.exist(), LoopbackAliases.SKIP_REASON);
     assumeTrue(Subprocess.findOnPath("kcat").isPresent(), "kcat is not installed");
     assumeTrue(findHaproxy().isPresent(), "haproxy is not installed");
   }
