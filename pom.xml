@@ -543,6 +543,8 @@
             <goals>
               <goal>select-jdk-toolchain</goal>
             </goals>
+            <!-- After the check in the profile older-jdk. -->
+            <phase>initialize</phase>
             <configuration>
               <version>[25,)</version>
             </configuration>
@@ -586,6 +588,47 @@
   </build>
 
   <profiles>
+    <!-- If JDK 25 is missing, the toolchains plugin advises writing a toolchains.xml, and its message cannot be changed.
+         This profile therefore looks for the JDK first, in the same way as ./sluice. -->
+    <profile>
+      <id>older-jdk</id>
+      <activation>
+        <jdk>(,25)</jdk>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.2.0</version>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>require-jdk</id>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <phase>validate</phase>
+                <configuration>
+                  <target>
+                    <exec executable="sh" dir="app/src/main/distribution/bin" resultproperty="status">
+                      <arg value="-c"/>
+                      <arg value=". ./find-java; find_java 25"/>
+                    </exec>
+                    <fail message="Sluice needs JDK 25 or later. Install it from https://adoptium.net or with SDKMAN (sdk env install). If it is already installed, set JAVA_HOME.">
+                      <condition>
+                        <isfailure code="${status}"/>
+                      </condition>
+                    </fail>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+
     <!-- Static analysis. In app, this profile also checks the licenses. -->
     <profile>
       <id>checks</id>
