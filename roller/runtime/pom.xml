@@ -14,7 +14,7 @@
   <description>The roller runtime: observes a Kafka cluster and executes the planner's decisions.</description>
 
   <properties>
-    <tests.jit></tests.jit>
+    <tests.jit>${tests.simulationJit}</tests.jit>
     <tests.forks>2</tests.forks>
   </properties>
 

@@ -26,6 +26,7 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -179,6 +180,7 @@ class StopCheckTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldGiveSameVerdictInCheckPlanAndRoll() {
     Set<Boolean> verdicts = new HashSet<>();
     for (int seed = 0; seed < SEEDS; seed++) {
@@ -207,6 +209,7 @@ class StopCheckTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldExecuteOnlyBatchThatCheckAllowsAndPlanListsFirst() {
     Set<Integer> batchSizes = new HashSet<>();
     for (int seed = 0; seed < SEEDS; seed++) {

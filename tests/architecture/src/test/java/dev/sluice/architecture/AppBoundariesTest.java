@@ -8,6 +8,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.sluice.protocol.Endpoint;
@@ -15,6 +16,7 @@ import dev.sluice.proxy.config.ConfigKey;
 import dev.sluice.proxy.metrics.MetricDefinition;
 
 /** Keeps the proxy and the roller independent of each other within the app module. */
+@ArchTag("integration")
 @AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class AppBoundariesTest {
 

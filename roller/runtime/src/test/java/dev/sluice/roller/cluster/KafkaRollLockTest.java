@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -282,6 +283,7 @@ class KafkaRollLockTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldNeverHaveTwoHolders() throws Exception {
     Set<String> holders = new TreeSet<>();
     for (int seed = 0; seed < SEEDS; seed++) {
@@ -291,6 +293,7 @@ class KafkaRollLockTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldDetectTwoHoldersIfReadsAreNotOrdered() {
     assertThatThrownBy(
             () -> {

@@ -43,10 +43,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("integration")
 class NodeConfigComparerTest {
   private static final ConfigKeyCatalog CATALOG = ConfigKeyCatalogLoader.load();
   private static final RollNode NODE = new RollNode(1, Set.of(NodeRole.BROKER), Optional.empty());

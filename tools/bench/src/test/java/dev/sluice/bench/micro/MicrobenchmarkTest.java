@@ -8,9 +8,11 @@ import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.protocol.MalformedFrameException;
 import dev.sluice.protocol.RequestHeaderParser;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that the microbenchmarks exercise the intended code paths. */
+@Tag("integration")
 class MicrobenchmarkTest {
 
   @Test
