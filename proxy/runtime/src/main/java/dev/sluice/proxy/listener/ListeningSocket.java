@@ -8,10 +8,12 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -98,11 +100,29 @@ final class ListeningSocket {
   Future<Void> remove(PortListener listener) {
     listeners.remove(listener);
     if (listeners.isEmpty()) {
-      whenDone(channel.close(), proxy.controlExecutor(), () -> closePromise.trySuccess(null));
+      close();
       return closePromise;
     }
     updateAccepting();
     return proxy.controlExecutor().newSucceededFuture(null);
+  }
+
+  private void close() {
+    boolean freedAtNextSelect = channel instanceof NioServerSocketChannel && channel.isActive();
+    var closed = channel.close();
+    if (freedAtNextSelect) {
+      // The JDK keeps the address bound until the event loop selects again, so a virtual cluster
+      // that gets the port in the same reload could not bind it. A task that the event loop
+      // schedules for itself runs after that select.
+      closed.addListener(
+          _ -> reportCloseAfter(eventLoop().schedule(() -> {}, 1, TimeUnit.MILLISECONDS)));
+    } else {
+      reportCloseAfter(closed);
+    }
+  }
+
+  private void reportCloseAfter(Future<?> future) {
+    whenDone(future, proxy.controlExecutor(), () -> closePromise.trySuccess(null));
   }
 
   /** Connections that are not accepted wait in the kernel backlog. */
