@@ -242,8 +242,9 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Tracks every buffer for leaks. Raise targetRecords to see where a leaked buffer was last used.
-               Key stores use one iteration, because key derivation is slow without the C2 compiler. -->
-          <argLine>${tests.jvm} -Dsun.net.inetaddr.ttl=0 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1</argLine>
+               Key stores use one iteration, because key derivation is slow without the C2 compiler.
+               Without a machine ID, Netty warns on a host that has no network card, and a warning fails a test. -->
+          <argLine>${tests.jvm} -Dsun.net.inetaddr.ttl=0 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.machineId=02:00:00:00:00:01 -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1</argLine>
         </configuration>
         <executions>
           <execution>

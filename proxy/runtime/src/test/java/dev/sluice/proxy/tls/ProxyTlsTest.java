@@ -5,6 +5,7 @@ import static dev.sluice.proxy.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.lifecycle.TransitionResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
@@ -28,6 +29,7 @@ import dev.sluice.proxy.config.NetworkConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
 import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -54,8 +56,6 @@ import org.apache.kafka.clients.CommonClientConfigs;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -153,8 +153,8 @@ class ProxyTlsTest {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
   void shouldLimitSegmentSizeOnlyWhileGatewayUsesTls() throws Exception {
+    assumeTrue(Epoll.isAvailable(), "only epoll can set the segment size");
     try (var broker = StubBroker.echo();
         var proxy = startWithGatewayTls(broker, tls.serverConfig(firstCertificate))) {
       var withTls = proxy.status().config();

@@ -3,6 +3,7 @@ package dev.sluice.proxy.upstream;
 import static dev.sluice.proxy.ProxyFixture.NAME;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import ch.qos.logback.classic.Level;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
@@ -20,6 +21,7 @@ import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting.ByPort;
 import dev.sluice.proxy.config.RoutingSnapshot;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.net.Transport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -139,6 +141,7 @@ class AutomaticPortsTest {
   @ParameterizedTest
   @ValueSource(strings = {NAME, "renamed"})
   void shouldKeepPortsAndBrokerAddressesAcrossTakeOver(String name) throws Exception {
+    assumeTrue(Transport.canPassSockets(), "a take-over needs the epoll transport");
     startBroker(PORTS + 1);
     Map<Integer, Integer> ports;
     List<RoutingSnapshot> routing;
@@ -159,6 +162,7 @@ class AutomaticPortsTest {
 
   @Test
   void shouldNotUseBrokersOfPreviousTargetAfterTakeOver() throws Exception {
+    assumeTrue(Transport.canPassSockets(), "a take-over needs the epoll transport");
     startBroker(1);
     int port;
     List<RoutingSnapshot> routing;

@@ -7,6 +7,7 @@ import static dev.sluice.proxy.ProxyOperations.awaitResult;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.filter.ApiSelector;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
@@ -24,6 +25,7 @@ import dev.sluice.proxy.TestLimits;
 import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.metrics.DisconnectCause;
+import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.io.IOException;
@@ -327,6 +329,7 @@ class ClusterIdentityTest {
   @ParameterizedTest
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void shouldKeepClusterIdInTakeOver(boolean sasl, boolean drained) throws Exception {
+    assumeTrue(Transport.canPassSockets(), "a take-over needs the epoll transport");
     this.sasl = sasl;
     TakeOverControl.State state;
     try (var proxy = serving(config(own))) {
