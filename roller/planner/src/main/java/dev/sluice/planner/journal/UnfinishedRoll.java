@@ -25,9 +25,9 @@ public record UnfinishedRoll(
     Set<Integer> nodeIds = new TreeSet<>();
     for (var node : history.inMaintenance().entrySet()) {
       NodeChange state = node.getValue();
-      // If a node's stop command failed, the operator should resume the roll, which runs the
-      // command
-      // again. A resumed rollback never does that, so a new roll must be allowed to take its place.
+      // If a node's stop command failed, resuming the roll runs the command again, so that restart
+      // may not be cancelled. A rollback restarts only the nodes whose change it undoes, and never
+      // retries the command. During a rollback, cancelling is therefore the only way out.
       boolean resumingRetriesStop = state.isRetryingStop() && history.direction().isForward();
       if (state.steps().awaitsBatch() && !resumingRetriesStop) {
         nodeIds.add(node.getKey());

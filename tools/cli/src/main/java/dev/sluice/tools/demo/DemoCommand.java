@@ -69,7 +69,8 @@ public final class DemoCommand implements Callable<Integer> {
       throws InterruptedException {
     var file = UpCommand.writeConfig(kafka, config);
     var configFile = new ReloadableConfigFile(loaderFactory.create(), Optional.of(file));
-    // The redirection begins before the proxy starts, because payments logs its failure at once.
+    // Capture the log before the proxy starts, because the virtual cluster whose port is occupied
+    // logs its failure at once.
     try (var conflictingSocket = DemoPortConflict.occupyPort(config);
         var logRedirection = ConsoleLogOutput.redirectTo(demoOutput.details().err());
         var server = ProxyServer.start(config, configFile)) {

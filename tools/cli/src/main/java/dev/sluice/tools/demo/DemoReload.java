@@ -84,7 +84,7 @@ final class DemoReload {
             .formatted(connectionLimit(env), counts.kept(), counts.total()));
   }
 
-  /** What a rejected reload must not change. The state includes the generation. */
+  /** The parts of a virtual cluster that a rejected reload must leave unchanged. */
   private record RunningCluster(
       VirtualClusterState state, Instant since, VirtualClusterConfig config) {}
 

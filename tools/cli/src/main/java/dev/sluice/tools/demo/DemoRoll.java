@@ -67,7 +67,8 @@ final class DemoRoll {
       }
     }
     if (neededByQuorum.size() != Playground.NODE_COUNT - 1) {
-      return DemoStep.Result.failure("The plan does not keep the other nodes for the quorum");
+      return DemoStep.Result.failure(
+          "The plan would let a running node stop, although the quorum needs it");
     }
     return DemoStep.Result.success("no other node may stop until node " + killedId + " is back");
   }
