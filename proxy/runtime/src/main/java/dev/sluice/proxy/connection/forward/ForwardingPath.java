@@ -193,8 +193,7 @@ public final class ForwardingPath {
   public void respondEarly() {
     long position = inFlight.respondedPosition();
     // Listing the partitions means reporting an error for each, which makes KafkaJS rejoin its
-    // group.
-    // Only the clients that need the list therefore get it.
+    // group. Only the clients that need the list therefore get it.
     boolean needsPartitions =
         inFlight.isFullFetch(position) && clientInfo.needsPartitionsInFetchResponse();
     if (needsPartitions && latestFetch.isCopyOf(position)) {
