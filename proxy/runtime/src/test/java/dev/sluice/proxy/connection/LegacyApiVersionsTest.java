@@ -69,9 +69,11 @@ class LegacyApiVersionsTest {
 
       ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
 
-      assertThat(client.readToEnd())
-          .isEqualTo(
-              ByteBuffer.allocate(8 + responseBytes).putInt(4 + responseBytes).putInt(2).array());
+      var expected = ByteBuffer.allocate(8 + responseBytes).putInt(4 + responseBytes).putInt(2);
+      if (version >= 1) {
+        expected.putInt(1); // A broker omits the topics only together with a throttle time.
+      }
+      assertThat(client.readToEnd()).isEqualTo(expected.array());
       client.disconnect();
       proxy.awaitDisconnect(DisconnectCause.DRAINED);
     }
