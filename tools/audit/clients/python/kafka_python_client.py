@@ -1,6 +1,7 @@
 """The audit client for kafka-python."""
 
 import importlib.util
+import logging
 import sys
 import time
 
@@ -91,6 +92,9 @@ def consume(task):
                     )
         except KafkaError as error:
             emit("exception", text=repr(error))
+    # Version 3.0.12 closes its sockets on this thread. If its I/O thread is reading a response at that
+    # moment, it logs an error, even without a proxy. The audit must not count that against the deployment.
+    logging.getLogger("kafka.net.transport").disabled = True
     consumer.close()
 
 
