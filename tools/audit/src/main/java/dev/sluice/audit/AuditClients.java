@@ -107,7 +107,9 @@ public final class AuditClients {
     }
     Optional<Path> launcher = config.clientsDir().flatMap(clientType::launcher);
     if (launcher.isEmpty()) {
-      skipped.add(clientType.clientName() + ": not installed; run tools/audit/clients/setup");
+      skipped.add(
+          clientType.clientName()
+              + ": not installed; run tools/audit/clients/setup in Sluice's source checkout, and run the audit from that directory");
       return;
     }
 

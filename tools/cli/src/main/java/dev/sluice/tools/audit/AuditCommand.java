@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
       "  sluice audit --bootstrap-server localhost:9192 --clients java-plain,kafkajs"
           + " --max-pause 500ms-above-baseline",
       "",
-      "To use non-Java clients, first run tools/audit/clients/setup."
+      "The archive has only the Java clients. To install the others, run tools/audit/clients/setup in Sluice's source checkout, and run the audit from that directory."
     })
 public final class AuditCommand implements Callable<Integer> {
 
@@ -71,7 +71,7 @@ public final class AuditCommand implements Callable<Integer> {
       names = "--direct-bootstrap-server",
       paramLabel = "HOST:PORT",
       description =
-          "Address of the same cluster that bypasses the proxy, used to create and verify topics.")
+          "Address of the same cluster that bypasses the proxy, used to create and verify topics. Omit it if a filter renames topics, as TopicPrefix does.")
   private @Nullable String directBootstrapServer;
 
   @Option(
