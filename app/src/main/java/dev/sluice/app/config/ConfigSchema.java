@@ -135,20 +135,33 @@ public final class ConfigSchema {
             error.getKeyword().equals("type") && node.value().isTextual() ? "the string " : "";
         var expected = node.schema().path("title").asText(error.getMessage());
         node.error(
-            "must be " + expected + ", but is " + type + node.displayValue() + emptyListHint(node));
+            "must be "
+                + expected
+                + ", but is "
+                + type
+                + node.displayValue()
+                + emptyValueHint(node));
       }
     }
   }
 
   /**
-   * A key without a value does not count as an empty list, because a truncated file can end in such
-   * a key.
+   * A key without a value does not count as an empty list or mapping, because a truncated file can
+   * end in such a key. The hint says what to write instead, if the schema accepts an empty value.
    */
-  private static String emptyListHint(ConfigNode node) {
-    boolean isList = node.schema().path("type").asText().equals("array");
-    boolean mayBeEmpty = node.schema().path("minItems").asInt() == 0;
-    if (node.value().isNull() && isList && mayBeEmpty) {
+  private static String emptyValueHint(ConfigNode node) {
+    if (!node.value().isNull()) {
+      return "";
+    }
+    var schema = node.schema();
+    String type = schema.path("type").asText();
+    if (type.equals("array") && schema.path("minItems").asInt() == 0) {
       return "; write [] if you want none";
+    }
+    boolean needsKeys =
+        schema.has("required") || schema.has("oneOf") || schema.has("minProperties");
+    if (type.equals("object") && !needsKeys) {
+      return "; write {} if you want the defaults";
     }
     return "";
   }

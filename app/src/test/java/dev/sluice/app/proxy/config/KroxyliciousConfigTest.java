@@ -162,6 +162,16 @@ class KroxyliciousConfigTest {
     assertThat(load(place, yaml + " []").issues()).isEmpty();
   }
 
+  @Test
+  void shouldSuggestEmptyMappingForSectionWithoutValue() {
+    assertThat(load("root", "management:").issues())
+        .extracting(ConfigIssue::message)
+        .singleElement()
+        .asString()
+        .endsWith("write {} if you want the defaults");
+    assertThat(load("root", "management: {}").issues()).isEmpty();
+  }
+
   @ParameterizedTest
   @CsvSource({"RecordEncryption", "io.kroxylicious.sample.Other", "SampleProduceRequest"})
   void shouldSayThatKroxyliciousFiltersCannotRun(String type) {
