@@ -10,14 +10,21 @@ import org.junit.jupiter.api.Test;
 class LifecycleSimulationTest {
 
   private static final int DEFAULT_SEED_COUNT = 300;
+  private static final long FIRST_SEED_COUNT = DEFAULT_SEED_COUNT / 10;
 
   private static final int ACCEPTANCE_SEED_COUNT = 20_000;
 
   private final SeedRunner<LifecycleSimulation> runner = runner(LifecycleUnderTest.REAL.get());
 
   @Test
-  void shouldHoldInvariantsForDefaultSeeds() {
-    runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
+  void shouldHoldInvariantsForFirstSeeds() {
+    runner.runAll(LongStream.range(0, FIRST_SEED_COUNT));
+  }
+
+  @Test
+  @Tag("integration")
+  void shouldHoldInvariantsForMoreSeeds() {
+    runner.runAll(LongStream.range(FIRST_SEED_COUNT, DEFAULT_SEED_COUNT));
   }
 
   @Test

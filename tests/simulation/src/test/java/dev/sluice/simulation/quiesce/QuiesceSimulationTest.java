@@ -13,18 +13,26 @@ import org.junit.jupiter.params.provider.MethodSource;
 class QuiesceSimulationTest {
 
   private static final int DEFAULT_SEED_COUNT = 1_000;
+  private static final long FIRST_SEED_COUNT = DEFAULT_SEED_COUNT / 10;
 
   private static final int ACCEPTANCE_SEED_COUNT = 50_000;
 
   private final SeedRunner<QuiesceSimulation> runner = runner(QuiesceUnderTest.REAL);
 
   @Test
-  void shouldHoldInvariantsForDefaultSeeds() {
-    runner.runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
+  void shouldHoldInvariantsForFirstSeeds() {
+    runner.runAll(LongStream.range(0, FIRST_SEED_COUNT));
+  }
+
+  @Test
+  @Tag("integration")
+  void shouldHoldInvariantsForMoreSeeds() {
+    runner.runAll(LongStream.range(FIRST_SEED_COUNT, DEFAULT_SEED_COUNT));
   }
 
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.quiesce.QuiesceMutants#all")
+  @Tag("integration")
   void shouldDetectMutant(Mutant<QuiesceUnderTest> mutant) {
     mutant.assertDetected(
         DEFAULT_SEED_COUNT, seed -> new QuiesceSimulation(seed, mutant.logic(), false).run());

@@ -9,6 +9,7 @@ import dev.sluice.simulation.SeedRunner;
 import dev.sluice.simulation.roll.SimClients.Symptom;
 import dev.sluice.simulation.roll.SimNode.Defect;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Covers both types of failure that a correction can end. Lost storage, a lost vote and a missing
  * check outlast a correction, just as they outlast a retry.
  */
+@Tag("integration")
 class CorrectionSimulationTest {
 
   private static final int SEED_COUNT = 10;

@@ -14,12 +14,19 @@ import org.junit.jupiter.params.provider.EnumSource;
 class EvictionSimulationTest {
 
   private static final long SEED_COUNT = 200;
+  private static final long FIRST_SEED_COUNT = SEED_COUNT / 10;
   private static final long ACCEPTANCE_SEED_COUNT = 4_000;
   private static final long MUTATION_SEED_COUNT = 200_000;
 
   @Test
-  void shouldNeverApproveUnsafeCombination() {
-    runner(Mutation.NONE).runAll(LongStream.range(0, SEED_COUNT));
+  void shouldNeverApproveUnsafeCombinationForFirstSeeds() {
+    runner(Mutation.NONE).runAll(LongStream.range(0, FIRST_SEED_COUNT));
+  }
+
+  @Test
+  @Tag("integration")
+  void shouldNeverApproveUnsafeCombinationForMoreSeeds() {
+    runner(Mutation.NONE).runAll(LongStream.range(FIRST_SEED_COUNT, SEED_COUNT));
   }
 
   @Test

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class RollSimulationTest {
 
   private static final long DEFAULT_SEED_COUNT = 50;
+  private static final long FIRST_SEED_COUNT = DEFAULT_SEED_COUNT / 10;
   private static final long ACCEPTANCE_SEED_COUNT = 10_000;
 
   /**
@@ -84,18 +85,27 @@ class RollSimulationTest {
 
   @ParameterizedTest
   @EnumSource
-  void shouldPreserveInvariantsForSampleOfSeeds(Command command) {
-    runner(command).runAll(LongStream.range(0, DEFAULT_SEED_COUNT));
+  void shouldPreserveInvariantsForFirstSeeds(Command command) {
+    runner(command).runAll(LongStream.range(0, FIRST_SEED_COUNT));
   }
 
   @ParameterizedTest
   @EnumSource
+  @Tag("integration")
+  void shouldPreserveInvariantsForMoreSeeds(Command command) {
+    runner(command).runAll(LongStream.range(FIRST_SEED_COUNT, DEFAULT_SEED_COUNT));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("integration")
   void shouldPassRegressionSeeds(Command command) throws IOException {
     runner(command).runRegressionSeeds("roll");
   }
 
   @ParameterizedTest
   @EnumSource
+  @Tag("integration")
   void shouldGiveSameTraceForSameSeed(Command command) {
     runner(command).assertRepeatable(LongStream.range(0, 5));
   }
