@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the Java producer, consumers, admin client and Kafka Streams through the proxy. */
 @ExtendWith(SharedClusterExtension.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("integration")
 class JavaClientIT {
 
   private static final int RECORDS = 1_000;
@@ -127,7 +128,6 @@ class JavaClientIT {
   }
 
   @Test
-  @Tag("integration")
   void shouldDeliverRecordsWithAcksZero() throws Exception {
     var topic = clients.createTopic();
     try (var producer =
@@ -146,7 +146,6 @@ class JavaClientIT {
   }
 
   @Test
-  @Tag("integration")
   void shouldDeliverLargeRecords() throws Exception {
     var topic = clients.createTopic();
     var largeValue = "x".repeat(1_000_000);
@@ -189,7 +188,6 @@ class JavaClientIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  @Tag("integration")
   void shouldBalancePartitionsAndResumeFromCommittedOffsets(String protocol) throws Exception {
     var topic = clients.createTopic();
     var config = Map.<String, Object>of(ConsumerConfig.GROUP_PROTOCOL_CONFIG, protocol);
@@ -231,7 +229,6 @@ class JavaClientIT {
   }
 
   @Test
-  @Tag("integration")
   void shouldConsumeAllRecordsWithShareGroup() throws Exception {
     var topic = clients.createTopic();
     try (var admin = clients.admin()) {
@@ -302,7 +299,6 @@ class JavaClientIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "streams"})
-  @Tag("integration")
   void shouldRunStreamsApplicationWithExactlyOnce(String protocol) throws Exception {
     var inputTopic = clients.createTopic();
     var outputTopic = clients.createTopic();
@@ -333,7 +329,6 @@ class JavaClientIT {
   }
 
   @Test
-  @Tag("integration")
   void shouldShareRecordsBetweenVirtualClustersWithSameUpstream() throws Exception {
     var topic = clients.createTopic();
     try (var producer = clients.producer(Map.of())) {

@@ -14,13 +14,16 @@ import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rolls an idle cluster behind the proxy. {@link RollUnderLoadIT} is more thorough but slower. */
+/**
+ * Restarts one node of an idle cluster behind the proxy. This is the only cluster that {@code mvn
+ * verify} starts. {@link RollUnderLoadIT} restarts every node, but is much slower.
+ */
 class RollSmokeIT {
 
   private static final int RECORDS = 100;
 
   @Test
-  void shouldRestartEachNodeOnceAndKeepRecords(@TempDir Path dir) throws Exception {
+  void shouldRestartSelectedNodeAndKeepRecords(@TempDir Path dir) throws Exception {
     try (var harness = RollTestHarness.start(LocalClusterConfig.combined(3), dir);
         var proxy = EmbeddedProxy.startFor(harness.kafka(), "orders")) {
       var clients = new JavaClients(proxy.bootstrapServers("orders"));
@@ -29,19 +32,18 @@ class RollSmokeIT {
         JavaClients.produce(producer, topic, RECORDS);
       }
 
-      try (var roll = harness.startRoll("--reason", "smoke test")) {
+      try (var roll = harness.startRoll("--reason", "smoke test", "--node", "1")) {
         assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
         var result = RollTestHarness.result(roll);
-        assertThat(RollTestHarness.batches(result))
-            .containsExactlyInAnyOrder(List.of(1), List.of(2), List.of(3));
+        assertThat(RollTestHarness.batches(result)).containsExactly(List.of(1));
         assertThat(result.required("report").required("underMinIsr")).isEmpty();
         assertThat(roll.output())
             .containsPattern(
-                "\\d\\d:\\d\\d:\\d\\d \\[3/3] node \\d  OK in \\w+ \\(stop \\w+, .*leadership \\w+\\)")
+                "\\d\\d:\\d\\d:\\d\\d \\[1/1] node 1  OK in \\w+ \\(stop \\w+, .*leadership \\w+\\)")
             .doesNotContain("NODE ");
       }
 
-      assertThat(harness.startCounts().values()).containsOnly(2);
+      assertThat(harness.startCounts()).isEqualTo(Map.of(1, 2, 2, 1, 3, 1));
       try (var consumer = clients.consumer(topic, Map.of())) {
         // Joining a group while its coordinator moves can take a whole session timeout.
         var partitions =
