@@ -557,10 +557,10 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
         <configuration>
-          <fork>true</fork>
           <parameters>true</parameters>
           <compilerArgs>
-            <!-- Each compiler process lives for seconds, too short to benefit from the C2 compiler. -->
+            <!-- All modules share one warm compiler, unless Maven's own JDK is too old or the checks are on. Then each
+                 compiler process lives for seconds, too short to benefit from the C2 compiler. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
           </compilerArgs>
@@ -638,6 +638,8 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
+              <!-- Error Prone needs the JVM options below. -->
+              <fork>true</fork>
               <annotationProcessorPaths>
                 <path>
                   <groupId>com.google.errorprone</groupId>
@@ -831,14 +833,6 @@
       </properties>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <!-- All modules share one warm compiler. The plugin still forks if Maven's own JDK is too old. -->
-              <fork>false</fork>
-            </configuration>
-          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-jar-plugin</artifactId>
