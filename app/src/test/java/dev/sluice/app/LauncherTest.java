@@ -12,10 +12,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the {@code ./sluice} script in a temporary source tree with a fake Maven. */
+@Tag("integration")
 class LauncherTest {
 
   private static final Path REPOSITORY = Path.of("..");

@@ -71,6 +71,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * needs the management API.
  */
 @Timeout(180)
+@Tag("integration")
 class TakeOverTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -409,6 +410,7 @@ class CommandLineFactoryTest {
     "sniHost, k, b$(nodeId), dns:k dns:b7,",
     "sniHost, k.example, b$(nodeId).k.example, dns:*.example, b$(nodeId).k.example"
   })
+  @Tag("integration")
   void shouldWarnAboutHostsThatCertificateDoesNotCover(
       String routing, String bootstrap, String brokers, String names, @Nullable String uncovered)
       throws IOException {

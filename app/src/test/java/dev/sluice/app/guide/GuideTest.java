@@ -32,6 +32,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +51,7 @@ import picocli.CommandLine.MissingParameterException;
  *   <li>A language followed by {@code illustration} is not checked.
  * </ul>
  */
+@Tag("integration")
 class GuideTest {
 
   private static final Set<String> LANGUAGES = Set.of("yaml", "console", "sh", "java", "text");

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -116,6 +117,7 @@ class ConsoleLogOutputTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldLogJsonAndWarnWhenProxyInheritsIgnoredSighup() throws Exception {
     var log = dir.resolve("proxy.log");
     var proxy = startProxyIgnoringSighup(log);

@@ -49,6 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
+@Tag("integration")
 class SecuredRecoveryProbeTest {
   private static final RollNode NODE =
       new RollNode(1, Set.of(NodeRole.CONTROLLER), Optional.empty());
@@ -74,7 +75,6 @@ class SecuredRecoveryProbeTest {
   }
 
   @ParameterizedTest
-  @Tag("integration")
   @ValueSource(booleans = {true, false})
   void shouldQueryJmxAgentWithPasswordAndMutualTls(boolean registryTls) throws Exception {
     var defaultContext = SSLContext.getDefault();

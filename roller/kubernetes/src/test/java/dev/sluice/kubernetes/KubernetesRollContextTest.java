@@ -33,9 +33,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests event publishing, annotation cleanup and desired config lookup. */
+@Tag("integration")
 class KubernetesRollContextTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);

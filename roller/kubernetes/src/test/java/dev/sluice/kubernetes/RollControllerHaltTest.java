@@ -61,11 +61,13 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Reconciles three simulated brokers, of which the first fails verification after its restart. */
+@Tag("integration")
 class RollControllerHaltTest {
 
   private static final int[] BROKER_IDS = {0, 1, 2};

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
+@Tag("integration")
 class RollControllerTest {
 
   private static final String CLUSTER_ID = "c";
@@ -53,7 +54,6 @@ class RollControllerTest {
   }
 
   @Test
-  @Tag("integration")
   void shouldNotWaitForNextPollWhenOnlyStatefulSetChanges() throws Throwable {
     try (var apiServer = new SimApiServer();
         var client = apiServer.client();

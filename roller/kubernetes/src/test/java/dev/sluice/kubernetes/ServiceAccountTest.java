@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.parallel.Resources;
 
 /** Tests in-cluster authentication. */
 @ResourceLock(Resources.SYSTEM_PROPERTIES)
+@Tag("integration")
 class ServiceAccountTest {
 
   private static final String LIST_PODS = "GET /api/v1/namespaces/kafka/pods?";

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares the planner with an independent brute-force search on small clusters. */
+@Tag("integration")
 class PlannerOracleTest {
 
   private static final int MAX_NODES = 8;

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Tests batch counts and memory use for clusters of at least 100 brokers and 100,000 partitions.
  */
+@Tag("integration")
 class PlannerScaleTest {
 
   private static final int BROKERS = 100;
@@ -39,7 +40,6 @@ class PlannerScaleTest {
   }
 
   @Test
-  @Tag("integration")
   void shouldUseAtMost24BatchesForRandomPlacementWithSlack() {
     ReplicaPlacementGenerator generator = new ReplicaPlacementGenerator(BROKERS, 1);
     RollPlan plan = plan(generator, generator.random(PARTITIONS, 3, 1));

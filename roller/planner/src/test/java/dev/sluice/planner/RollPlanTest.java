@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that a plan predicts the roll of a cluster in which nothing else changes. */
@@ -54,6 +55,7 @@ class RollPlanTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldMatchExecutedBatchesForRandomPlacement() {
     for (int seed = 0; seed < 100; seed++) {
       var random = new SplittableRandom(seed);

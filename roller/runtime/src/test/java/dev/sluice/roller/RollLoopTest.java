@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -196,6 +197,7 @@ class RollLoopTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldResumeWithoutDuplicateRestartsAfterCrashAtAnyStep() throws Exception {
     for (int step = 1; step < 40; step++) {
       assertResumesAfterCrashAt(step);

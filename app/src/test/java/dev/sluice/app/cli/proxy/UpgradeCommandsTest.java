@@ -28,10 +28,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands that the Helm chart runs before and after an upgrade. */
+@Tag("integration")
 class UpgradeCommandsTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

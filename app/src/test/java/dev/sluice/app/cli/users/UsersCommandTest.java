@@ -25,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * cluster, admin was created by the format command, and three other users afterwards. Then alice
  * got a new password for SCRAM-SHA-512 and lost SCRAM-SHA-256, and bob was removed.
  */
+@Tag("integration")
 class UsersCommandTest {
 
   private final StringWriter output = new StringWriter();

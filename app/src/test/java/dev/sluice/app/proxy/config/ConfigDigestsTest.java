@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,6 +110,7 @@ class ConfigDigestsTest {
    */
   @ParameterizedTest
   @MethodSource("files")
+  @Tag("integration")
   void shouldTakeOverWithNoCutThatChangesAccess(String file) {
     var cuts =
         IntStream.rangeClosed(0, file.length())
@@ -152,6 +154,7 @@ class ConfigDigestsTest {
 
   @ParameterizedTest
   @MethodSource("files")
+  @Tag("integration")
   void shouldAcceptFileWithChecksumOnlyIfItIsComplete(String file) {
     var text = withChecksum(file);
 

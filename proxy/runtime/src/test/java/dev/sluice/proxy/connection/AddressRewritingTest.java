@@ -165,6 +165,7 @@ class AddressRewritingTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldNotLeakAddressFromCorruptResponse() throws Exception {
     var valid = fetchResponse(50);
     try (var broker = new StubBroker(this::respond);

@@ -22,11 +22,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that limits, timeouts and malformed input affect only one connection and are logged once.
  */
+@Tag("integration")
 class ConnectionLimitsTest {
 
   private static final Duration TRICKLE_INTERVAL = Duration.ofMillis(100);

@@ -20,11 +20,13 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an {@code acks=0} producer that reconnects while the broker is behind on its requests. */
+@Tag("integration")
 class AcksZeroReconnectTest {
 
   /** The broker does not process this request until {@link #mayProcess} is released. */

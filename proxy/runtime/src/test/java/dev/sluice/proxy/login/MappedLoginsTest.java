@@ -68,6 +68,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a proxy that authenticates its clients and logs in for them, at the level of sockets. */
+@Tag("integration")
 class MappedLoginsTest {
 
   private static final String PASSWORD = "secret-of-client";
@@ -580,7 +581,6 @@ class MappedLoginsTest {
    * Set {@code -Dfuzz.seconds} for a longer run. No input has a valid proof, so none may be served.
    */
   @Test
-  @Tag("integration")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void shouldServeNoRandomSequenceOfLoginRequests() throws Exception {
     var firstToken = "n,,n=alice,r=abc".getBytes(UTF_8);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("integration")
 class SaslServerExchangeTest {
 
   private static final String SCRAM = SaslTestClient.SCRAM;
@@ -200,7 +201,6 @@ class SaslServerExchangeTest {
 
   /** Set {@code -Dfuzz.seconds} for a longer run. Each original is one detail short of a login. */
   @Test
-  @Tag("integration")
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void shouldNeitherAcceptNorQuoteMutatedTokens() throws Exception {
     var bearer =

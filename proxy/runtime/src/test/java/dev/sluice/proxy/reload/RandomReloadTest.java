@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * that knows only the rules in {@code docs/proxy/reload.md}. The lifecycle simulation covers the
  * races within one virtual cluster.
  */
+@Tag("integration")
 class RandomReloadTest {
 
   private static final List<String> NAMES = List.of("a", "b", "c", "d");

@@ -64,6 +64,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests client and upstream TLS at the socket level. Integration tests cover real Kafka clients.
  */
 @Tag("tls")
+@Tag("integration")
 class ProxyTlsTest {
 
   private static final int LARGE_RESPONSE_BYTES = 6 * 1024 * 1024;

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("tls")
+@Tag("integration")
 class TlsEngineSelectorTest {
 
   private static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");

@@ -76,6 +76,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a change of the trust settings does to open connections. */
 @Tag("tls")
+@Tag("integration")
 class TrustReloadTest {
 
   /** The correlation ID of a request that must not reach the broker. */

@@ -61,6 +61,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs discovery against stub brokers that require SASL. */
+@Tag("integration")
 class AuthenticatedDiscoveryTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -138,7 +139,6 @@ class AuthenticatedDiscoveryTest {
   }
 
   @Test
-  @Tag("integration")
   void shouldReportWrongCredentialsAndKeepTrying() throws Exception {
     acceptedPassword = "other";
     try (var proxy = start(config(plain(PASSWORD)))) {

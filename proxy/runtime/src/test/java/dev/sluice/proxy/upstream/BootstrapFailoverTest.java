@@ -45,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nothing waits for a bootstrap server that does not respond while another one does. */
+@Tag("integration")
 class BootstrapFailoverTest {
 
   private static final int TLS_HANDSHAKE_RECORD = 0x16;

@@ -29,9 +29,11 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBrok
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a gateway that advertises the brokers' client listener instead of itself. */
+@Tag("integration")
 class BypassTest {
 
   private static final String CLUSTER_ID = "own";

@@ -51,12 +51,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a virtual cluster stays with one Kafka cluster, whatever answers at an address. */
+@Tag("integration")
 class ClusterIdentityTest {
   private static final byte[] HANDSHAKE =
       KafkaFrames.request(

@@ -43,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Upstream health is reported without client traffic and does not change the lifecycle state. */
+@Tag("integration")
 class UpstreamHealthMonitorTest {
 
   private static final String REACHABLE = "sluice.upstream.broker.reachable";

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A reload fails for a wrong upstream TLS configuration, but not for a restarting broker. */
 @Tag("tls")
+@Tag("integration")
 class UpstreamTlsCheckTest {
 
   private static final int TLS_HANDSHAKE_RECORD = 0x16;

@@ -30,9 +30,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests reading desired configs from ConfigMaps and Secrets. */
+@Tag("integration")
 class KubernetesDesiredConfigSourceTest {
 
   private static final RollNode COMBINED = node(7, NodeRole.BROKER, NodeRole.CONTROLLER);

@@ -55,6 +55,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Attacks the memory budget of one virtual cluster. */
+@Tag("integration")
 class MemoryLimitTest {
 
   private static final int KIB = 1024;
@@ -225,7 +226,6 @@ class MemoryLimitTest {
   }
 
   @Test
-  @Tag("integration")
   void shouldCloseConnectionThatHoldsMemoryWhileOthersWait() throws Exception {
     var network = TestLimits.partialFrameTimeout(Duration.ofSeconds(3)).network();
     try (var broker = produceBroker(16 * MIB);
