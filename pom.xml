@@ -89,7 +89,9 @@
     <!-- The JUnit tag expression that selects a tier. See docs/design/testing.md. -->
     <tests.tags>!integration &amp; !acceptance</tests.tags>
     <tests.skipUnit>false</tests.skipUnit>
-    <!-- The number of JVMs that run a module's test classes concurrently. -->
+    <!-- How many JVMs can run a module's test classes concurrently. Larger modules raise it. -->
+    <tests.maxForks>1</tests.maxForks>
+    <!-- Each JVM must warm up, which costs as much as the fast tests. Only the slower tiers use tests.maxForks. -->
     <tests.forks>1</tests.forks>
     <!-- Most tests are too short to benefit from the C2 compiler, which would compete with them for CPU time. -->
     <tests.withoutC2>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</tests.withoutC2>
@@ -849,6 +851,7 @@
       <id>integration</id>
       <properties>
         <tests.tags>!acceptance</tests.tags>
+        <tests.forks>${tests.maxForks}</tests.forks>
         <tests.simulationJit></tests.simulationJit>
       </properties>
     </profile>
@@ -861,6 +864,7 @@
       </modules>
       <properties>
         <tests.tags>acceptance</tests.tags>
+        <tests.forks>${tests.maxForks}</tests.forks>
         <tests.simulationJit></tests.simulationJit>
       </properties>
     </profile>

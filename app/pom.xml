@@ -13,7 +13,7 @@
   <description>The command line, configuration loading, management API and distribution.</description>
 
   <properties>
-    <tests.forks>2</tests.forks>
+    <tests.maxForks>2</tests.maxForks>
   </properties>
 
   <dependencies>

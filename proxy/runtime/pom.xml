@@ -19,7 +19,7 @@
     <!-- The slower tiers repeat the tests tagged "tls" on the JDK's TLS engine. -->
     <jdk-tls-engine.phase>none</jdk-tls-engine.phase>
     <!-- Socket tests mostly wait. -->
-    <tests.forks>4</tests.forks>
+    <tests.maxForks>4</tests.maxForks>
   </properties>
 
   <dependencies>

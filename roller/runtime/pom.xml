@@ -15,7 +15,7 @@
 
   <properties>
     <tests.jit>${tests.simulationJit}</tests.jit>
-    <tests.forks>2</tests.forks>
+    <tests.maxForks>2</tests.maxForks>
   </properties>
 
   <dependencies>
