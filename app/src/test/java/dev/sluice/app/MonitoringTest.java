@@ -18,10 +18,12 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /** Checks the Grafana dashboard and alert rules against the metric definitions and runbooks. */
+@Tag("integration")
 class MonitoringTest {
 
   private static final Path MONITORING_DIR = Path.of("..", "deploy", "monitoring");

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>A case is reproducible from its number. Add failing inputs to the corpus in {@code
  * src/test/fuzz}.
  */
+@Tag("integration")
 class ConfigFuzzTest {
 
   /** Short by default; override with {@code -Dfuzz.seconds}. */
@@ -65,7 +66,6 @@ class ConfigFuzzTest {
 
   @Test
   @Timeout(value = 2, unit = TimeUnit.HOURS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  @Tag("integration")
   void shouldAcceptOrRejectMutatedConfigsWithoutLeakingSecrets() throws Exception {
     var seeds = seeds();
     long deadlineNanos = System.nanoTime() + DURATION.toNanos();

@@ -90,6 +90,7 @@ class ManagementAuthorizerTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldRequireTokenOnEveryRouteExceptProbes() throws Exception {
     assertThat(server.routes()).isNotEmpty();
     for (var route : server.routes()) {

@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,6 +68,7 @@ class RequestDecodingLimitsTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 4000})
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Tag("integration")
   void shouldRejectCollidingKeysInBoundedTime(int distinct) {
     var topics = new CreateTopicsRequestData.CreatableTopicCollection(10_000);
     for (int i = 0; i < 9000; i++) {

@@ -15,11 +15,13 @@ import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests restart order, failures and log recovery (checklist items P01 to P43). */
+@Tag("integration")
 class RollOrderParityTest {
 
   private static final ConfigOperation CONFIG_UPDATE =

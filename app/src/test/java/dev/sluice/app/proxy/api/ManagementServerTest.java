@@ -444,6 +444,7 @@ class ManagementServerTest {
 
   @ParameterizedTest
   @EnumSource(names = {"BLANK_LINES", "SLOW_BODY", "KEEP_ALIVE"})
+  @Tag("integration")
   void shouldAnswerProbesWhileFloodReconnects(HttpFlood.Attack attack) throws Exception {
     try (var _ = HttpFlood.fromOtherAddress(server.port(), attack)) {
       for (var probe : List.of("/livez", "/readyz/orders")) {

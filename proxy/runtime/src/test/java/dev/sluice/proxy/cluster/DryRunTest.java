@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,6 +57,7 @@ class DryRunTest {
     "renamed, , RECONNECT, RECONNECT",
     "removed, , DISCONNECT, DISCONNECT"
   })
+  @Tag("integration")
   void shouldPredictWhichConnectionsSurviveReload(
       String change, SwitchMode mode, Effect anonymousEffect, Effect saslEffect) throws Exception {
     try (var other = StubBroker.echo(change.startsWith("same") ? "cluster-a" : "cluster-b");

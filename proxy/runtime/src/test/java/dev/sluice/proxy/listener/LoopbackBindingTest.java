@@ -38,6 +38,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -136,6 +137,7 @@ class LoopbackBindingTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldMoveSharedSniPortBetweenLoopbackAndAllInterfaces() throws Exception {
     var tls = new ProxyTlsFixture(dir);
     var server = tls.serverConfig(tls.issue("shared"));

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,6 +83,7 @@ class ClientPropertiesTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldRenewKeyStoreOfLoginOnlyForSameSubject() throws Exception {
     var fixture = new ProxyTlsFixture(directory);
     var tls = Optional.of(fixture.clientConfig());

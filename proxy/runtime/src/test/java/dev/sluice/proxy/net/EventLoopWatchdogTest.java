@@ -10,8 +10,10 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("integration")
 class EventLoopWatchdogTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(1);

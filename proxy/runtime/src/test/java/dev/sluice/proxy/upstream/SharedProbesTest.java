@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that virtual clusters share their probes of one Kafka cluster, and nothing else. */
+@Tag("integration")
 class SharedProbesTest {
 
   private static final int CLUSTERS = 20;
@@ -59,7 +60,6 @@ class SharedProbesTest {
   }
 
   @Test
-  @Tag("integration")
   void shouldKeepProbingForOthersWhenVirtualClustersStop() throws Exception {
     try (var proxy =
         ProxyFixture.start(TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, clusters())) {

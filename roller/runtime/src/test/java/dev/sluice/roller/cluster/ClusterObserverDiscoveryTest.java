@@ -128,6 +128,7 @@ class ClusterObserverDiscoveryTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldNotMistakeRejectedCredentialsForOutageWhenControllersAreUnreachable()
       throws Exception {
     try (var broker = new SyntheticClusterServer(1, 1);

@@ -7,11 +7,13 @@ import dev.sluice.bench.model.SampleLog;
 import dev.sluice.bench.model.Workload;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("integration")
 class BenchReportTest {
 
   @TempDir private Path dir;

@@ -7,8 +7,10 @@ import dev.sluice.app.console.Terminal;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("integration")
 class DemoOutputTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
