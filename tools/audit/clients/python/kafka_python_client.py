@@ -94,7 +94,7 @@ def consume(task):
             emit("exception", text=repr(error))
     # Version 3.0.12 closes its sockets on this thread. If its I/O thread is reading a response at that
     # moment, it logs an error, even without a proxy. The audit must not count that against the deployment.
-    logging.getLogger("kafka.net.transport").disabled = True
+    logging.getLogger("kafka.net").setLevel(logging.CRITICAL)
     consumer.close()
 
 
