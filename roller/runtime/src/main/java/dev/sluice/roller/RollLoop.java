@@ -142,9 +142,12 @@ public final class RollLoop {
           pause(scheduler.nextPause(wait, elapsedSince(startNanos)), history);
         }
         case RollDecision.Execute batch -> {
+          // Journal the nodes that have just passed, so that they stay accepted if the roll stops
+          // here or the batch is dropped.
+          history = history.afterObservation(batch.nodes(), now);
+          save(history, now);
           if (shouldStop(now, followsSchedule(batch, history))) {
             decisionLog.onBatchDropped(batch, stopReason);
-            save(history, now);
             return complete(stopped(history), now);
           }
           history = recheckAndExecute(batch, history, policy, scheduler);
@@ -161,12 +164,9 @@ public final class RollLoop {
       RollDecision.Execute batch, RollHistory before, RollPolicy policy, PollScheduler scheduler)
       throws InterruptedException {
     long startNanos = System.nanoTime();
-    // Journal the nodes that have just passed, so that they stay accepted if the batch is dropped.
-    RollHistory history = before.afterObservation(batch.nodes(), batch.time());
-    save(history, batch.time());
-    observer.prepare(batch, history);
-    ClusterSnapshot fresh = observe(history, policy).snapshot();
-    history = Planner.track(fresh, history, policy);
+    observer.prepare(batch, before);
+    ClusterSnapshot fresh = observe(before, policy).snapshot();
+    RollHistory history = Planner.track(fresh, before, policy);
     if (!isStillAllowed(batch, fresh, history, policy)) {
       pause(scheduler.nextPause(batch, elapsedSince(startNanos)), history);
       return history;

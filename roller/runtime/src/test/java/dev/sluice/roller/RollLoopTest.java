@@ -307,6 +307,9 @@ class RollLoopTest {
       assertThat(loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT))
           .isInstanceOf(RollOutcome.Stopped.class);
       assertThat(decisions.getLast()).isNotInstanceOf(RollDecision.Wait.class);
+      // Otherwise a resumed roll would verify the node again.
+      assertThat(journal.unfinishedRoll().orElseThrow().history().forNode(2).change())
+          .isInstanceOf(NodeChange.Accepted.class);
     }
     assertThat(cluster.actions.stream().filter(action -> action.startsWith("restart"))).hasSize(1);
   }
