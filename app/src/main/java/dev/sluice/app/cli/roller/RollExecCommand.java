@@ -2,7 +2,6 @@ package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.DurationConverter;
-import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.config.RollConfig;
@@ -173,7 +172,7 @@ final class RollExecCommand implements Callable<Integer> {
       listeners.add(new DownNodeAdvisor());
     }
     RollRunner.StartCallback stopOnSignal =
-        (_, _, loop) -> Signals.onTermination(name -> loop.stopAfterBatch("received " + name));
+        (_, _, loop) -> RollExecutionOptions.stopOnSignal(loop, terminal);
     RollOutcome outcome =
         runner.run(
             options, new CompositeRollListener(listeners), terminal.err()::println, stopOnSignal);

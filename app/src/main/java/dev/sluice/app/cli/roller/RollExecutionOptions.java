@@ -2,11 +2,13 @@ package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
+import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.model.UnverifiedChecks;
+import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollStatusTracker;
@@ -81,6 +83,21 @@ final class RollExecutionOptions {
     }
     return new RollOptions(reason, nodeIds, maxParallel, until, mode, noLock.isSet())
         .withResolution(new Resolution(true, Set.copyOf(waivers)));
+  }
+
+  /**
+   * Makes the first signal stop the roll after its current batch. That can take minutes, so the
+   * signal is acknowledged at once.
+   */
+  static void stopOnSignal(RollLoop loop, Terminal terminal) {
+    Signals.onTermination(
+        name -> {
+          if (terminal.interactive()) {
+            terminal.err().println(); // Leave the line on which the status is updated.
+          }
+          terminal.err().println(RollNotices.stopping(name));
+          loop.stopAfterBatch("received " + name);
+        });
   }
 
   /**

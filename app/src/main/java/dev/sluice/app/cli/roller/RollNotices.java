@@ -17,8 +17,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Messages about an earlier roll, a deadline, a suspicious configuration or a run that has nothing
- * to do.
+ * Messages about an earlier roll, a deadline, a signal, a suspicious configuration or a run that
+ * has nothing to do.
  */
 final class RollNotices {
   private static final DateTimeFormatter DEADLINE_FORMAT =
@@ -38,6 +38,11 @@ final class RollNotices {
   static String resuming(UnfinishedRoll roll) {
     String notice = "Resuming the roll requested at " + requestedAt(roll) + ".";
     return roll.canBeAbandoned() ? notice + " Use --no-resume to start a new one." : notice;
+  }
+
+  static String stopping(String signal) {
+    return "Received %s. The roll will stop once no node is being changed. To resume it, run the same command again."
+        .formatted(signal);
   }
 
   static Optional<String> abandoning(UnfinishedRoll roll) {

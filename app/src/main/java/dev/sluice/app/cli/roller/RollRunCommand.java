@@ -3,7 +3,6 @@ package dev.sluice.app.cli.roller;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ConfirmationPrompt;
 import dev.sluice.app.console.ExitStatus;
-import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.console.TokenFileOption;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
@@ -204,7 +203,7 @@ final class RollRunCommand implements Callable<Integer> {
   }
 
   private void onRollStarted(Optional<UnfinishedRoll> resumed, RollLoop loop) {
-    Signals.onTermination(name -> loop.stopAfterBatch("received " + name));
+    RollExecutionOptions.stopOnSignal(loop, terminal);
     resumed.map(RollNotices::resuming).ifPresent(terminal.err()::println);
   }
 

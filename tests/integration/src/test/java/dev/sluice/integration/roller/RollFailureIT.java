@@ -188,6 +188,7 @@ class RollFailureIT {
         assertThat(second.output()).contains("holds the lock for this cluster");
       }
       roll.signal("TERM"); // Background processes started by a shell ignore SIGINT.
+      awaitOutput(roll, "Received SIGTERM. The roll will stop");
       Files.delete(gate);
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isEqualTo(1);
       assertThat(roll.output()).contains("stopped: received");
