@@ -112,7 +112,7 @@ public final class ClientChecks {
       String to = describeValue(after.get(key));
       changes.add(key + " changed from " + from + " to " + to);
     }
-    return "it may protect less than before: %s. If you intend that, pass --allow-destructive-config %s"
+    return "it is running with settings that may protect less than before: %s. Undo that change or, if you intend it, pass --allow-destructive-config %s"
         .formatted(changes, String.join(",", keys));
   }
 
