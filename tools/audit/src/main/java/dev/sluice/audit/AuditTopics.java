@@ -22,6 +22,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RetriableException;
 
 /** Manages the topics and groups of one audit through a dedicated Admin client. */
@@ -37,6 +38,10 @@ final class AuditTopics implements AutoCloseable {
   private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
 
   private static final int MAX_REPLICATION_FACTOR = 3;
+
+  private static final String ACL_REMEDY =
+      "Allow the user all operations on topics, groups and transactional IDs whose names start with \"%s\"."
+          .formatted(AuditRunId.PREFIX);
 
   private final Admin admin;
   private final String bootstrapServers;
@@ -141,8 +146,11 @@ final class AuditTopics implements AutoCloseable {
     try {
       return future.get(timeout.toSeconds(), TimeUnit.SECONDS);
     } catch (ExecutionException e) {
-      throw new IllegalStateException(
-          "Admin request to %s failed: %s".formatted(bootstrapServers, e.getCause()), e);
+      String message = "Admin request to %s failed: %s".formatted(bootstrapServers, e.getCause());
+      if (e.getCause() instanceof AuthorizationException) {
+        message += " " + ACL_REMEDY;
+      }
+      throw new IllegalStateException(message, e);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
           "No response from %s within %ds. Check the bootstrap address, and the TLS and SASL settings."

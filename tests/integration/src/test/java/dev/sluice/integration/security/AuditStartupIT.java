@@ -73,6 +73,18 @@ class AuditStartupIT {
   }
 
   @Test
+  void shouldNameAclsIfTopicsCannotBeCreated() throws Exception {
+    var config =
+        AuditConfig.of(cluster.bootstrapServers())
+            .withClients(ClientSelection.parse("java-plain"))
+            .withCommandConfig(
+                CommandConfig.read(
+                    cluster.writeProperties(cluster.clientConfig(cluster.newUser()))));
+
+    assertFails(config, "whose names start with \"audit-\"");
+  }
+
+  @Test
   void shouldRunJavaAndOtherClientsWithCommandConfig() throws Exception {
     assumeTrue(
         Files.isDirectory(DeliveryAudits.CLIENTS_DIR),
