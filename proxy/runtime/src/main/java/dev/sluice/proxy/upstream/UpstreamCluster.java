@@ -183,7 +183,7 @@ public final class UpstreamCluster {
       if (targetChanged || (firstStart && allRefused)) {
         return wrongCluster(
             refusals.values().iterator().next()
-                + ". Check targetCluster.bootstrapServers, or set targetCluster.clusterId to move to another cluster");
+                + ". Check targetCluster.bootstrapServers and targetCluster.clusterId. To move to another cluster, set targetCluster.clusterId to its ID");
       }
     }
     if (!targetChanged || result.accepted()) {
