@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("integration")
 class CommandLineFactoryTest {
 
   private static final String VALID_CONFIG =
@@ -410,7 +411,6 @@ class CommandLineFactoryTest {
     "sniHost, k, b$(nodeId), dns:k dns:b7,",
     "sniHost, k.example, b$(nodeId).k.example, dns:*.example, b$(nodeId).k.example"
   })
-  @Tag("integration")
   void shouldWarnAboutHostsThatCertificateDoesNotCover(
       String routing, String bootstrap, String brokers, String names, @Nullable String uncovered)
       throws IOException {

@@ -13,12 +13,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Validates the example configurations in the distribution and the documentation. */
+@Tag("integration")
 class ExampleConfigsTest {
 
   private static final Pattern YAML_BLOCK =

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
+@Tag("integration")
 class ManagementAuthorizerTest {
 
   private static final String SECRET = "hunter2secret";
@@ -90,7 +91,6 @@ class ManagementAuthorizerTest {
   }
 
   @Test
-  @Tag("integration")
   void shouldRequireTokenOnEveryRouteExceptProbes() throws Exception {
     assertThat(server.routes()).isNotEmpty();
     for (var route : server.routes()) {
@@ -124,7 +124,6 @@ class ManagementAuthorizerTest {
   }
 
   @Test
-  @Tag("integration")
   void shouldKeepDashboardLiveWithToken() throws Exception {
     try (var browser = HeadlessBrowser.start(directory)) {
       browser.open(url() + "/");

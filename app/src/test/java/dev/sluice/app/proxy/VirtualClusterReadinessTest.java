@@ -30,12 +30,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests {@code /readyz/NAME}, and discovery credentials and the configuration hash through the API.
  */
+@Tag("integration")
 class VirtualClusterReadinessTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -6,9 +6,11 @@ import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests log recovery that only the names of Kafka's threads reveal. */
+@Tag("integration")
 class RecoveryThreadsTest {
 
   private final MockCluster cluster = MockCluster.create().brokers(1, 2, 3).controllers(7, 8, 9);

@@ -17,9 +17,11 @@ import java.util.SplittableRandom;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Verifies that the code run for every request and response does not allocate. */
+@Tag("integration")
 class HotPathAllocationTest {
 
   private static final int ITERATIONS = 20_000;

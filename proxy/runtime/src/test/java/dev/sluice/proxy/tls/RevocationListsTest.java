@@ -30,10 +30,12 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the loading of CRLs, and their effect on TLS handshakes. */
+@Tag("integration")
 class RevocationListsTest {
 
   @TempDir private static Path dir;

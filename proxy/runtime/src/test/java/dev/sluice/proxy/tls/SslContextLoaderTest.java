@@ -22,12 +22,14 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the supported key and trust store formats and the errors for unusable files. */
+@Tag("integration")
 class SslContextLoaderTest {
 
   private static final String PASSWORD = "a-secret-of-ours";

@@ -24,11 +24,13 @@ import java.util.stream.Collectors;
 import javax.net.ServerSocketFactory;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("integration")
 class AdvertisedListenerProbeTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
