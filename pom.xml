@@ -100,7 +100,8 @@
     <tests.simulationJit>${tests.withoutC2}</tests.simulationJit>
     <tests.agent></tests.agent>
     <tests.heap>1g</tests.heap>
-    <tests.jvm>-Xmx${tests.heap} -XX:+UseSerialGC ${tests.jit} ${tests.agent} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
+    <!-- With the default MetaspaceSize, loading classes triggers several full collections in every JVM. -->
+    <tests.jvm>-Xmx${tests.heap} -XX:+UseSerialGC -XX:MetaspaceSize=256m ${tests.jit} ${tests.agent} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
   </properties>
 
   <dependencyManagement>
