@@ -562,8 +562,8 @@
         <configuration>
           <parameters>true</parameters>
           <compilerArgs>
-            <!-- All modules share one warm compiler, unless Maven's own JDK is too old or the checks are on. Then each
-                 compiler process lives for seconds, too short to benefit from the C2 compiler. -->
+            <!-- With the profile checks, or if Maven runs on a JDK before 25, each compilation starts a javac process. It lives
+                 only for seconds, so these options give it the JIT compiler and the collector that start fastest. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseSerialGC</arg>
           </compilerArgs>

@@ -142,8 +142,8 @@ public final class RollLoop {
           pause(scheduler.nextPause(wait, elapsedSince(startNanos)), history);
         }
         case RollDecision.Execute batch -> {
-          // Journal the nodes that have just passed, so that they stay accepted if the roll stops
-          // here or the batch is dropped.
+          // Journal the nodes that have just passed their checks. They then need not pass again if
+          // the roll stops here, or if the next observation shows that the batch is unsafe.
           history = history.afterObservation(batch.nodes(), now);
           save(history, now);
           if (shouldStop(now, followsSchedule(batch, history))) {

@@ -109,7 +109,7 @@ public final class AuditClients {
     if (launcher.isEmpty()) {
       skipped.add(
           clientType.clientName()
-              + ": not installed; run tools/audit/clients/setup in Sluice's source checkout, and run the audit from that directory");
+              + ": not installed; run tools/audit/clients/setup, and then the audit, in the root of Sluice's source checkout");
       return;
     }
 

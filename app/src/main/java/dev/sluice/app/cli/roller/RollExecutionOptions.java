@@ -93,7 +93,8 @@ final class RollExecutionOptions {
     Signals.onTermination(
         name -> {
           if (terminal.interactive()) {
-            terminal.err().println(); // Leave the line on which the status is updated.
+            // The cursor may be at the end of the status line, which is redrawn in place.
+            terminal.err().println();
           }
           terminal.err().println(RollNotices.stopping(name));
           loop.stopAfterBatch("received " + name);

@@ -48,7 +48,7 @@ import picocli.CommandLine.Spec;
       "  sluice audit --bootstrap-server localhost:9192 --clients java-plain,kafkajs"
           + " --max-pause 500ms-above-baseline",
       "",
-      "The archive has only the Java clients. To install the others, run tools/audit/clients/setup in Sluice's source checkout, and run the audit from that directory."
+      "Only the Java clients are built in. To use the others, run tools/audit/clients/setup, and then the audit, in the root of Sluice's source checkout."
     })
 public final class AuditCommand implements Callable<Integer> {
 
