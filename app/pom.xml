@@ -295,6 +295,7 @@
       <id>archive</id>
       <build>
         <plugins>
+          <!-- Its validator warns about keywords in CycloneDX's own schema. .mvn/jvm.config silences those warnings. -->
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
