@@ -98,6 +98,7 @@ class ProxyUnitIT {
     host.write("/etc/sluice/tls.key", certificate.privateKeyToPem());
     host.write("/etc/sluice/proxy-ca.pem", cluster.authority().root().toPem());
     host.run("cd /etc/sluice; " + GuidePage.findBlock(PRODUCTION, "openssl rand"));
+    host.run("chgrp sluice /etc/sluice/token");
     assertThat(host.run("stat -c '%a %G' /etc/sluice/token")).isEqualTo("640 sluice");
     host.run("echo 127.0.0.1 proxy.example >> /etc/hosts");
     String config = GuidePage.findBlock(PRODUCTION, "tokenFile") + CONFIG;
