@@ -196,17 +196,7 @@ class ProxyProcessIT {
   private SluiceProcess startProxy(String extraYaml) throws IOException {
     var file = Path.of(writeConfig());
     Files.writeString(file, extraYaml + Files.readString(file));
-    var proxy = SluiceProcess.start("proxy", "-c", file.toString());
-    try {
-      await("the proxy is ready")
-          .atMost(TIMEOUT)
-          .until(() -> get("/readyz").contains("\"ready\":true"));
-      return proxy;
-    } catch (RuntimeException e) {
-      var output = proxy.output();
-      proxy.close();
-      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
-    }
+    return SluiceProcess.start("proxy", "-c", file.toString()).awaitReady(port + 2);
   }
 
   private String writeConfig() throws IOException {

@@ -2,7 +2,6 @@ package dev.sluice.integration.filter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
@@ -12,8 +11,6 @@ import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +38,7 @@ class ExampleFilterIT {
 
   private static final String UNUSED_TARGET = "bootstrapServers: 'localhost:1'";
 
-  private final int port = FreePorts.allocateRange(4);
+  private final int port = FreePorts.allocateRange(5);
 
   @TempDir private Path dir;
 
@@ -130,25 +127,7 @@ class ExampleFilterIT {
 
   private SluiceProcess startProxy(String file) throws IOException {
     Files.copy(exampleJar(), Files.createDirectory(dir.resolve("jars")).resolve("of-mine.jar"));
-    var proxy = startWithFilters("jars", "proxy", "-c", file);
-    try {
-      await("the virtual cluster is serving")
-          .atMost(JavaClients.TIMEOUT)
-          .until(() -> isListening(port));
-      return proxy;
-    } catch (RuntimeException e) {
-      var output = proxy.output();
-      proxy.close();
-      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
-    }
-  }
-
-  private static boolean isListening(int port) {
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      return socket.isConnected();
-    } catch (IOException _) {
-      return false;
-    }
+    return startWithFilters("jars", "proxy", "-c", file).awaitReady(port + 4);
   }
 
   private SluiceProcess startWithFilters(String filtersDir, String... arguments)
@@ -173,7 +152,7 @@ class ExampleFilterIT {
         filterDefinitions:
           - { name: traced, type: RequiredHeader, timeout: 60s, config: { topic: orders, header: trace-id } }
           - { name: tenant, type: TopicPrefix, timeout: 60s, config: { prefix: "%s" } }
-        management: { port: 0 }
+        management: { port: %d }
         virtualClusters:
           - name: shop
             targetCluster: { %s }
@@ -184,7 +163,7 @@ class ExampleFilterIT {
                   bootstrapAddress: "127.0.0.1:%d"
                   nodeIdRanges: [ { name: all, start: 1, end: 3 } ]
         """
-            .formatted(prefix, target, port);
+            .formatted(prefix, port + 4, target, port);
     return Files.writeString(dir.resolve("proxy.yaml"), yaml).toString();
   }
 }

@@ -109,24 +109,7 @@ class GracefulShutdownIT {
   }
 
   private SluiceProcess startProxy(Path configFile) throws IOException {
-    var proxy = SluiceProcess.start("proxy", "-c", configFile.toString());
-    try {
-      await("the proxy is ready").atMost(TIMEOUT).until(() -> isReady());
-      return proxy;
-    } catch (RuntimeException e) {
-      var output = proxy.output();
-      proxy.close();
-      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
-    }
-  }
-
-  private boolean isReady() throws InterruptedException {
-    try {
-      return send(HttpRequest.newBuilder(managementUri("/readyz")).build())
-          .contains("\"ready\":true");
-    } catch (IOException _) {
-      return false; // The management port is not bound yet.
-    }
+    return SluiceProcess.start("proxy", "-c", configFile.toString()).awaitReady(port + 8);
   }
 
   private String get(String cluster) throws IOException, InterruptedException {

@@ -152,17 +152,7 @@ class ReloadTriggersIT {
 
   private SluiceProcess startProxy(Path file) throws IOException {
     Files.writeString(dir.resolve("token"), "test-token");
-    var proxy = SluiceProcess.start("proxy", "-c", file.toString());
-    try {
-      await("the proxy is ready")
-          .atMost(TIMEOUT)
-          .until(() -> get("/readyz").contains("\"ready\":true"));
-      return proxy;
-    } catch (RuntimeException e) {
-      var output = proxy.output();
-      proxy.close();
-      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
-    }
+    return SluiceProcess.start("proxy", "-c", file.toString()).awaitReady(port + 2);
   }
 
   private static String runSluice(String... arguments) throws Exception {

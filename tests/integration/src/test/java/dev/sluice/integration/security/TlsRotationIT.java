@@ -183,20 +183,7 @@ class TlsRotationIT {
 
   private SluiceProcess startProxy(Path file) throws IOException {
     Files.writeString(dir.resolve("token"), "test-token");
-    var proxy = SluiceProcess.start("proxy", "-c", file.toString());
-    try {
-      await("the proxy is ready")
-          .atMost(JavaClients.TIMEOUT)
-          .until(
-              () ->
-                  send(HttpRequest.newBuilder(URI.create(managementUrl() + "/readyz")).build())
-                      .contains("\"ready\":true"));
-      return proxy;
-    } catch (RuntimeException e) {
-      var output = proxy.output();
-      proxy.close();
-      throw new AssertionError("The proxy did not become ready. Output: " + output, e);
-    }
+    return SluiceProcess.start("proxy", "-c", file.toString()).awaitReady(port + 2);
   }
 
   private String managementUrl() {
