@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SluiceProcess;
@@ -165,7 +164,7 @@ final class LoginProxy implements AutoCloseable {
 
   void awaitReady(String virtualCluster) {
     Awaitility.await()
-        .atMost(JavaClients.TIMEOUT)
+        .atMost(SluiceProcess.TIMEOUT)
         .ignoreExceptionsInstanceOf(IOException.class)
         .untilAsserted(
             () -> assertThat(call("GET", "/readyz/" + virtualCluster)).contains("\"ready\":true"));

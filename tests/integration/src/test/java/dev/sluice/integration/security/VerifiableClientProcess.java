@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SluiceProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -58,7 +59,7 @@ final class VerifiableClientProcess implements AutoCloseable {
             .mapToObj(Integer::toString)
             .toList();
     await("Java %s client progress on every partition after %s".formatted(version.release(), step))
-        .atMost(JavaClients.TIMEOUT)
+        .atMost(SluiceProcess.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(events("CONSUMED").containsAll(expected))
