@@ -23,6 +23,8 @@ final class Drain implements AutoCloseable {
   private final StringBuilder earlierOutput = new StringBuilder();
   private String toleratedError = "failed calling webhook.*(deadline exceeded|handshake timeout)";
   private Command command;
+  private boolean uncordonEachAttempt;
+  private boolean attemptUncordoned;
 
   private Drain(TestKubernetes kubernetes, String... arguments) {
     this.kubernetes = kubernetes;
@@ -52,15 +54,28 @@ final class Drain implements AutoCloseable {
     toleratedError = "failed calling webhook";
   }
 
+  /**
+   * Makes {@link #poll} uncordon the node, so that evicted pods can return. It does so for each
+   * attempt, because kubectl cordons the node whenever the drain starts again.
+   */
+  synchronized void uncordonEachAttempt() {
+    uncordonEachAttempt = true;
+  }
+
   /** Returns whether the drain has succeeded, and starts it again after a tolerated error. */
   synchronized boolean poll() {
     var exitCode = command.exitCode();
+    if (uncordonEachAttempt && !attemptUncordoned && command.output().contains("evicting pod")) {
+      kubernetes.kubectl("uncordon", TestKubernetes.NODE);
+      attemptUncordoned = true;
+    }
     if (exitCode.orElse(0) == 0) {
       return exitCode.isPresent();
     }
     assertThat(command.output()).containsPattern(toleratedError);
     earlierOutput.append(command.output());
     command = kubernetes.startKubectl(arguments);
+    attemptUncordoned = false;
     return false;
   }
 

@@ -212,9 +212,9 @@ class NodeDrainIT {
   private Drain startDrain(String podSelector) {
     System.out.println(drainOutput());
     var started = closeLater(Drain.ofPods(kubernetes, podSelector));
+    started.uncordonEachAttempt();
     drain = started;
     awaitSafely("the drain has begun", () -> started.output().contains("evicting pod"));
-    kubernetes.kubectl("uncordon", TestKubernetes.NODE);
     return started;
   }
 
