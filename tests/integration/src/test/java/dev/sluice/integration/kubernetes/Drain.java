@@ -23,6 +23,7 @@ final class Drain implements AutoCloseable {
   private final StringBuilder earlierOutput = new StringBuilder();
   private String toleratedError = "failed calling webhook.*(deadline exceeded|handshake timeout)";
   private Command command;
+  private int attemptCount = 1;
   private boolean uncordonEachAttempt;
   private boolean attemptUncordoned;
 
@@ -75,8 +76,14 @@ final class Drain implements AutoCloseable {
     assertThat(command.output()).containsPattern(toleratedError);
     earlierOutput.append(command.output());
     command = kubernetes.startKubectl(arguments);
+    attemptCount++;
     attemptUncordoned = false;
     return false;
+  }
+
+  /** Returns how often kubectl has been started. */
+  synchronized int attemptCount() {
+    return attemptCount;
   }
 
   synchronized String output() {

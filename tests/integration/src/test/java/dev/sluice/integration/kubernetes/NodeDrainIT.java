@@ -115,7 +115,7 @@ class NodeDrainIT {
     // One replica of the webhook is evicted too.
     String replica = roller.awaitReadyPods().getFirst().getMetadata().getName();
     kubernetes.kubectl("label", "pod", replica, "stay=true");
-    startDrain("!stay");
+    Drain nodeDrain = startDrain("!stay");
     awaitDenialForLaggingBroker();
     liftThrottle();
     awaitDrainAndRecovery();
@@ -125,7 +125,9 @@ class NodeDrainIT {
         .containsPattern("pod/web-\\S+ evicted")
         .containsPattern("pod/sluice-roller-\\S+ evicted")
         .doesNotContain("Cannot evict pod web", "Cannot evict pod sluice");
-    assertThat(pods.creationCounts()).containsOnly(2);
+    // A drain that starts again also evicts the pods that have already returned.
+    assertThat(pods.creationCounts())
+        .allSatisfy(count -> assertThat(count - 1).isBetween(1, nodeDrain.attemptCount()));
   }
 
   private void drainBrokersDuringRollAndKillWebhookReplica() throws Exception {
@@ -133,8 +135,10 @@ class NodeDrainIT {
     roller.apply(pods, "roll: { enabled: true }");
     throttleReplication();
 
+    List<Integer> countsBeforeRoll = pods.creationCounts();
     kubernetes.kubectl("annotate", "statefulset", "broker", "sluice.dev/restart=test");
-    awaitSafely("the roll has restarted a broker", () -> pods.creationCounts().contains(3));
+    awaitSafely(
+        "the roll has restarted a broker", () -> !pods.creationCounts().equals(countsBeforeRoll));
     awaitSafely("a broker is ready but lags", () -> !readyButLaggingBrokers().isEmpty());
     startDrain("role=broker").tolerateWebhookFailures();
     awaitSafely("an eviction is denied", () -> drainOutput().contains(RollerRelease.DENIAL));
