@@ -30,6 +30,7 @@ import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.verify.ChangeVerifier;
+import dev.sluice.planner.verify.RepairRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -218,7 +219,7 @@ public final class NodeClassifier {
   private Duration startupTimeout(NodeStatus node) {
     Optional<Change> change = history.pendingChange(node);
     if (change.isPresent() && change.get().isSuperseded()) {
-      return Collections.min(List.of(timeouts.startupTimeout(), ChangeVerifier.REPAIR_DELAY));
+      return Collections.min(List.of(timeouts.startupTimeout(), RepairRules.REPAIR_DELAY));
     }
     return timeouts.startupTimeout();
   }

@@ -7,7 +7,6 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
-import dev.sluice.planner.change.Target;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.journal.RollHistory;
@@ -43,13 +42,9 @@ import java.util.TreeMap;
  * verifiable or as a tolerated failure. It fails only on a result that describes its current
  * process, or after a time without any progress.
  *
- * <p>A failed node is <em>repaired</em> by another restart, but only after the operator has
- * corrected the change or asked for a retry. Otherwise, the restart would fail in the same way.
+ * <p>{@link RepairRules} decides whether a node that does not pass may restart again.
  */
 public final class ChangeVerifier {
-
-  /** If a repair is allowed, it is due once the node has made no progress for this long. */
-  public static final Duration REPAIR_DELAY = Duration.ofSeconds(30);
 
   /** The checks that run during an incomplete update, which can already have broken clients. */
   private static final Set<Check> CLIENT_CHECKS =
@@ -62,6 +57,7 @@ public final class ChangeVerifier {
   private final Instant now;
   private final Effect effect;
   private final Change change;
+  private final RepairRules repair;
 
   /** The node's state as the platform and Kafka report it, without the results of any check. */
   private final NodeState observed;
@@ -139,6 +135,7 @@ public final class ChangeVerifier {
       pending = pending.withSince(now);
     }
     this.change = pending.withShutdown(findShutdown(node, observed, previous));
+    this.repair = new RepairRules(history, node.id(), change, now);
   }
 
   /**
@@ -156,22 +153,8 @@ public final class ChangeVerifier {
     if (history.forNode(node.id()).change().pending().isEmpty()) {
       return new Verdict(Optional.empty(), observed, Optional.empty());
     }
-    RollHistory current = retryIfCorrected(history, node);
+    RollHistory current = RepairRules.retryIfCorrected(history, node);
     return new ChangeVerifier(snapshot, current, policy, node, observed, operations).verify();
-  }
-
-  /**
-   * Each correction of the desired state counts as one request to retry a node that has failed.
-   * Lost storage is the exception, because no edit brings the data back.
-   */
-  private static RollHistory retryIfCorrected(RollHistory history, NodeStatus node) {
-    Target target = history.pendingChange(node).orElseThrow().target();
-    if (history.forNode(node.id()).change() instanceof NodeChange.Failed(Change failed)
-        && !failed.hasLostStorage()
-        && target.isCorrectedSince(failed.target())) {
-      return history.after(node.id(), new NodeEvent.Retried());
-    }
-    return history;
   }
 
   private Verdict verify() {
@@ -261,7 +244,7 @@ public final class ChangeVerifier {
       return eventForIncompleteUpdate(progress, failure);
     }
     if (failure.isPresent()) {
-      if (mayRepair() && failure.get().type() == Failure.Type.DEFECT) {
+      if (repair.isDueAfter(failure.get())) {
         return new NodeEvent.RepairDue(change, progress);
       }
       return new NodeEvent.CheckFailed(change, failure.get());
@@ -269,7 +252,7 @@ public final class ChangeVerifier {
     if (findings.hasReached(Check.READY_TIME)) {
       return keepWaiting(progress); // The node is healthy and only being watched, so no timeout.
     }
-    if (isRepairDue(findings, state, progress)) {
+    if (repair.isDueWithoutVerdict(state, progress, !cannotObserveProgress(findings))) {
       return new NodeEvent.RepairDue(change, progress);
     }
     if (hasElapsed(progress.progressAt(), policy.timeouts().restartProgressTimeout())) {
@@ -331,34 +314,6 @@ public final class ChangeVerifier {
 
   private NodeEvent keepWaiting(Progress progress) {
     return new NodeEvent.Unfinished(change, progress, /* inEffect= */ effect == Effect.FULL);
-  }
-
-  /** Returns whether to restart a node that is not healthy yet, instead of waiting for it. */
-  private boolean isRepairDue(Findings findings, NodeState state, Progress progress) {
-    if (!mayRepair()) {
-      return false;
-    }
-    // If the node's progress cannot be observed, keep the previous decision. The node may be
-    // catching up, so missing data alone must not cause a restart.
-    boolean alreadyDue = previous instanceof NodeChange.AwaitingRepair;
-    // The exception is a process that started with a change that has since been corrected. That
-    // change may be why the node cannot be observed, and only a restart removes the change.
-    boolean runsSupersededChange = change.isSuperseded() && !change.isUpdate();
-    if (cannotObserveProgress(findings) && !alreadyDue && !runsSupersededChange) {
-      return false;
-    }
-    boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
-    boolean stalled = hasElapsed(progress.progressAt(), REPAIR_DELAY);
-    return down || stalled;
-  }
-
-  /** Returns whether the roll is allowed to restart the node if the node is broken. */
-  private boolean mayRepair() {
-    // During a rollback, a restart would load the bad config from the node's properties file.
-    if (change.isUpdate() && !history.direction().isForward()) {
-      return false;
-    }
-    return change.allowsRepair();
   }
 
   private boolean cannotObserveProgress(Findings findings) {
@@ -819,7 +774,7 @@ public final class ChangeVerifier {
    * second wait if the same process still fails for the same cause.
    */
   private boolean hasHadTimeToSettle(String cause, Progress progress) {
-    if (mayRepair() && change.failure().isPresent()) {
+    if (repair.isAllowed() && change.failure().isPresent()) {
       Failure earlier = change.failure().get();
       String current = new CheckResult.Failed(Failure.Type.DEFECT, cause).afterNodeName();
       if (isCurrentProcess(earlier.process()) && earlier.cause().equals(current)) {
