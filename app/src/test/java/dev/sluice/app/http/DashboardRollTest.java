@@ -381,6 +381,7 @@ class DashboardRollTest {
         NodeChecks.NONE.storage(),
         Optional.empty(),
         Optional.empty(),
+        Map.of(),
         NodeChecks.NONE.coordinatorsLoaded());
   }
 

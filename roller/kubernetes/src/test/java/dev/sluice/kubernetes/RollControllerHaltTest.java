@@ -345,10 +345,12 @@ class RollControllerHaltTest {
                 error,
                 since)),
         Optional.of(
-            Observed.known(new NodeChecks.HookResult(failure(id, Defect.FAILING_HOOK)), now)),
+            Observed.known(
+                new NodeChecks.HookResult(failure(id, Defect.FAILING_HOOK), false), now)),
         storage,
         Optional.empty(),
         Optional.empty(),
+        Map.of(),
         NodeChecks.NONE.coordinatorsLoaded());
   }
 

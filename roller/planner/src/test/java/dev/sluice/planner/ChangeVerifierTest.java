@@ -181,10 +181,15 @@ class ChangeVerifierTest {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.shrinkIsr("a", 1);
     for (int minute = 1; minute <= 60; minute++) {
-      cluster.lag(1, Optional.of(new ReplicaLag(1_000L * minute, minute, Optional.empty())));
+      cluster.lag(
+          1,
+          Optional.of(new ReplicaLag(1_000L * minute, Optional.of(cluster.now), Optional.empty())));
       roll.runFor(Duration.ofMinutes(1));
     }
-    cluster.lag(1, Optional.of(new ReplicaLag(500, 61, Optional.of(Duration.ofMinutes(2)))));
+    cluster.lag(
+        1,
+        Optional.of(
+            new ReplicaLag(500, Optional.of(cluster.now), Optional.of(Duration.ofMinutes(2)))));
 
     assertThat(roll.step().message()).contains("1 partition, 500 records behind, about 2m left");
     cluster.expandIsr("a", 1);
@@ -197,8 +202,9 @@ class ChangeVerifierTest {
     cluster.shrinkIsr("a", 1);
     var roll = halted.finish().resume();
 
-    for (int fetched = 1; fetched <= 100; fetched++) {
-      cluster.lag(1, Optional.of(new ReplicaLag(1_000, fetched, Optional.empty())));
+    for (int poll = 0; poll < 100; poll++) {
+      cluster.lag(
+          1, Optional.of(new ReplicaLag(1_000, Optional.of(cluster.now), Optional.empty())));
       assertThat(roll.step()).isInstanceOf(RollDecision.Wait.class);
     }
   }

@@ -165,6 +165,7 @@ class ClientChecksTest {
                     fresh.storage(),
                     Optional.empty(),
                     Optional.empty(),
+                    Map.of(),
                     fresh.coordinatorsLoaded())));
     var mixed =
         new ClusterSnapshot(

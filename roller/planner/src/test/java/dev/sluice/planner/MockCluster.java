@@ -29,6 +29,7 @@ import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.QuorumStatus.Replica;
 import dev.sluice.planner.observe.Reassignments;
+import dev.sluice.planner.observe.Reassignments.Reassignment;
 import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.planner.observe.ReplicationStatus;
 import dev.sluice.planner.observe.ServerInfo;
@@ -51,6 +52,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A mutable cluster fixture in which actions take effect immediately. */
@@ -59,6 +61,8 @@ public final class MockCluster {
   static final Instant START = Instant.parse("2026-03-01T00:00:00Z");
   static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
   private static final int FIRST_BROKER_ID = 99;
+  private static final ReplicaLag NO_PROGRESS =
+      new ReplicaLag(1, Optional.empty(), Optional.empty());
 
   private static final class MockNode {
     int id;
@@ -90,7 +94,8 @@ public final class MockCluster {
     Optional<Instant> checkedAt = Optional.empty();
     Optional<Instant> canaryFailingSince = Optional.empty();
     CanaryStatus.Route canaryRoute = CanaryStatus.Route.OWN_BROKER;
-    Optional<String> hookFailure = Optional.empty();
+    NodeChecks.HookResult hookResult = NodeChecks.HookResult.PASSED;
+    Optional<String> host = Optional.empty();
     int canaryErrorsPerSecond;
     long canaryErrors;
     boolean canaryNeedsKey;
@@ -98,7 +103,8 @@ public final class MockCluster {
     Map<String, String> security = Map.of();
     Observed<StorageReport> storage = Observed.known(storageReport("disk"), START);
     Optional<ShutdownReport> shutdown = Optional.of(ShutdownReport.controlled("it handed over"));
-    Optional<ReplicaLag> lag = Optional.of(new ReplicaLag(1, 0, Optional.empty()));
+    Optional<ReplicaLag> lag = Optional.of(NO_PROGRESS);
+    boolean fetches;
     boolean coordinatorsLoaded = true;
   }
 
@@ -117,7 +123,7 @@ public final class MockCluster {
   private final SortedMap<Integer, ConfigDiff> configDiffs = new TreeMap<>();
   private final SortedMap<Integer, Long> voterLagMs = new TreeMap<>();
   private final Map<String, MockTopic> topics = new LinkedHashMap<>();
-  private final SortedMap<Integer, String> reassignments = new TreeMap<>();
+  private final SortedMap<String, Reassignment> reassignments = new TreeMap<>();
   private int activeController = -1;
   private boolean quorumUnavailable;
   private Obstacles obstacles = Obstacles.NONE;
@@ -420,7 +426,16 @@ public final class MockCluster {
   }
 
   MockCluster reassigning(int nodeId, String partitionName) {
-    reassignments.put(nodeId, partitionName);
+    reassignments.put(partitionName, new Reassignment(Set.of(nodeId), Set.of()));
+    return this;
+  }
+
+  /** Begins a reassignment that adds a replica to a topic's partition. */
+  MockCluster addReplica(String name, int nodeId) {
+    MockTopic topic = findTopic(name);
+    topic.replicas = IntStream.concat(IntStream.of(topic.replicas), IntStream.of(nodeId)).toArray();
+    Set<Integer> replicaIds = Set.copyOf(IntStream.of(topic.replicas).boxed().toList());
+    reassignments.put(name + "-0", new Reassignment(replicaIds, Set.of(nodeId)));
     return this;
   }
 
@@ -489,7 +504,24 @@ public final class MockCluster {
   }
 
   MockCluster hookFails(boolean fails, int id) {
-    node(id).hookFailure = Optional.of("exited with status 1").filter(_ -> fails);
+    return hookResult(
+        fails ? NodeChecks.HookResult.failed("exited with status 1") : NodeChecks.HookResult.PASSED,
+        id);
+  }
+
+  MockCluster hookResult(NodeChecks.HookResult result, int id) {
+    node(id).hookResult = result;
+    return this;
+  }
+
+  MockCluster onHost(String host, int... ids) {
+    updateNodes(ids, node -> node.host = Optional.of(host));
+    return this;
+  }
+
+  /** Sets whether the broker's out-of-sync replicas advance between any two observations. */
+  MockCluster fetches(boolean fetches, int id) {
+    node(id).fetches = fetches;
     return this;
   }
 
@@ -610,7 +642,7 @@ public final class MockCluster {
         partitionsUnavailable
             ? Observed.missing("ListTopics failed")
             : Observed.known(partitions(), now),
-        Observed.known(new Reassignments(reassignments), now),
+        Observed.known(reassignments(), now),
         obstacles);
   }
 
@@ -675,7 +707,8 @@ public final class MockCluster {
                 .map(dirs -> Observed.known(dirs, now))
                 .orElseGet(() -> Observed.missing("DescribeLogDirs failed"))),
         startupConfig,
-        clientChecks(node));
+        clientChecks(node),
+        node.host);
   }
 
   private NodeChecks clientChecks(MockNode node) {
@@ -708,14 +741,50 @@ public final class MockCluster {
                     checks, Optional.empty(), node.replicationEndpoint, node.security, List.of()),
                 checkedAt),
         hasCanary && node.roles.contains(NodeRole.BROKER) ? List.of(canary) : List.of(),
-        Optional.of(Observed.known(new NodeChecks.HookResult(node.hookFailure), checkedAt))
-            .filter(_ -> hasVerifyHook),
+        Optional.of(Observed.known(node.hookResult, checkedAt)).filter(_ -> hasVerifyHook),
         node.storage instanceof Known<StorageReport>(var report, _)
             ? Observed.known(report, now)
             : node.storage,
         node.shutdown,
-        node.lag,
+        lag(node),
+        followerLag(node),
         Observed.known(node.coordinatorsLoaded, now));
+  }
+
+  private Optional<ReplicaLag> lag(MockNode node) {
+    if (!node.fetches) {
+      return node.lag;
+    }
+    return node.lag.map(lag -> new ReplicaLag(lag.records(), Optional.of(now), lag.timeLeft()));
+  }
+
+  private Map<Integer, ReplicaLag> followerLag(MockNode leader) {
+    Map<Integer, ReplicaLag> byFollower = new TreeMap<>();
+    for (MockTopic topic : topics.values()) {
+      for (int id : topic.replicas) {
+        boolean lags = leaderOf(topic) == leader.id && !topic.isr.contains(id);
+        if (lags && nodes.containsKey(id)) {
+          lag(node(id)).ifPresent(lag -> byFollower.put(id, lag));
+        }
+      }
+    }
+    return byFollower;
+  }
+
+  private static int leaderOf(MockTopic topic) {
+    int firstInSync =
+        Arrays.stream(topic.replicas).filter(topic.isr::contains).findFirst().orElse(-1);
+    return topic.leader.orElse(firstInSync);
+  }
+
+  private Reassignments reassignments() {
+    Optional<ReplicaLag> lag = Optional.empty();
+    for (Reassignment reassignment : reassignments.values()) {
+      for (int id : reassignment.addingIds()) {
+        lag = lag(node(id));
+      }
+    }
+    return Reassignments.of(reassignments).withLag(lag);
   }
 
   private QuorumStatus quorumStatus() {
@@ -751,10 +820,7 @@ public final class MockCluster {
         (name, topic) -> {
           int[] isr = topic.isr.stream().mapToInt(Integer::intValue).toArray();
           builder.topic(name, topic.minIsrs);
-          int firstInSync =
-              Arrays.stream(topic.replicas).filter(topic.isr::contains).findFirst().orElse(-1);
-          builder.partition(
-              0, topic.leader.orElse(firstInSync), topic.replicas, isr, topic.eligible);
+          builder.partition(0, leaderOf(topic), topic.replicas, isr, topic.eligible);
         });
     nodes.forEach((id, node) -> builder.replication(id, node.replication));
     return builder.build();

@@ -79,6 +79,7 @@ class CertificateSummaryTest {
             NodeChecks.NONE.storage(),
             Optional.empty(),
             Optional.empty(),
+            Map.of(),
             NodeChecks.NONE.coordinatorsLoaded());
     return RollTableTest.readyNode(id).withChecks(checks);
   }

@@ -1,7 +1,9 @@
 package dev.sluice.planner.change;
 
 import dev.sluice.planner.observe.CanaryStatus;
+import dev.sluice.planner.observe.ReplicaLag;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 
@@ -13,7 +15,6 @@ import java.util.Optional;
  *     crash loop times out.
  * @param progressAt when the node last passed its furthest milestone or fetched records; {@link
  *     Instant#MAX} before the first observation
- * @param fetched see {@link ReplicaLag#fetched}
  * @param failingSince since when a check has failed without interruption
  * @param watch empty until the node first serves with the change
  * @param starts empty until the first new process is seen
@@ -21,7 +22,6 @@ import java.util.Optional;
 public record Progress(
     Milestone furthest,
     Instant progressAt,
-    long fetched,
     Optional<Instant> failingSince,
     Optional<Watch> watch,
     Optional<Starts> starts) {
@@ -29,8 +29,7 @@ public record Progress(
   public static final Progress NONE = since(Instant.MAX);
 
   public static Progress since(Instant time) {
-    return new Progress(
-        Milestone.NONE, time, 0, Optional.empty(), Optional.empty(), Optional.empty());
+    return new Progress(Milestone.NONE, time, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /**
@@ -86,20 +85,20 @@ public record Progress(
 
   /**
    * Returns the progress after an observation. The node has made progress if it has passed its
-   * furthest milestone, or if its replicas have fetched more records.
+   * furthest milestone, or if the replicas that it waits for have fetched more records.
    */
-  public Progress after(Milestone current, long nowFetched, Instant now) {
+  public Progress after(Milestone current, Collection<ReplicaLag> awaited, Instant now) {
     boolean ahead = current.isAheadOf(furthest);
+    boolean fetched = awaited.stream().anyMatch(lag -> lag.hasFetchedAfter(progressAt));
     boolean timerNotStarted = now.isBefore(progressAt);
-    boolean resetsTimer = ahead || nowFetched > fetched || timerNotStarted;
     Milestone newFurthest = ahead ? current : furthest;
-    Instant newProgressAt = resetsTimer ? now : progressAt;
-    return new Progress(newFurthest, newProgressAt, nowFetched, failingSince, watch, starts);
+    Instant newProgressAt = ahead || fetched || timerNotStarted ? now : progressAt;
+    return new Progress(newFurthest, newProgressAt, failingSince, watch, starts);
   }
 
   public Progress with(
       Optional<Instant> newFailingSince, Optional<Watch> newWatch, Optional<Starts> newStarts) {
-    return new Progress(furthest, progressAt, fetched, newFailingSince, newWatch, newStarts);
+    return new Progress(furthest, progressAt, newFailingSince, newWatch, newStarts);
   }
 
   /** Returns whether the node has passed all checks before the given one. */

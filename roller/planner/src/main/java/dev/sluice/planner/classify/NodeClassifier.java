@@ -290,7 +290,8 @@ public final class NodeClassifier {
   }
 
   private NodeState classifyRecovering(NodeStatus node, RecoveryEvidence evidence) {
-    Progress progress = history.forNode(node.id()).progress().after(evidence.milestone(), 0, now);
+    Progress progress =
+        history.forNode(node.id()).progress().after(evidence.milestone(), List.of(), now);
     Optional<Duration> stalledFor = Optional.empty();
     if (hasElapsed(progress.progressAt(), timeouts.restartProgressTimeout())) {
       stalledFor = Optional.of(Duration.between(progress.progressAt(), now));

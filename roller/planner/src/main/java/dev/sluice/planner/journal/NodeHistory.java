@@ -179,7 +179,7 @@ public record NodeHistory(
     if (milestone.equals(Progress.Milestone.NONE)) {
       return startup;
     }
-    return startup.after(milestone, 0, time);
+    return startup.after(milestone, List.of(), time);
   }
 
   /**

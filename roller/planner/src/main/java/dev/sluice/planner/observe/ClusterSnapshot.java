@@ -36,6 +36,21 @@ public record ClusterSnapshot(
     return Objects.requireNonNull(nodes.get(nodeId));
   }
 
+  /** Returns the reassignments, or none if they could not be listed. */
+  public Reassignments knownReassignments() {
+    return reassignments.toOptional().orElse(Reassignments.NONE);
+  }
+
+  /** Returns whether the node is in the snapshot, and Kafka shows that it serves. */
+  public boolean servesRequests(int nodeId) {
+    return nodes.containsKey(nodeId) && node(nodeId).servesRequests();
+  }
+
+  /** Returns whether the node serves, and has no log directory that is known to be offline. */
+  public boolean servesAllItsLogs(int nodeId) {
+    return servesRequests(nodeId) && node(nodeId).server().knownOfflineLogDirs().isEmpty();
+  }
+
   /** Returns a copy in which observations made before the cutoff are missing. */
   public ClusterSnapshot expireBefore(Instant cutoff) {
     SortedMap<Integer, NodeStatus> freshNodes = new TreeMap<>();

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -18,6 +19,7 @@ import java.util.Set;
  *     or a request timed out
  * @param fenced whether the broker is fenced; false for a dedicated controller
  * @param configDiff the difference between the current and desired configuration
+ * @param host the machine that the node runs on; empty if unknown
  */
 public record NodeStatus(
     int id,
@@ -29,9 +31,10 @@ public record NodeStatus(
     Observed<ConfigDiff> configDiff,
     ServerInfo server,
     StartupConfig startupConfig,
-    NodeChecks checks) {
+    NodeChecks checks,
+    Optional<String> host) {
 
-  /** Creates a status without client checks, which only a roll and its plan add. */
+  /** Creates a status without a host, and without the checks that only a roll and its plan add. */
   public NodeStatus(
       int id,
       Set<NodeRole> roles,
@@ -52,7 +55,8 @@ public record NodeStatus(
         configDiff,
         server,
         startupConfig,
-        NodeChecks.NONE);
+        NodeChecks.NONE,
+        Optional.empty());
   }
 
   public NodeStatus {
@@ -79,7 +83,23 @@ public record NodeStatus(
         configDiff,
         server,
         startupConfig,
-        newChecks);
+        newChecks,
+        host);
+  }
+
+  public NodeStatus withHost(Optional<String> newHost) {
+    return new NodeStatus(
+        id,
+        roles,
+        platform,
+        recovery,
+        responsive,
+        fenced,
+        configDiff,
+        server,
+        startupConfig,
+        checks,
+        newHost);
   }
 
   /** Returns whether the listener is known to respond. */
@@ -123,7 +143,8 @@ public record NodeStatus(
         configDiff.expireBefore(cutoff),
         server,
         startupConfig,
-        checks);
+        checks,
+        host);
   }
 
   /** Returns whether the node is a broker that is known to be fenced. */

@@ -99,6 +99,11 @@ public final class PartitionTable {
     return 0;
   }
 
+  /** Returns whether any partition has a leader, and a replica that is not in the ISR. */
+  public boolean hasOutOfSyncReplicas() {
+    return Arrays.stream(outOfSyncCounts).anyMatch(replicas -> replicas > 0);
+  }
+
   /** Visits every partition in insertion order. */
   public void forEach(Consumer<PartitionCursor> visitor) {
     PartitionCursor cursor = new PartitionCursor(nodeIds);

@@ -160,8 +160,7 @@ public final class SafetyChecks {
           Optional.of(
               new BlockReason.ReassignmentInProgress("cannot list reassignments: " + reason));
       case Known<Reassignments>(Reassignments reassignments, _) ->
-          Optional.ofNullable(reassignments.byNode().get(node.nodeId()))
-              .map(BlockReason.ReassignmentInProgress::new);
+          reassignments.findPartitionOn(node.nodeId()).map(BlockReason.ReassignmentInProgress::new);
     };
   }
 

@@ -21,10 +21,12 @@ import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
+import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -318,7 +320,7 @@ public final class ChangeVerifier {
 
   private boolean cannotObserveProgress(Findings findings) {
     // Without the end offsets, a replica that catches up slowly looks like one that is stuck.
-    boolean lagUnknown = waitsForReplicas(findings) && node.checks().lag().isEmpty();
+    boolean lagUnknown = waitsForReplicas(findings) && awaitedReplicas(findings).isEmpty();
     return lagUnknown || findings.result() instanceof CheckResult.Unconfirmed;
   }
 
@@ -691,11 +693,7 @@ public final class ChangeVerifier {
     // progress until it had overtaken them.
     Progress.Milestone milestone =
         effect == Effect.FULL ? state.milestone() : Progress.Milestone.NONE;
-    long fetchedRecords = earlier.fetched();
-    if (waitsForReplicas(findings) && node.checks().lag().isPresent()) {
-      fetchedRecords = node.checks().lag().get().fetched();
-    }
-    Progress advanced = earlier.after(milestone, fetchedRecords, now);
+    Progress advanced = earlier.after(milestone, awaitedReplicas(findings), now);
     return advanced.with(trackFailingSince(findings, state), trackWatch(findings), trackStarts());
   }
 
@@ -838,6 +836,15 @@ public final class ChangeVerifier {
   /** Returns whether the node's replicas, or its followers, have yet to rejoin the ISR. */
   private static boolean waitsForReplicas(Findings findings) {
     return findings.check() == Check.ISR || findings.check() == Check.FOLLOWERS;
+  }
+
+  /** Returns the lag of the replicas that must rejoin the ISR before the node can pass. */
+  private Collection<ReplicaLag> awaitedReplicas(Findings findings) {
+    return switch (findings.check()) {
+      case ISR -> node.checks().lag().stream().toList();
+      case FOLLOWERS -> node.checks().followerLag().values();
+      default -> List.of();
+    };
   }
 
   private boolean hasElapsed(Instant since, Duration duration) {

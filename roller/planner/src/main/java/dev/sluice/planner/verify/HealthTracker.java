@@ -471,6 +471,6 @@ public final class HealthTracker {
 
   static boolean isReassigning(ClusterSnapshot snapshot, int nodeId) {
     return snapshot.reassignments() instanceof Known<Reassignments>(var reassignments, _)
-        && reassignments.byNode().containsKey(nodeId);
+        && reassignments.findPartitionOn(nodeId).isPresent();
   }
 }

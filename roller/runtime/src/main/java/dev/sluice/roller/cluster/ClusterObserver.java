@@ -24,6 +24,7 @@ import dev.sluice.planner.observe.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.Reassignments;
+import dev.sluice.planner.observe.Reassignments.Reassignment;
 import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.planner.observe.StartupConfig;
 import dev.sluice.planner.policy.RollPolicy;
@@ -203,11 +204,29 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     }
     Collection<Node> brokers = base.registeredBrokers().toOptional().orElseThrow().values();
     Observed<PartitionTable> partitions = describePartitions(snapshot, brokers, history);
+    Observed<Reassignments> reassignments =
+        addNewReassignments(snapshot.reassignments(), partitions);
     Instant now = clock.instant();
     Obstacles obstacles =
         snapshot.obstacles().plusErrors(List.of(), permanentErrors.drain(history, now));
     return new ClusterSnapshot(
-        now, snapshot.nodes(), snapshot.quorum(), partitions, snapshot.reassignments(), obstacles);
+        now, snapshot.nodes(), snapshot.quorum(), partitions, reassignments, obstacles);
+  }
+
+  /**
+   * Adds the reassignments that began while the partitions were being described. The replicas that
+   * they add would otherwise look like replicas that have dropped out of the ISR.
+   */
+  private Observed<Reassignments> addNewReassignments(
+      Observed<Reassignments> earlier, Observed<PartitionTable> partitions)
+      throws InterruptedException {
+    if (!partitions.toOptional().orElse(PartitionTable.EMPTY).hasOutOfSyncReplicas()) {
+      return earlier;
+    }
+    long deadlineNanos = probeRunner.newDeadlineNanos();
+    Observed<Reassignments> later =
+        probeRunner.submit("new reassignments", deadlineNanos, this::fetchReassignments).await();
+    return earlier.map(listed -> listed.plus(later.toOptional().orElse(Reassignments.NONE)));
   }
 
   private Observed<PartitionTable> describePartitions(
@@ -473,14 +492,13 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         new ListPartitionReassignmentsOptions().timeoutMs((int) context.timeout().toMillis());
     var response = context.adminClients().brokers().listPartitionReassignments(options);
     var reassignments = AdminClients.get(response.reassignments(), context.timeout());
-    Map<Integer, String> examplePartitionByNode = new TreeMap<>();
-    for (var reassignment : reassignments.entrySet()) {
-      String partition = reassignment.getKey().toString();
-      for (int replicaId : reassignment.getValue().replicas()) {
-        examplePartitionByNode.putIfAbsent(replicaId, partition);
-      }
+    Map<String, Reassignment> byPartition = new HashMap<>();
+    for (var entry : reassignments.entrySet()) {
+      Set<Integer> replicaIds = Set.copyOf(entry.getValue().replicas());
+      Set<Integer> addingIds = Set.copyOf(entry.getValue().addingReplicas());
+      byPartition.put(entry.getKey().toString(), new Reassignment(replicaIds, addingIds));
     }
-    return Reassignments.of(examplePartitionByNode);
+    return Reassignments.of(byPartition);
   }
 
   private NodeStatus toNodeStatus(
@@ -513,7 +531,16 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
     ServerInfo server = NodeListenerProbe.serverOf(results.listener());
     return new NodeStatus(
-        node.id(), roles, process, results.recovery(), responsive, fenced, diff, server, startup);
+            node.id(),
+            roles,
+            process,
+            results.recovery(),
+            responsive,
+            fenced,
+            diff,
+            server,
+            startup)
+        .withHost(listenerProbe.withDiscoveredAddress(node).host());
   }
 
   private static List<CurrentConfig> configsOfNodesWithRoles(

@@ -58,13 +58,15 @@ public record CommandResult(int exitCode, String output) {
   /** Returns the output, or throws if the exit code is nonzero. */
   public String outputOrThrow(List<String> command) throws IOException {
     if (exitCode != 0) {
-      throw new IOException(
-          quote(command)
-              + " exited with status "
-              + exitCode
-              + (output.isBlank() ? "" : ": " + tail(output)));
+      throw new IOException(describeExit(command));
     }
     return output;
+  }
+
+  /** Names the program, its exit status and the end of its output. */
+  String describeExit(List<String> command) {
+    String ending = output.isBlank() ? "" : ": " + tail(output);
+    return quote(command) + " exited with status " + exitCode + ending;
   }
 
   /**

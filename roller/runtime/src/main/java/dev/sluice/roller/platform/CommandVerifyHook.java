@@ -1,5 +1,6 @@
 package dev.sluice.roller.platform;
 
+import dev.sluice.planner.observe.NodeChecks.HookResult;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.verify.VerifyHook;
 import java.io.IOException;
@@ -7,11 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A verify hook that passes if a command exits with status 0.
+ * A verify hook that runs a command. Exit status 0 passes the node, 75 means "not yet", and any
+ * other status is a failure.
  *
  * @param variables expands the placeholders in the command
  */
 public record CommandVerifyHook(StepCommand command, Variables variables) implements VerifyHook {
+
+  /** The exit status for a temporary failure, from {@code sysexits.h}. */
+  private static final int EX_TEMPFAIL = 75;
 
   /** Expands the placeholders of one argument. */
   @FunctionalInterface
@@ -20,11 +25,22 @@ public record CommandVerifyHook(StepCommand command, Variables variables) implem
   }
 
   @Override
-  public void verify(RollNode node) throws IOException, InterruptedException {
+  public HookResult verify(RollNode node) throws IOException, InterruptedException {
     List<String> arguments = new ArrayList<>();
     for (String argument : command.template().arguments()) {
       arguments.add(variables.expand(argument, node));
     }
-    CommandResult.run(arguments, command.timeout()).outputOrThrow(arguments);
+    CommandResult result = CommandResult.run(arguments, command.timeout());
+    if (result.exitCode() == 0) {
+      return HookResult.PASSED;
+    }
+    if (result.exitCode() != EX_TEMPFAIL) {
+      return HookResult.failed(result.describeExit(arguments));
+    }
+    if (result.output().isBlank()) {
+      return HookResult.notYet(result.describeExit(arguments));
+    }
+    String lastLine = result.output().strip().lines().toList().getLast();
+    return HookResult.notYet(CommandResult.tail(lastLine));
   }
 }

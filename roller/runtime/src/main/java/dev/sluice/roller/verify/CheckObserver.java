@@ -10,9 +10,7 @@ import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed;
-import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.PlatformStatus;
-import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.Observation;
@@ -58,10 +56,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   private final Optional<Canary> canary;
   private final Optional<VerifyHookMonitor> hook;
 
-  /**
-   * Keyed by node ID and process start time, so that a new process inherits no earlier progress.
-   */
-  private final Map<Map.Entry<Integer, Instant>, LagProbe> lagProbes = new HashMap<>();
+  private final LagTracker lag = new LagTracker();
 
   private Optional<Observation> latest = Optional.empty();
 
@@ -149,15 +144,22 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     Brokers brokers = brokers();
 
     // These probes run in the background while the storage and the listeners are probed.
-    Map<Integer, CatchUpProbes> catchUpProbes = probeChangedBrokers(snapshot, brokers, history);
+    long deadlineNanos = runner.newDeadlineNanos();
+    var positions =
+        runner.submit("replica lag", deadlineNanos, () -> LagProbe.probe(snapshot, brokers));
+    Map<Integer, PendingProbe<Boolean>> coordinatorProbes =
+        probeChangedBrokers(snapshot, brokers, history, deadlineNanos);
     storage.refresh(observation, brokers, history, policy, nextBatchIds);
     nextBatchIds = Set.of();
     listeners.refresh(observation, history, policy);
+    Set<String> reassigning = snapshot.knownReassignments().byPartition().keySet();
+    lag.update(positions.await().toOptional().orElse(List.of()), reassigning, clock.instant());
 
     SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
     for (RollNode node : observation.nodes()) {
       int id = node.id();
-      NodeChecks checks = collectChecks(node, history.forNode(id), snapshot, catchUpProbes.get(id));
+      NodeChecks checks =
+          collectChecks(node, history.forNode(id), snapshot, coordinatorProbes.get(id));
       nodes.put(id, snapshot.node(id).withChecks(checks));
     }
     // These probes can be slow. Give the snapshot the current time, so that the planner notices if
@@ -168,25 +170,18 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
             nodes,
             snapshot.quorum(),
             snapshot.partitions(),
-            snapshot.reassignments(),
+            snapshot.reassignments().map(listed -> listed.withLag(lag.lagOfReassignments())),
             snapshot.obstacles());
     return new Observation(checked, observation.nodes(), canary.map(Canary::drainStats));
   }
 
-  /** The probes in flight that show how far a changed broker has caught up. */
-  private record CatchUpProbes(
-      PendingProbe<Optional<ReplicaLag>> lag, PendingProbe<Boolean> coordinatorsLoaded) {}
-
   /**
-   * Starts probing each broker that serves again after its change and awaits verification, and
-   * makes its canary reconnect. Returns the probes by broker ID.
+   * Starts probing the coordinators of each broker that serves again after its change and awaits
+   * verification, and makes its canary reconnect. Returns the probes by broker ID.
    */
-  private Map<Integer, CatchUpProbes> probeChangedBrokers(
-      ClusterSnapshot snapshot, Brokers brokers, RollHistory history) {
-    long deadlineNanos = runner.newDeadlineNanos();
-    lagProbes.keySet().removeIf(key -> history.forNode(key.getKey()).change().pending().isEmpty());
-    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
-    Map<Integer, CatchUpProbes> probes = new HashMap<>();
+  private Map<Integer, PendingProbe<Boolean>> probeChangedBrokers(
+      ClusterSnapshot snapshot, Brokers brokers, RollHistory history, long deadlineNanos) {
+    Map<Integer, PendingProbe<Boolean>> probes = new HashMap<>();
     for (NodeStatus node : snapshot.nodes().values()) {
       int id = node.id();
       Optional<Change> change = history.forNode(id).change().pending();
@@ -200,29 +195,22 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
       if (canary.isPresent()) {
         canary.get().requireNewConnections(id, change.get().since(), startedAt.get());
       }
-      probes.put(id, submitCatchUpProbes(id, startedAt.get(), table, brokers, deadlineNanos));
+      Callable<Boolean> hasLoaded = () -> brokers.ask(id, CoordinatorProbe::hasLoaded);
+      probes.put(id, runner.submit("coordinators of " + id, deadlineNanos, hasLoaded));
     }
     return probes;
-  }
-
-  private CatchUpProbes submitCatchUpProbes(
-      int id, Instant processStartedAt, PartitionTable table, Brokers brokers, long deadlineNanos) {
-    LagProbe lagProbe =
-        lagProbes.computeIfAbsent(Map.entry(id, processStartedAt), _ -> new LagProbe());
-    Callable<Optional<ReplicaLag>> lag = () -> lagProbe.probe(id, table, brokers, clock.instant());
-    Callable<Boolean> coordinatorsLoaded = () -> brokers.ask(id, CoordinatorProbe::hasLoaded);
-    return new CatchUpProbes(
-        runner.submit("lag of " + id, deadlineNanos, lag),
-        runner.submit("coordinators of " + id, deadlineNanos, coordinatorsLoaded));
   }
 
   /**
    * Gathers the results of all monitors for one node.
    *
-   * @param catchUp null unless the node is a broker that awaits verification
+   * @param coordinatorProbe null unless the node is a broker that awaits verification
    */
   private NodeChecks collectChecks(
-      RollNode node, NodeHistory history, ClusterSnapshot snapshot, @Nullable CatchUpProbes catchUp)
+      RollNode node,
+      NodeHistory history,
+      ClusterSnapshot snapshot,
+      @Nullable PendingProbe<Boolean> coordinatorProbe)
       throws InterruptedException {
     var listenerReport = listeners.report(node.id());
     var canaries = canaries(node);
@@ -230,14 +218,19 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     var storageReport = storage.report(node.id(), snapshot.quorum());
     var shutdown = history.pendingRestart().flatMap(restart -> shutdowns.report(node, restart));
 
-    Optional<ReplicaLag> lag = Optional.empty();
     Observed<Boolean> coordinatorsLoaded = Observed.known(true, snapshot.now());
-    if (catchUp != null) {
-      lag = catchUp.lag().await().toOptional().orElse(Optional.empty());
-      coordinatorsLoaded = catchUp.coordinatorsLoaded().await();
+    if (coordinatorProbe != null) {
+      coordinatorsLoaded = coordinatorProbe.await();
     }
     return new NodeChecks(
-        listenerReport, canaries, hookResult, storageReport, shutdown, lag, coordinatorsLoaded);
+        listenerReport,
+        canaries,
+        hookResult,
+        storageReport,
+        shutdown,
+        lag.lagOf(node.id()),
+        lag.lagBehind(node.id()),
+        coordinatorsLoaded);
   }
 
   /** Returns the latest result of the verify hook, or empty if no hook is configured. */

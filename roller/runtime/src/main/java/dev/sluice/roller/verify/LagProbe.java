@@ -1,20 +1,15 @@
 package dev.sluice.roller.verify;
 
+import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
-import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.roller.cluster.client.EndOffsets;
 import java.io.IOException;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.TopicPartition;
@@ -22,103 +17,85 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures how fast a changed broker's out-of-sync replicas catch up. Once they are all in sync, it
- * measures the out-of-sync followers of the partitions that the broker leads.
+ * Reads the end offsets of the cluster's out-of-sync replicas and of their leaders. {@link
+ * LagTracker} turns them into lag and progress.
  *
- * <p>It compares end offsets, because DescribeLogDirs reports no lag for a follower, and retention
- * changes sizes. Not thread-safe.
+ * <p>It reads end offsets, because DescribeLogDirs reports no lag for a follower, and retention
+ * changes sizes.
  */
 final class LagProbe {
 
-  private static final int MAX_REPLICAS = 10_000;
-
-  /** The period over which the catch-up rate is measured. */
-  private static final Duration RATE_WINDOW = Duration.ofMinutes(1);
+  private static final int MAX_REPLICAS_PER_FOLLOWER = 10_000;
 
   private static final Logger LOG = LoggerFactory.getLogger(LagProbe.class);
 
-  private final Deque<Sample> samples = new ArrayDeque<>();
-  private Map<Replica, Long> previous = Map.of();
-  private long fetched;
-
   record Replica(int brokerId, TopicPartition partition) {}
 
-  private record Sample(Instant time, long records) {}
+  /**
+   * The position of one out-of-sync replica.
+   *
+   * @param adding whether a reassignment is adding the replica
+   * @param recordsBehind zero if the leader's end offset could not be read
+   */
+  record Position(
+      Replica replica, int leaderId, boolean adding, long endOffset, long recordsBehind) {}
 
-  /** Returns the lag, or empty if all replicas are in sync or none reports its end offset. */
-  Optional<ReplicaLag> probe(int brokerId, PartitionTable table, Brokers brokers, Instant now)
+  private record LaggingReplica(Replica follower, Replica leader, boolean adding) {}
+
+  private LagProbe() {}
+
+  /** Returns the position of each out-of-sync replica whose broker serves and reports it. */
+  static List<Position> probe(ClusterSnapshot snapshot, Brokers brokers)
       throws InterruptedException {
-    boolean brokerIsBehind = table.outOfSyncCount(brokerId) > 0;
-    Map<Replica, Replica> leaders = new HashMap<>();
-    table.forEach(partition -> addLaggingReplicas(partition, brokerId, brokerIsBehind, leaders));
+    Map<Integer, List<LaggingReplica>> byFollower = new HashMap<>();
+    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    if (table.hasOutOfSyncReplicas()) {
+      table.forEach(partition -> addLaggingReplicas(partition, snapshot, byFollower));
+    }
+    List<LaggingReplica> lagging = byFollower.values().stream().flatMap(List::stream).toList();
 
-    List<Replica> followersAndLeaders = new ArrayList<>(leaders.keySet());
-    followersAndLeaders.addAll(leaders.values());
-    return compare(leaders, readEnds(followersAndLeaders, brokers), now);
+    List<Replica> followersAndLeaders = new ArrayList<>();
+    for (LaggingReplica replica : lagging) {
+      followersAndLeaders.add(replica.follower());
+      if (snapshot.servesRequests(replica.leader().brokerId())) {
+        followersAndLeaders.add(replica.leader());
+      }
+    }
+    Map<Replica, Long> ends = readEnds(followersAndLeaders, brokers);
+
+    List<Position> positions = new ArrayList<>();
+    for (LaggingReplica replica : lagging) {
+      Long end = ends.get(replica.follower());
+      if (end != null) {
+        long behind = Math.max(0, ends.getOrDefault(replica.leader(), end) - end);
+        int leaderId = replica.leader().brokerId();
+        positions.add(new Position(replica.follower(), leaderId, replica.adding(), end, behind));
+      }
+    }
+    return positions;
   }
 
-  /**
-   * Maps each out-of-sync replica to its leader: the broker's own replica if the broker is behind,
-   * and otherwise the replicas that follow the broker.
-   */
   private static void addLaggingReplicas(
       PartitionCursor partition,
-      int brokerId,
-      boolean brokerIsBehind,
-      Map<Replica, Replica> leaders) {
+      ClusterSnapshot snapshot,
+      Map<Integer, List<LaggingReplica>> byFollower) {
     if (partition.isOffline()) {
       return;
     }
-    for (int i = 0; i < partition.replicaCount() && leaders.size() < MAX_REPLICAS; i++) {
-      int replicaId = partition.replica(i);
-      boolean relevant = brokerIsBehind ? replicaId == brokerId : partition.isLedBy(brokerId);
-      if (relevant && !partition.isInSync(i)) {
+    for (int i = 0; i < partition.replicaCount(); i++) {
+      int followerId = partition.replica(i);
+      if (partition.isInSync(i) || !snapshot.servesRequests(followerId)) {
+        continue;
+      }
+      List<LaggingReplica> replicas =
+          byFollower.computeIfAbsent(followerId, _ -> new ArrayList<>());
+      if (replicas.size() < MAX_REPLICAS_PER_FOLLOWER) {
         var name = new TopicPartition(partition.topic(), partition.partition());
-        int leaderId = partition.replica(partition.leaderPosition());
-        leaders.put(new Replica(replicaId, name), new Replica(leaderId, name));
+        var leader = new Replica(partition.replica(partition.leaderPosition()), name);
+        boolean adding = snapshot.knownReassignments().isAdding(partition, followerId);
+        replicas.add(new LaggingReplica(new Replica(followerId, name), leader, adding));
       }
     }
-  }
-
-  /**
-   * Computes the total lag from the end offsets, and remembers them to measure progress.
-   *
-   * @param leaders the leader of each out-of-sync replica
-   * @param ends the log end offsets that could be read
-   */
-  Optional<ReplicaLag> compare(
-      Map<Replica, Replica> leaders, Map<Replica, Long> ends, Instant now) {
-    Map<Replica, Long> current = new HashMap<>(ends);
-    current.keySet().retainAll(leaders.keySet());
-    if (current.isEmpty()) {
-      return Optional.empty();
-    }
-    long records = 0;
-    for (var replica : current.entrySet()) {
-      long end = replica.getValue();
-      long previousEnd = previous.getOrDefault(replica.getKey(), end);
-      long leaderEnd = ends.getOrDefault(leaders.get(replica.getKey()), end);
-      fetched += Math.max(0, end - previousEnd);
-      records += Math.max(0, leaderEnd - end);
-    }
-    previous = current;
-    while (samples.size() > 1 && samples.getFirst().time().plus(RATE_WINDOW).isBefore(now)) {
-      samples.removeFirst();
-    }
-    samples.addLast(new Sample(now, records));
-    Optional<Duration> timeLeft = estimateTimeLeft(samples.getFirst(), samples.getLast());
-    return Optional.of(new ReplicaLag(records, fetched, timeLeft));
-  }
-
-  /** Extrapolates when the lag reaches zero. Returns empty if the lag is not shrinking. */
-  private static Optional<Duration> estimateTimeLeft(Sample oldest, Sample newest) {
-    long reduction = oldest.records() - newest.records();
-    if (reduction <= 0) {
-      return Optional.empty();
-    }
-    double elapsedSeconds = Duration.between(oldest.time(), newest.time()).toMillis() / 1e3;
-    double secondsLeft = elapsedSeconds * newest.records() / reduction;
-    return Optional.of(Duration.ofSeconds((long) secondsLeft + 1));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.sluice.roller.verify;
 
+import dev.sluice.planner.observe.NodeChecks.HookResult;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 
@@ -10,7 +11,7 @@ public interface VerifyHook {
   /**
    * Checks a node, and may be called any number of times.
    *
-   * @throws IOException with a user-facing message if the check fails
+   * @throws IOException with a user-facing message if the check cannot run
    */
-  void verify(RollNode node) throws IOException, InterruptedException;
+  HookResult verify(RollNode node) throws IOException, InterruptedException;
 }

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -72,11 +71,9 @@ final class VerifyHookMonitor implements AutoCloseable {
   private Known<HookResult> run(RollNode node) throws InterruptedException {
     Instant startedAt = clock.instant();
     try {
-      hook.verify(node);
-      return new Known<>(new HookResult(Optional.empty()), startedAt);
+      return new Known<>(hook.verify(node), startedAt);
     } catch (IOException e) {
-      return new Known<>(
-          new HookResult(Optional.of(ParallelProbeRunner.errorMessage(e))), startedAt);
+      return new Known<>(HookResult.failed(ParallelProbeRunner.errorMessage(e)), startedAt);
     }
   }
 

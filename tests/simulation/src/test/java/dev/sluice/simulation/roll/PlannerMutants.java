@@ -181,7 +181,10 @@ final class PlannerMutants {
                             checks.hook(),
                             checks.storage(),
                             checks.shutdown(),
-                            checks.lag().map(_ -> new ReplicaLag(0, 0, Optional.empty())),
+                            checks
+                                .lag()
+                                .map(_ -> new ReplicaLag(0, Optional.empty(), Optional.empty())),
+                            Map.of(),
                             checks.coordinatorsLoaded()))),
         new Mutant<>(
             "infers a kill from one observation",
@@ -521,7 +524,8 @@ final class PlannerMutants {
                 node.configDiff(),
                 node.server(),
                 node.startupConfig(),
-                node.checks()));
+                node.checks(),
+                node.host()));
   }
 
   private static RollHistory withRollbackHookPending(RollHistory history, int nodeId) {
@@ -573,7 +577,8 @@ final class PlannerMutants {
                         node.configDiff().map(mutation),
                         node.server(),
                         node.startupConfig(),
-                        node.checks())));
+                        node.checks(),
+                        node.host())));
   }
 
   private static ConfigDiff deleteDrift(ConfigDiff diff) {
@@ -638,6 +643,7 @@ final class PlannerMutants {
                 checks.storage().map(mutation),
                 checks.shutdown(),
                 checks.lag(),
+                checks.followerLag(),
                 checks.coordinatorsLoaded()));
   }
 
@@ -707,6 +713,7 @@ final class PlannerMutants {
             checks.storage(),
             report,
             checks.lag(),
+            checks.followerLag(),
             checks.coordinatorsLoaded()));
   }
 
@@ -793,7 +800,8 @@ final class PlannerMutants {
                           refreshTimestamp(node.configDiff(), current),
                           node.server(),
                           node.startupConfig(),
-                          node.checks())));
+                          node.checks(),
+                          node.host())));
       return new ClusterSnapshot(
           current.now(),
           nodes,
@@ -953,7 +961,8 @@ final class PlannerMutants {
         node.configDiff(),
         node.server(),
         node.startupConfig(),
-        node.checks());
+        node.checks(),
+        node.host());
   }
 
   private static NodeStatus withoutStartupConfig(NodeStatus node) {
@@ -967,7 +976,8 @@ final class PlannerMutants {
         node.configDiff(),
         node.server(),
         StartupConfig.UNCHANGED,
-        node.checks());
+        node.checks(),
+        node.host());
   }
 
   private static ClusterSnapshot withQuorum(

@@ -312,8 +312,10 @@ final class SimObserver {
                 ? Observed.known(storage(node, nodeHistory), now)
                 : Observed.missing("the node is not serving"),
             nodeHistory.pendingRestart().flatMap(restart -> shutdown(node, restart)),
-            nodeHistory.change().pending().map(_ -> lag(node, now)),
-            Observed.known(true, now)));
+            Optional.of(lag(node, now)),
+            Map.of(),
+            Observed.known(true, now)),
+        Optional.empty());
   }
 
   /**
@@ -369,13 +371,10 @@ final class SimObserver {
             : ShutdownReport.controlled("it exited"));
   }
 
-  /** A slow replica fetches one record a second, and any other that is out of sync is stuck. */
+  /** A slow replica keeps fetching, and any other that is out of sync is stuck. */
   private ReplicaLag lag(SimNode node, Instant now) {
-    long fetched =
-        node.catchesUpAt.equals(Instant.MIN)
-            ? 0
-            : Collections.min(List.of(now, node.catchesUpAt)).getEpochSecond();
-    return new ReplicaLag(RECORDS, fetched, Optional.empty());
+    Instant fetchedAt = Collections.min(List.of(now, node.catchesUpAt));
+    return new ReplicaLag(RECORDS, Optional.of(fetchedAt), Optional.empty());
   }
 
   private static ServerInfo serverInfo(SimNode node, Instant now) {
@@ -473,15 +472,15 @@ final class SimObserver {
   }
 
   private Reassignments reassignments() {
-    SortedMap<Integer, String> byNode = new TreeMap<>();
+    Map<String, Reassignments.Reassignment> byPartition = new HashMap<>();
     for (SimPartition partition : cluster.partitions) {
       if (partition.reassigning) {
-        for (int id : nodeIds(partition.replicas)) {
-          byNode.put(id, partition.topic + "-0");
-        }
+        Set<Integer> ids =
+            Arrays.stream(nodeIds(partition.replicas)).boxed().collect(Collectors.toSet());
+        byPartition.put(partition.topic + "-0", new Reassignments.Reassignment(ids, Set.of()));
       }
     }
-    return new Reassignments(byNode);
+    return Reassignments.of(byPartition);
   }
 
   private static int[] nodeIds(int mask) {

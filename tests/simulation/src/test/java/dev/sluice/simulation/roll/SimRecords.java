@@ -58,6 +58,7 @@ final class SimRecords {
         checks.storage(),
         checks.shutdown(),
         checks.lag(),
+        checks.followerLag(),
         checks.coordinatorsLoaded());
   }
 }
