@@ -150,8 +150,7 @@ class AvailabilityParityTest {
   void shouldBlockBrokerDuringReassignment() {
     RollTestDriver roll = RollTestDriver.run(brokers().reassigning(1, "orders-3"));
     assertThat(roll.restartOrder()).containsExactly(0, 2, 3, 4);
-    assertThat(roll.lastMessage())
-        .contains("node 1 is blocked by the partition reassignment check: orders-3");
+    assertThat(roll.lastMessage()).contains("node 1 takes part in the reassignment of orders-3");
   }
 
   @Test

@@ -86,9 +86,10 @@ class ChangeVerifierTest {
   }
 
   @Test
-  void shouldHaltAtOnceWhenItsPartitionsLoseTheirFollowers() {
+  void shouldHaltOnceNoFollowerHasFetchedForCheckTimeout() {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.isr("a", 1);
+    roll.runFor(TIMEOUTS.checkTimeout());
 
     assertFaulty(roll);
   }
@@ -172,8 +173,7 @@ class ChangeVerifierTest {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.fenced(true, 4).isr("pair", 1);
 
-    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
-    assertThat(roll.stateOf(1)).isInstanceOf(NodeState.Ready.class);
+    assertThat(roll.finish().isDone()).isTrue();
   }
 
   @Test

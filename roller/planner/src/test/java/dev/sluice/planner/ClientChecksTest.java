@@ -219,11 +219,20 @@ class ClientChecksTest {
   }
 
   @Test
+  void shouldHaltSoonIfCanaryHasNeverWorked() {
+    var roll = RollTestDriver.run(cluster.canaryFails(true, 3).canaryNeverWorked(3));
+
+    assertThat(roll.actions).isEmpty();
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.CheckFailsBeforeChange.class);
+    assertThat(roll.lastMessage()).contains("node 3", "not authorized");
+  }
+
+  @Test
   void shouldChangeNoHealthyNodeWhileCanaryFails() {
     var roll = RollTestDriver.run(cluster.canaryFails(true, 3));
 
     assertThat(roll.actions).isEmpty();
-    assertThat(roll.haltReason()).isInstanceOf(HaltReason.CheckFailsBeforeChange.class);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.BlockedTimeout.class);
     assertThat(roll.lastMessage()).contains("node 3", "not authorized");
   }
 
@@ -473,7 +482,7 @@ class ClientChecksTest {
     var roll = RollTestDriver.run(cluster.hookFails(true, 1));
 
     assertThat(roll.actions).isEmpty();
-    assertThat(roll.haltReason()).isInstanceOf(HaltReason.CheckFailsBeforeChange.class);
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.BlockedTimeout.class);
     assertThat(roll.lastMessage()).contains("the verify hook already fails for node 1");
   }
 

@@ -33,10 +33,13 @@ class HealthTrackerTest {
   private static final Optional<ShutdownReport> KILLED =
       Optional.of(ShutdownReport.uncontrolled("it was killed by signal 9"));
 
+  /** The roll has a part in the trouble of all nodes but 2 and 7, because they share a host. */
   private final MockCluster cluster =
       MockCluster.create()
           .brokers(1, 2, 3, 4)
           .controllers(7, 8, 9)
+          .onHost("left", 1, 3, 4, 8, 9)
+          .onHost("right", 2, 7)
           .topic("a", 2, replicas(1, 2, 3), 1, 2, 3)
           .topic("b", 2, replicas(2, 3, 4), 2, 3, 4);
 

@@ -98,6 +98,7 @@ public final class MockCluster {
     Optional<String> host = Optional.empty();
     int canaryErrorsPerSecond;
     long canaryErrors;
+    boolean canaryNeverWorked;
     boolean canaryNeedsKey;
     Optional<String> replicationEndpoint = Optional.empty();
     Map<String, String> security = Map.of();
@@ -489,6 +490,11 @@ public final class MockCluster {
     return this;
   }
 
+  MockCluster canaryNeverWorked(int id) {
+    node(id).canaryNeverWorked = true;
+    return this;
+  }
+
   MockCluster leadsCanary(boolean leads, int id) {
     return canaryRoute(leads ? CanaryStatus.Route.OWN_BROKER : CanaryStatus.Route.OTHER_BROKER, id);
   }
@@ -723,7 +729,7 @@ public final class MockCluster {
                         Optional.of("connection refused")
                             .filter(_ -> node.brokenListeners.contains(name))))
             .toList();
-    long roundTrips = 4 * Duration.between(START, now).toSeconds();
+    long roundTrips = node.canaryNeverWorked ? 0 : 4 * Duration.between(START, now).toSeconds();
     var canary =
         new CanaryStatus(
             "client.properties",

@@ -22,6 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the runs that follow a halt which the restart of node 1 caused. */
 class RepairTest {
 
+  private static final Duration CHECK_TIMEOUT = RollPolicy.DEFAULT.timeouts().checkTimeout();
+
   private final MockCluster cluster =
       MockCluster.create()
           .combined(1, 2, 3)
@@ -35,6 +37,7 @@ class RepairTest {
     RollHistory halted = haltWith(() -> cluster.isr("a", 1));
     var roll = nextRun(sameRoll ? halted : halted.forNextRoll());
 
+    roll.runFor(CHECK_TIMEOUT); // The earlier verdict is not enough to take a partition offline.
     var repair = (RollDecision.Execute) roll.step();
 
     assertThat(repair.targets())
@@ -58,7 +61,8 @@ class RepairTest {
   void shouldPlanRepairAndRemainingRestarts() {
     RollHistory halted = haltWith(() -> cluster.isr("a", 1));
 
-    RollPlan plan = Planner.plan(cluster.snapshot(), halted, RollPolicy.DEFAULT);
+    RollHistory watched = nextRun(halted).runFor(CHECK_TIMEOUT).history;
+    RollPlan plan = Planner.plan(cluster.snapshot(), watched, RollPolicy.DEFAULT);
 
     assertThat(plan.isBlocked()).isFalse();
     assertThat(plan.steps()).extracting(step -> step.targets().firstKey()).containsExactly(1, 2);
@@ -124,13 +128,14 @@ class RepairTest {
   }
 
   @Test
-  void shouldGiveRestartedFollowerTimeBeforeStoppingOnlyInSyncReplica() {
+  void shouldNotStopOnlyInSyncReplicaWhileFollowerCatchesUp() {
     var roll = nextRun(haltWith(() -> cluster.offlineLogDirs(1, "/data/b")));
-    cluster.isr("a", 1).restart(3);
+    cluster.isr("a", 1).fetches(true, 3);
 
-    roll.runFor(RollPolicy.DEFAULT.timeouts().restartProgressTimeout());
+    roll.runFor(Duration.ofHours(1));
 
     assertThat(roll.blockingRules()).containsExactly(SafetyRule.MIN_ISR);
+    cluster.fetches(false, 3);
     assertThat(roll.finish().restartOrder()).containsExactly(1);
   }
 
@@ -164,7 +169,7 @@ class RepairTest {
     var roll = nextRun(haltWith(() -> cluster.offlineLogDirs(1, "/data/b")));
     hazard.run();
 
-    roll.step();
+    roll.runFor(CHECK_TIMEOUT.multipliedBy(2));
 
     assertThat(roll.blockingRules()).containsExactly(rule);
   }

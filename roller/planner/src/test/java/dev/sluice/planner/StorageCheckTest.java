@@ -190,7 +190,7 @@ class StorageCheckTest {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     var isolated = new Log("a", "id2", 0, 6, 900, true);
     cluster.isr("a", 1).storage(1, storageReport("disk", isolated));
-    var repair = roll.finish().resume();
+    var repair = roll.finish().resume().runFor(RollPolicy.DEFAULT.timeouts().checkTimeout());
     assertThat(repair.step()).isInstanceOf(RollDecision.Execute.class);
 
     cluster.storage(1, storageReport("disk", isolated.withEndOffset(600)));

@@ -1,6 +1,7 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import java.time.Duration;
@@ -43,6 +44,11 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   @Override
   public void onActionFailed(int nodeId, String reason) {
     listeners.forEach(listener -> listener.onActionFailed(nodeId, reason));
+  }
+
+  @Override
+  public void onUnrelatedTrouble(Incident trouble) {
+    listeners.forEach(listener -> listener.onUnrelatedTrouble(trouble));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import java.time.Duration;
@@ -35,6 +36,9 @@ public interface RollListener {
 
   /** Called when Kubernetes or Kafka has rejected an action of the latest batch. */
   default void onActionFailed(int nodeId, String reason) {}
+
+  /** Called once for each problem of the cluster in which the roll has no part. */
+  default void onUnrelatedTrouble(Incident trouble) {}
 
   /** Called when the rollback of a failed node begins. */
   default void onRollbackStarted(int nodeId, String cause) {}

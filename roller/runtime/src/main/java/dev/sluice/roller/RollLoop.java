@@ -110,7 +110,7 @@ public final class RollLoop {
       var stepResults = steps.poll(history);
       Observation observation = observe(history, policy);
       ClusterSnapshot snapshot = observation.snapshot();
-      RollHistory tracked = Planner.track(snapshot, history, policy);
+      RollHistory tracked = track(snapshot, history, policy);
       history = steps.advance(stepResults, snapshot, tracked, policy);
       reportNewRollbacks(tracked, history);
 
@@ -166,7 +166,7 @@ public final class RollLoop {
     long startNanos = System.nanoTime();
     observer.prepare(batch, before);
     ClusterSnapshot fresh = observe(before, policy).snapshot();
-    RollHistory history = Planner.track(fresh, before, policy);
+    RollHistory history = track(fresh, before, policy);
     if (!isStillAllowed(batch, fresh, history, policy)) {
       pause(scheduler.nextPause(batch, elapsedSince(startNanos)), history);
       return history;
@@ -223,6 +223,17 @@ public final class RollLoop {
     ClusterSnapshot snapshot =
         externalRestartDetector.detect(observation.snapshot(), history, cooldown);
     return observation.withSnapshot(snapshot);
+  }
+
+  /** Adds an observation to the history, and reports new trouble in which the roll has no part. */
+  private RollHistory track(ClusterSnapshot snapshot, RollHistory before, RollPolicy policy) {
+    RollHistory history = Planner.track(snapshot, before, policy);
+    for (Incident trouble : history.health().recent().unrelated()) {
+      if (!before.health().recent().unrelated().contains(trouble)) {
+        listener.onUnrelatedTrouble(trouble);
+      }
+    }
+    return history;
   }
 
   /**

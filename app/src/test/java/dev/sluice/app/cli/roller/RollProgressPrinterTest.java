@@ -305,7 +305,8 @@ class RollProgressPrinterTest {
         },
         ServerInfo.UNKNOWN,
         NodeChecks.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 
   private RollProgressPrinter newPrinter(boolean interactive) {

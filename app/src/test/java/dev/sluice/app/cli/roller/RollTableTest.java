@@ -117,7 +117,8 @@ class RollTableTest {
             new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
-            Optional.empty());
+            Optional.empty(),
+            false);
     var output = new StringWriter();
     var printer =
         new RollProgressPrinter(
@@ -228,6 +229,7 @@ class RollTableTest {
         new NodeChange.Untouched(),
         new ServerInfo(Optional.of("4.4").filter(_ -> id == 1), Observed.missing("not observed")),
         NodeChecks.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 }

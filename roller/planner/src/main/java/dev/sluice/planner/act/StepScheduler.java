@@ -189,11 +189,16 @@ public final class StepScheduler {
   /** Returns whether the start command has run and failed, and has left the node stopped. */
   private boolean hasFailedToStart(NodeAssessment node) {
     Steps steps = node.change().steps();
-    if (!steps.isFailed() || !steps.current().isStartCommand()) {
+    if (!steps.isFailed()
+        || !steps.current().isStartCommand()
+        || observeProcess(node) != ObservedProcess.STOPPED) {
       return false;
     }
     boolean rollerRefusedStart = planner.configRejection().isPresent();
-    return !rollerRefusedStart && observeProcess(node) == ObservedProcess.STOPPED;
+    // A start command that waits for Kafka fails while the quorum is down, whatever the change is.
+    Instant restartBegan = node.change().unaccepted().orElseThrow().startedAt();
+    boolean quorumWasDown = history.health().recent().wasQuorumDownAfter(restartBegan);
+    return !rollerRefusedStart && !quorumWasDown;
   }
 
   private boolean hasDefectToRollBack(NodeAssessment node) {

@@ -21,8 +21,9 @@ public record Failure(
     /** The node is known to be broken. It is rolled back, or restarted by the next run. */
     DEFECT,
     /**
-     * The node timed out, but may be healthy, for example in a long log recovery. It is not rolled
-     * back.
+     * The node has not passed, but may be healthy. It may be in a long log recovery, or the
+     * evidence fits another node as well. It is not rolled back, and its repair lifts no safety
+     * rule.
      */
     UNCONFIRMED,
     /** The node has less data than before. A restart or a rollback would only hide the loss. */

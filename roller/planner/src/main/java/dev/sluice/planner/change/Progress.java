@@ -2,6 +2,7 @@ package dev.sluice.planner.change;
 
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ReplicaLag;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Map;
@@ -94,6 +95,15 @@ public record Progress(
     Milestone newFurthest = ahead ? current : furthest;
     Instant newProgressAt = ahead || fetched || timerNotStarted ? now : progressAt;
     return new Progress(newFurthest, newProgressAt, failingSince, watch, starts);
+  }
+
+  /** Takes a period in which the node was healthy out of its time without progress. */
+  public Progress withoutHealthyPeriod(Instant healthySince, Instant now) {
+    Instant shifted = now;
+    if (progressAt.isBefore(healthySince)) {
+      shifted = progressAt.plus(Duration.between(healthySince, now));
+    }
+    return new Progress(furthest, shifted, failingSince, watch, starts);
   }
 
   public Progress with(

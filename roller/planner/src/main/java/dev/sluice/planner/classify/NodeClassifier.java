@@ -30,6 +30,7 @@ import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.verify.ChangeVerifier;
+import dev.sluice.planner.verify.FollowerTracker;
 import dev.sluice.planner.verify.RepairRules;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,6 +53,7 @@ public final class NodeClassifier {
   private final RollHistory history;
   private final RollPolicy policy;
   private final RollTimeouts timeouts;
+  private final FollowerTracker followers;
 
   /** Creates a classifier for a snapshot from which stale observations have been removed. */
   public NodeClassifier(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
@@ -61,6 +63,11 @@ public final class NodeClassifier {
     this.history = history;
     this.policy = policy;
     this.timeouts = policy.timeouts();
+    this.followers = new FollowerTracker(snapshot, history, timeouts.checkTimeout());
+  }
+
+  public FollowerTracker followers() {
+    return followers;
   }
 
   public List<NodeAssessment> assess() {
@@ -74,7 +81,10 @@ public final class NodeClassifier {
 
     // If the roll has restarted or updated the node, run the node's checks. A serving node counts
     // as ready only when it passes them.
-    var verdict = ChangeVerifier.verify(snapshot, history, policy, node, classify(node), updates);
+    FollowerTracker.Report followerReport = followers.report(node.id());
+    var verdict =
+        ChangeVerifier.verify(
+            snapshot, history, policy, node, classify(node), updates, followerReport);
     NodeState state = verdict.state();
     NodeChange change = history.forNode(node.id()).change();
     if (verdict.event().isPresent()) {
@@ -105,7 +115,8 @@ public final class NodeClassifier {
         change,
         node.server(),
         node.checks(),
-        verdict.failedCheck());
+        verdict.failedCheck(),
+        followerReport.cutOff());
   }
 
   /** Returns the updates that give a node the dynamic configs that it had before the roll. */

@@ -3,6 +3,7 @@ package dev.sluice.planner.journal;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.Reassignments;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
@@ -49,14 +50,17 @@ public record ClusterHealth(
 
   /**
    * Returns, for each node that lags, the partitions whose ISR it is missing from. Leaves out
-   * offline partitions and those that the filter rejects.
+   * offline partitions, replicas that a reassignment is adding, and what the filter rejects.
    */
   public static Map<Integer, PartitionSet> findOutOfSync(
-      PartitionTable table, Set<Integer> nodeIds, Predicate<PartitionCursor> filter) {
+      PartitionTable table,
+      Reassignments reassignments,
+      Set<Integer> nodeIds,
+      Predicate<PartitionCursor> filter) {
     Map<Integer, PartitionSet> sets = new TreeMap<>();
     int names = 0;
     for (int id : new TreeSet<>(nodeIds)) {
-      PartitionSet set = findOutOfSync(table, id, filter);
+      PartitionSet set = findOutOfSync(table, reassignments, id, filter);
       names += set.names().size();
       if (!set.isEmpty()) {
         sets.put(
@@ -67,10 +71,19 @@ public record ClusterHealth(
   }
 
   private static PartitionSet findOutOfSync(
-      PartitionTable table, int nodeId, Predicate<PartitionCursor> filter) {
-    return table.outOfSyncCount(nodeId) == 0
-        ? PartitionSet.EMPTY
-        : PartitionSet.of(table, partition -> partition.lags(nodeId) && filter.test(partition));
+      PartitionTable table,
+      Reassignments reassignments,
+      int nodeId,
+      Predicate<PartitionCursor> filter) {
+    if (table.outOfSyncCount(nodeId) == 0) {
+      return PartitionSet.EMPTY;
+    }
+    return PartitionSet.of(
+        table,
+        partition ->
+            partition.lags(nodeId)
+                && !reassignments.isAdding(partition, nodeId)
+                && filter.test(partition));
   }
 
   public PartitionSet outOfSync(int nodeId) {
@@ -84,33 +97,50 @@ public record ClusterHealth(
 
   /**
    * Returns the number of partitions whose ISR lacks the node in the table, but did not lack it
-   * when this health was observed. If only counts can be compared, the result may be negative.
+   * when this health was observed. A replica that a reassignment is adding does not count. If only
+   * counts can be compared, the result may be negative.
    */
-  public int newlyOutOfSync(PartitionTable table, int nodeId) {
+  public int newlyOutOfSync(PartitionTable table, Reassignments reassignments, int nodeId) {
     PartitionSet before = outOfSync(nodeId);
-    if (before.isEmpty() || !before.isComplete()) {
-      return table.outOfSyncCount(nodeId) - before.count();
+    if (!before.isComplete()) {
+      return findOutOfSync(table, reassignments, nodeId, _ -> true).count() - before.count();
     }
-    return findOutOfSync(table, nodeId, partition -> !before.contains(partition)).count();
+    return findOutOfSync(table, reassignments, nodeId, partition -> !before.contains(partition))
+        .count();
   }
 
   /**
-   * Returns a copy without the out-of-sync replicas that have since caught up. If such a replica
-   * falls behind again, that counts as a new problem.
+   * Returns a copy without the out-of-sync replicas and unavailable partitions that have since
+   * recovered. If such a problem returns, it counts as a new problem.
    */
-  public ClusterHealth withCaughtUp(PartitionTable table) {
+  public ClusterHealth withoutRecovered(PartitionTable table, Reassignments reassignments) {
     Map<Integer, PartitionSet> stillLagging = new TreeMap<>();
     for (int nodeId : outOfSync.keySet()) {
-      PartitionSet before = outOfSync(nodeId);
-      if (before.isComplete()) {
-        stillLagging.put(nodeId, findOutOfSync(table, nodeId, before::contains));
-      } else {
-        int count = Math.min(before.count(), table.outOfSyncCount(nodeId));
-        stillLagging.put(nodeId, new PartitionSet(Set.of(), count));
-      }
+      Predicate<PartitionCursor> lags =
+          partition -> partition.lags(nodeId) && !reassignments.isAdding(partition, nodeId);
+      stillLagging.put(nodeId, outOfSync(nodeId).retain(table, lags));
     }
     stillLagging.values().removeIf(PartitionSet::isEmpty);
     return new ClusterHealth(
-        activeNodes, voters, laggingVoters, stillLagging, offline, underMinIsr);
+        activeNodes,
+        voters,
+        laggingVoters,
+        stillLagging,
+        offline.retain(table, PartitionCursor::isOffline),
+        underMinIsr.retain(table, PartitionCursor::isUnderMinIsr));
+  }
+
+  /**
+   * Returns a copy in which the given nodes serve, and the given partitions are unavailable too.
+   */
+  public ClusterHealth with(
+      Set<Integer> newActiveNodes, PartitionSet moreOffline, PartitionSet moreUnderMinIsr) {
+    return new ClusterHealth(
+        newActiveNodes,
+        voters,
+        laggingVoters,
+        outOfSync,
+        offline.plus(moreOffline),
+        underMinIsr.plus(moreUnderMinIsr));
   }
 }

@@ -8,14 +8,24 @@ import java.util.function.Predicate;
 /**
  * What a roll has seen of the cluster's health.
  *
- * @param baseline the health before the first action
+ * @param baseline the health before the first action, with the later problems in which the roll had
+ *     no part
  * @param latest the health at the previous observation of this run
  * @param incidents the harm that the operator has yet to waive
  */
 public record HealthHistory(
-    Optional<ClusterHealth> baseline, Optional<ClusterHealth> latest, List<Incident> incidents) {
+    Optional<ClusterHealth> baseline,
+    Optional<ClusterHealth> latest,
+    List<Incident> incidents,
+    RecentTrouble recent) {
   public static final HealthHistory NONE =
       new HealthHistory(Optional.empty(), Optional.empty(), List.of());
+
+  /** Creates the history of a run that has seen no trouble yet. */
+  public HealthHistory(
+      Optional<ClusterHealth> baseline, Optional<ClusterHealth> latest, List<Incident> incidents) {
+    this(baseline, latest, incidents, RecentTrouble.NONE);
+  }
 
   public HealthHistory {
     incidents = List.copyOf(incidents);
@@ -28,6 +38,6 @@ public record HealthHistory(
 
   HealthHistory without(Predicate<Incident> resolved) {
     return new HealthHistory(
-        baseline, latest, incidents.stream().filter(resolved.negate()).toList());
+        baseline, latest, incidents.stream().filter(resolved.negate()).toList(), recent);
   }
 }

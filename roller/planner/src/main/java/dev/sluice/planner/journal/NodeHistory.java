@@ -82,6 +82,11 @@ public record NodeHistory(
     return pendingRestart().isPresent();
   }
 
+  /** Returns whether the roll has begun to change the node, whether or not the node has passed. */
+  public boolean isChangedByRoll() {
+    return !(change instanceof NodeChange.Untouched) || lastRestart.isPresent();
+  }
+
   /** Returns whether the node has yet to pass a dynamic config update. */
   public boolean hasPendingUpdate() {
     Optional<Change> pending = change.pending();

@@ -326,7 +326,7 @@ public record RollHistory(
       next.lastActionAt = Optional.of(decision.time());
     }
     boolean blocked = decision instanceof RollDecision.Wait wait && wait.reason().isBlocked();
-    if (!blocked || anyNodeProgressed) {
+    if (!blocked || anyNodeProgressed || awaitedReplicasHaveFetched(decision)) {
       next.blockedSince = Optional.empty();
     } else if (blockedSince.isEmpty()) {
       next.blockedSince = Optional.of(decision.time());
@@ -353,7 +353,7 @@ public record RollHistory(
       // The cluster's health could not be observed before this change. A later baseline could
       // include damage from the change, so the roll must end with a fully healthy cluster.
       return new HealthHistory(
-          Optional.of(ClusterHealth.PERFECT), health.latest(), health.incidents());
+          Optional.of(ClusterHealth.PERFECT), health.latest(), health.incidents(), health.recent());
     }
     if (decision instanceof RollDecision.Halt halt
         && halt.reason().condition() instanceof HaltReason.RestartFailed failure) {
@@ -391,6 +391,14 @@ public record RollHistory(
     }
     boolean tracked = !after.progress().equals(Progress.NONE);
     return tracked && !after.progress().progressAt().equals(before.progress().progressAt());
+  }
+
+  /** Returns whether a blocked roll waits for replicas that have advanced during the wait. */
+  private boolean awaitedReplicasHaveFetched(RollDecision decision) {
+    if (blockedSince.isEmpty() || !(decision instanceof RollDecision.Wait wait)) {
+      return false;
+    }
+    return wait.awaitedReplicas().stream().anyMatch(lag -> lag.hasFetchedAfter(blockedSince.get()));
   }
 
   /** Records the start of a node's restart or update, with the baseline that it must return to. */

@@ -1,5 +1,6 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.observe.ReplicaLag;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -206,8 +207,13 @@ public sealed interface BlockReason {
     }
   }
 
-  /** A partition reassignment involves the node, or reassignments could not be listed. */
-  record ReassignmentInProgress(String detail) implements BlockReason {
+  /**
+   * A partition reassignment involves the node.
+   *
+   * @param partition one such partition
+   * @param lag how much all reassignments of the cluster have left to copy, if that is known
+   */
+  record ReassignmentInProgress(String partition, Optional<ReplicaLag> lag) implements BlockReason {
     @Override
     public SafetyRule rule() {
       return SafetyRule.REASSIGNMENT;
@@ -215,7 +221,26 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is blocked by the partition reassignment check: " + detail;
+      String clause = "takes part in the reassignment of " + partition;
+      if (lag.isEmpty()) {
+        return clause;
+      }
+      String records = PlannerMessageFormat.count(lag.get().records(), "record");
+      return "%s (all reassignments: %s left to copy, %s)"
+          .formatted(clause, records, PlannerMessageFormat.timeLeft(lag.get()));
+    }
+  }
+
+  /** The reassignments could not be listed. */
+  record ReassignmentsUnknown(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.REASSIGNMENT;
+    }
+
+    @Override
+    public String message() {
+      return "is blocked until the partition reassignments can be listed: " + reason;
     }
   }
 

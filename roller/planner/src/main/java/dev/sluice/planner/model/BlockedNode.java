@@ -37,7 +37,9 @@ public record BlockedNode(int nodeId, BlockReason reason) {
 
   /** Brokers that one rule blocks for different partitions count as having the same cause. */
   private String cause() {
-    return reason.examples().isEmpty() ? reason.message() : reason.rule().name();
+    boolean namesPartitions =
+        !reason.examples().isEmpty() || reason instanceof BlockReason.ReassignmentInProgress;
+    return namesPartitions ? reason.rule().name() : reason.message();
   }
 
   private static String describeGroup(List<BlockedNode> group) {

@@ -144,7 +144,7 @@ public sealed interface HaltReason {
     }
   }
 
-  /** The canary or the verify hook fails on a node that the roll has yet to change. */
+  /** The canary has never worked, so no change could be verified with it. */
   record CheckFailsBeforeChange(String problem) implements HaltReason {
     @Override
     public String message() {

@@ -6,9 +6,10 @@ import java.util.Locale;
 
 /**
  * Harm that occurred during a roll and was not announced. It halts the roll after the current
- * batch, even if it has passed by then, and until the operator waives it.
+ * batch, even if it has passed by then, and until the operator waives it. Harm in which the roll
+ * had no part is only reported; see {@link RecentTrouble#unrelated}.
  *
- * @param nodeIds the nodes that were restarting
+ * @param nodeIds the nodes that were restarting; if the roll had no part, the nodes in trouble
  * @param time when the roll first saw it
  */
 public record Incident(Type type, List<Integer> nodeIds, String message, Instant time) {
@@ -18,7 +19,13 @@ public record Incident(Type type, List<Integer> nodeIds, String message, Instant
     UNDER_MIN_ISR,
     QUORUM_LOST,
     UNCLEAN_SHUTDOWN,
-    CANARY_ERRORS
+    CANARY_ERRORS,
+
+    /** A broker has passed its checks, and its followers have since stopped fetching from it. */
+    LEADER_CUT_OFF,
+
+    /** A node that the roll has not changed has stopped serving. This never halts a roll. */
+    NODE_DOWN
   }
 
   public Incident {

@@ -2,6 +2,7 @@ package dev.sluice.planner.model;
 
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.config.ConfigDiff;
@@ -30,6 +31,8 @@ import java.util.Set;
  * @param fenced whether the broker is known to be fenced
  * @param change what the roll is doing to the node, after this observation
  * @param failedCheck why a check of the changed node fails now; only a lasting failure is a defect
+ * @param cutOff whether this observation, and those before it, show that none of the changed
+ *     broker's followers can fetch from it
  */
 public record NodeAssessment(
     int nodeId,
@@ -44,7 +47,8 @@ public record NodeAssessment(
     NodeChange change,
     ServerInfo server,
     NodeChecks checks,
-    Optional<String> failedCheck) {
+    Optional<String> failedCheck,
+    boolean cutOff) {
 
   /** Returns whether the roll must wait for the node to complete a restart or a config update. */
   public boolean isChanging() {
@@ -98,7 +102,8 @@ public record NodeAssessment(
         change,
         server,
         newChecks,
-        failedCheck);
+        failedCheck,
+        cutOff);
   }
 
   /** Returns the pending dynamic updates, or empty if the configuration is unknown. */
@@ -126,6 +131,13 @@ public record NodeAssessment(
   /** Returns whether the node has failed its change, and is due for another restart. */
   public boolean needsRepair() {
     return change instanceof NodeChange.AwaitingRepair;
+  }
+
+  /** Returns whether the node is due for a repair, although no evidence shows that it is broken. */
+  public boolean needsUnconfirmedRepair() {
+    boolean unconfirmed =
+        needsRepair() && change.pending().orElseThrow().hasFailure(Failure.Type.UNCONFIRMED);
+    return unconfirmed && !cutOff && !(state instanceof NodeState.Faulty);
   }
 
   /** Returns whether the roll has changed the node, and the node has since failed or gone down. */

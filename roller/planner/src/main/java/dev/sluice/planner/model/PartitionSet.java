@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A set of partitions that takes bounded memory.
@@ -61,6 +62,32 @@ public record PartitionSet(Set<String> names, int count) {
     Set<String> added = new TreeSet<>(names);
     added.removeAll(other.names);
     return new PartitionSet(added, Math.max(added.size(), count - other.count));
+  }
+
+  /** Adds partitions that are not in this set. */
+  public PartitionSet plus(PartitionSet other) {
+    if (other.isEmpty()) {
+      return this;
+    }
+    Set<String> all =
+        Stream.concat(names.stream(), other.names.stream())
+            .limit(MAX_NAMES)
+            .collect(Collectors.toSet());
+    return new PartitionSet(all, count + other.count);
+  }
+
+  /**
+   * Returns the partitions of this set that match a filter. If this set is too large to know all
+   * its names, the result is only the smaller of the counts.
+   */
+  public PartitionSet retain(PartitionTable table, Predicate<PartitionCursor> filter) {
+    if (isEmpty()) {
+      return this;
+    }
+    if (!isComplete()) {
+      return new PartitionSet(Set.of(), Math.min(count, of(table, filter).count));
+    }
+    return of(table, filter.and(this::contains));
   }
 
   /** Returns the number of partitions and a few examples. */

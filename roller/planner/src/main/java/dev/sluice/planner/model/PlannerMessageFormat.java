@@ -1,5 +1,6 @@
 package dev.sluice.planner.model;
 
+import dev.sluice.planner.observe.ReplicaLag;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -30,6 +31,14 @@ public final class PlannerMessageFormat {
 
   public static String count(long count, String noun) {
     return count + " " + noun + (count == 1 ? "" : "s");
+  }
+
+  /** Returns "about 2m left", or "time left unknown" if the lag is not shrinking. */
+  public static String timeLeft(ReplicaLag lag) {
+    if (lag.timeLeft().isEmpty()) {
+      return "time left unknown";
+    }
+    return "about " + duration(lag.timeLeft().get()) + " left";
   }
 
   /** Returns "node 1" or "nodes 1, 2". */

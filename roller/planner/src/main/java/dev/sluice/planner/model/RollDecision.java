@@ -2,6 +2,7 @@ package dev.sluice.planner.model;
 
 import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.ReplicaLag;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,6 +60,24 @@ public sealed interface RollDecision {
     @Override
     public String message() {
       return "waiting: " + reason.message();
+    }
+
+    /** Returns the lag of the replicas whose catching up can unblock the roll. */
+    public List<ReplicaLag> awaitedReplicas() {
+      List<ReplicaLag> awaited = new ArrayList<>();
+      boolean needsLargerIsr = reason instanceof WaitReason.ClusterDegraded;
+      if (reason instanceof WaitReason.AllBlocked(List<BlockedNode> blocked)) {
+        for (BlockedNode node : blocked) {
+          needsLargerIsr |= !node.reason().examples().isEmpty();
+          if (node.reason() instanceof BlockReason.ReassignmentInProgress(_, var lag)) {
+            lag.ifPresent(awaited::add);
+          }
+        }
+      }
+      if (needsLargerIsr) {
+        nodes.forEach(node -> node.checks().lag().ifPresent(awaited::add));
+      }
+      return awaited;
     }
   }
 

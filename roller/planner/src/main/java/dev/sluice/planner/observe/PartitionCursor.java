@@ -81,13 +81,9 @@ public final class PartitionCursor {
     return isOffline() || isrSize() < Math.min(minIsrs[minIsrs.length - 1], replicaCount);
   }
 
-  /**
-   * Returns whether the leader has lost all its followers, or too many to accept writes, although
-   * all of them are serving. That points at the leader.
-   */
-  public boolean hasIsolatedLeader(IntPredicate serving) {
-    int expectedIsrSize = Math.min(Math.max(2, minIsr()), replicaCount);
-    return !isOffline() && isrSize() < expectedIsrSize && allReplicasMatch(serving);
+  /** Returns whether the leader has lost all its followers, or too many to accept writes. */
+  public boolean hasIsolatedLeader() {
+    return !isOffline() && isrSize() < Math.min(Math.max(2, minIsr()), replicaCount);
   }
 
   public boolean allReplicasMatch(IntPredicate nodeIdMatches) {

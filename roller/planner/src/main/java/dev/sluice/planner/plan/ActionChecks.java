@@ -14,7 +14,6 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.safety.QuorumSafety;
 import dev.sluice.planner.safety.SafetyChecks;
 import dev.sluice.planner.verify.ClientChecks;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -167,7 +166,7 @@ final class ActionChecks {
     if (node.checks().storage() instanceof Observed.Missing<?>(String reason)) {
       return Optional.of(new BlockReason.Unverifiable("its storage cannot be read: " + reason));
     }
-    Optional<String> canaryFailure = ClientChecks.findCanaryFailure(snapshot, Duration.ZERO);
+    Optional<String> canaryFailure = ClientChecks.findCanaryFailure(snapshot);
     if (canaryFailure.isPresent()) {
       return Optional.of(new BlockReason.Unverifiable(canaryFailure.get()));
     }
@@ -175,7 +174,7 @@ final class ActionChecks {
   }
 
   /** Describes a failure of the verify hook on any node that has no pending change. */
-  Optional<String> findHookFailure() {
+  private Optional<String> findHookFailure() {
     for (NodeAssessment node : nodes) {
       Optional<String> failure = node.checks().hookFailure();
       if (failure.isPresent() && node.change().pending().isEmpty()) {

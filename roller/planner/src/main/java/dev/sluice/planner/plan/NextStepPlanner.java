@@ -84,14 +84,15 @@ public final class NextStepPlanner {
     this.history = history;
     this.policy = history.direction().adjust(configured);
     this.snapshot = discardStale(observed, history, policy);
-    this.nodes = new NodeClassifier(snapshot, history, policy).assess();
+    var classifier = new NodeClassifier(snapshot, history, policy);
+    this.nodes = classifier.assess();
     Map<Integer, NodeAssessment> byId = new HashMap<>();
     nodes.forEach(node -> byId.put(node.nodeId(), node));
     this.quorum = new QuorumSafety(snapshot.quorum(), byId);
     this.safety = new SafetyChecks(snapshot, byId, quorum, policy, Set.of());
     this.stages = new StageAssigner(snapshot.now(), nodes, history, policy, quorum);
     this.configChecks = new ConfigApprovalChecks(nodes, snapshot, policy, history.direction());
-    this.health = new HealthTracker(snapshot, nodes, history, policy);
+    this.health = new HealthTracker(snapshot, nodes, history, policy, classifier.followers());
     this.obstacles = snapshot.obstacles();
     this.actionChecks = new ActionChecks(snapshot, nodes, history, policy, quorum, safety, stages);
     this.batchSelector = new BatchSelector(nodes, history, policy.maxParallel(), quorum, safety);
@@ -484,7 +485,7 @@ public final class NextStepPlanner {
     if (permanentBlocker.isPresent()) {
       return halt(permanentBlocker.get());
     }
-    Optional<String> checkFailure = findLastingCheckFailure(blocked);
+    Optional<String> checkFailure = findUnusableCanary(blocked);
     if (checkFailure.isPresent()) {
       return halt(new HaltReason.CheckFailsBeforeChange(checkFailure.get()));
     }
@@ -529,19 +530,15 @@ public final class NextStepPlanner {
     return Optional.empty();
   }
 
-  /** Describes a canary or verify hook that blocks a node and has failed for the check timeout. */
-  private Optional<String> findLastingCheckFailure(List<BlockedNode> blocked) {
+  /**
+   * Describes a canary that blocks a node and has never worked, so that its settings are probably
+   * wrong. A canary that has worked is awaited, because the trouble that stops it may end.
+   */
+  private Optional<String> findUnusableCanary(List<BlockedNode> blocked) {
     if (blocked.stream().noneMatch(node -> node.reason() instanceof BlockReason.Unverifiable)) {
       return Optional.empty();
     }
-    Duration timeout = policy.timeouts().checkTimeout();
-    Optional<String> canaryFailure = ClientChecks.findCanaryFailure(snapshot, timeout);
-    if (canaryFailure.isPresent()) {
-      return canaryFailure;
-    }
-    // Sluice does not record since when the verify hook has been failing, so use the time for which
-    // the roll has been blocked.
-    return hasBeenBlockedFor(timeout) ? actionChecks.findHookFailure() : Optional.empty();
+    return ClientChecks.findUnusableCanary(snapshot, policy.timeouts().checkTimeout());
   }
 
   /** Returns the missing ACLs or lasting errors that keep the roller from observing the cluster. */

@@ -1,7 +1,5 @@
 package dev.sluice.planner.safety;
 
-import static java.util.Objects.requireNonNull;
-
 import dev.sluice.planner.batching.BatchConstraints;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.NodeAssessment;
@@ -9,13 +7,9 @@ import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.PartitionSet;
-import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.policy.RollPolicy;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -42,8 +36,7 @@ public final class PartitionSafety {
 
   private final PartitionTable partitions;
   private final Map<Integer, NodeAssessment> nodes;
-  private final ClusterSnapshot snapshot;
-  private final Duration rejoinTimeout;
+
   private final int minIsrMargin;
   private final int[] nodeIds;
   private final boolean[] serving;
@@ -52,6 +45,7 @@ public final class PartitionSafety {
   private final boolean[] confirmedDown;
   private final boolean[] assumedInSync;
   private final boolean[] repairing;
+  private final boolean[] cutOff;
 
   /**
    * Creates the checks for one snapshot.
@@ -60,15 +54,13 @@ public final class PartitionSafety {
    *     steps
    */
   PartitionSafety(
-      ClusterSnapshot snapshot,
       PartitionTable partitions,
       Map<Integer, NodeAssessment> nodes,
       RollPolicy policy,
       Set<Integer> assumedInSync) {
     this.partitions = partitions;
     this.nodes = nodes;
-    this.snapshot = snapshot;
-    this.rejoinTimeout = policy.timeouts().restartProgressTimeout();
+
     this.minIsrMargin = policy.minIsrMargin();
     this.nodeIds = partitions.nodeIds();
     this.serving = new boolean[nodeIds.length];
@@ -77,6 +69,7 @@ public final class PartitionSafety {
     this.confirmedDown = new boolean[nodeIds.length];
     this.assumedInSync = new boolean[nodeIds.length];
     this.repairing = new boolean[nodeIds.length];
+    this.cutOff = new boolean[nodeIds.length];
     for (int i = 0; i < nodeIds.length; i++) {
       NodeAssessment node = nodes.get(nodeIds[i]);
       if (node == null) {
@@ -88,7 +81,9 @@ public final class PartitionSafety {
       stopped[i] = node.state() instanceof NodeState.NotRunning;
       stoppedOrFenced[i] = stopped[i] || (notReady && node.fenced());
       confirmedDown[i] = stopped[i] || notReady;
-      repairing[i] = node.needsRepair();
+      // The restart of a node that may be healthy is no reason to lift a rule.
+      repairing[i] = node.needsRepair() && !node.needsUnconfirmedRepair();
+      cutOff[i] = node.cutOff();
     }
   }
 
@@ -342,38 +337,25 @@ public final class PartitionSafety {
     return position == partition.leaderPosition() && awaitsLeaderRepair(partition);
   }
 
-  /** Returns whether the followers cannot rejoin the ISR until their broken leader restarts. */
+  /**
+   * Returns whether the followers cannot rejoin the ISR until their broken leader restarts. That
+   * takes evidence from this very observation, because the restart may take the partition offline.
+   * An earlier verdict, or a defect of another kind, does not show that waiting is useless.
+   */
   private boolean awaitsLeaderRepair(PartitionCursor partition) {
-    if (partition.isOffline() || !repairing[partition.nodeIndex(partition.leaderPosition())]) {
+    if (partition.isOffline()) {
       return false;
     }
-    return partition.hasIsolatedLeader(this::isActive) && !hasRejoiningFollower(partition);
+    int leaderIndex = partition.nodeIndex(partition.leaderPosition());
+    return repairing[leaderIndex]
+        && cutOff[leaderIndex]
+        && partition.hasIsolatedLeader()
+        && partition.allReplicasMatch(this::isActive);
   }
 
   private boolean isActive(int nodeId) {
     NodeAssessment node = nodes.get(nodeId);
     return node != null && node.isActive();
-  }
-
-  /**
-   * Returns whether an out-of-sync follower has restarted recently, after its leader was changed.
-   * Such a follower may only need time to catch up.
-   */
-  private boolean hasRejoiningFollower(PartitionCursor partition) {
-    int leaderId = partition.replica(partition.leaderPosition());
-    NodeAssessment leader = requireNonNull(nodes.get(leaderId));
-    Instant leaderChangedAt = leader.change().pending().orElseThrow().startedAt();
-    Instant recently = snapshot.now().minus(rejoinTimeout);
-    for (int i = 0; i < partition.replicaCount(); i++) {
-      if (isInSync(partition, i)) {
-        continue;
-      }
-      NodeStatus follower = snapshot.node(partition.replica(i));
-      if (follower.processChangedAfter(leaderChangedAt) && follower.processChangedAfter(recently)) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private boolean isInSync(PartitionCursor partition, int position) {

@@ -44,7 +44,7 @@ public final class SafetyChecks {
     this.policy = policy;
     this.partitions =
         snapshot.partitions() instanceof Known<PartitionTable>(PartitionTable table, _)
-            ? Optional.of(new PartitionSafety(snapshot, table, nodes, policy, assumedInSync))
+            ? Optional.of(new PartitionSafety(table, nodes, policy, assumedInSync))
             : Optional.empty();
   }
 
@@ -155,13 +155,16 @@ public final class SafetyChecks {
 
   /** Blocks a broker that is part of a reassignment, or every broker if that is unknown. */
   private Optional<BlockReason> checkReassignments(NodeAssessment node) {
-    return switch (snapshot.reassignments()) {
-      case Missing<Reassignments>(String reason) ->
-          Optional.of(
-              new BlockReason.ReassignmentInProgress("cannot list reassignments: " + reason));
-      case Known<Reassignments>(Reassignments reassignments, _) ->
-          reassignments.findPartitionOn(node.nodeId()).map(BlockReason.ReassignmentInProgress::new);
-    };
+    if (snapshot.reassignments() instanceof Missing<Reassignments>(String reason)) {
+      return Optional.of(new BlockReason.ReassignmentsUnknown(reason));
+    }
+    if (node.needsRepair() && node.cutOff()) {
+      return Optional.empty(); // No reassignment can copy from this broker until it has restarted.
+    }
+    Reassignments reassignments = snapshot.knownReassignments();
+    return reassignments
+        .findPartitionOn(node.nodeId())
+        .map(partition -> new BlockReason.ReassignmentInProgress(partition, reassignments.lag()));
   }
 
   /** Blocks a broker unless all of its partitions could be described. */

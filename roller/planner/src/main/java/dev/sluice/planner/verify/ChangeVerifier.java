@@ -41,8 +41,9 @@ import java.util.TreeMap;
  * checks, updates the node's timers, and returns the event for the node's state machine.
  *
  * <p>A node passes only if every {@link Check} passes or is reported to the operator as not
- * verifiable or as a tolerated failure. It fails only on a result that describes its current
- * process, or after a time without any progress.
+ * verifiable or as a tolerated failure. It is found defective only on evidence that describes its
+ * current process and that fits no other node. Evidence that also fits other nodes is a reason to
+ * wait. If that wait ends without progress, the failure is {@link Failure.Type#UNCONFIRMED}.
  *
  * <p>{@link RepairRules} decides whether a node that does not pass may restart again.
  */
@@ -60,6 +61,7 @@ public final class ChangeVerifier {
   private final Effect effect;
   private final Change change;
   private final RepairRules repair;
+  private final FollowerTracker.Report followers;
 
   /** The node's state as the platform and Kafka report it, without the results of any check. */
   private final NodeState observed;
@@ -121,12 +123,14 @@ public final class ChangeVerifier {
       RollPolicy policy,
       NodeStatus node,
       NodeState observed,
-      Optional<List<ConfigOperation>> operations) {
+      Optional<List<ConfigOperation>> operations,
+      FollowerTracker.Report followers) {
     this.snapshot = snapshot;
     this.history = history;
     this.policy = policy;
     this.node = node;
     this.observed = observed;
+    this.followers = followers;
     this.previous = history.forNode(node.id()).change();
     this.now = snapshot.now();
     this.processStartedAt = node.platform().toOptional().map(PlatformStatus::since);
@@ -151,12 +155,14 @@ public final class ChangeVerifier {
       RollPolicy policy,
       NodeStatus node,
       NodeState observed,
-      Optional<List<ConfigOperation>> operations) {
+      Optional<List<ConfigOperation>> operations,
+      FollowerTracker.Report followers) {
     if (history.forNode(node.id()).change().pending().isEmpty()) {
       return new Verdict(Optional.empty(), observed, Optional.empty());
     }
     RollHistory current = RepairRules.retryIfCorrected(history, node);
-    return new ChangeVerifier(snapshot, current, policy, node, observed, operations).verify();
+    return new ChangeVerifier(snapshot, current, policy, node, observed, operations, followers)
+        .verify();
   }
 
   private Verdict verify() {
@@ -249,7 +255,7 @@ public final class ChangeVerifier {
       if (repair.isDueAfter(failure.get())) {
         return new NodeEvent.RepairDue(change, progress);
       }
-      return new NodeEvent.CheckFailed(change, failure.get());
+      return new NodeEvent.CheckFailed(change, unconfirmedIfQuorumWasDown(failure.get()));
     }
     if (findings.hasReached(Check.READY_TIME)) {
       return keepWaiting(progress); // The node is healthy and only being watched, so no timeout.
@@ -258,7 +264,8 @@ public final class ChangeVerifier {
       return new NodeEvent.RepairDue(change, progress);
     }
     if (hasElapsed(progress.progressAt(), policy.timeouts().restartProgressTimeout())) {
-      return new NodeEvent.CheckFailed(change, timeoutFailure(findings, state, progress));
+      Failure timeout = timeoutFailure(findings, state, progress);
+      return new NodeEvent.CheckFailed(change, unconfirmedIfQuorumWasDown(timeout));
     }
     return keepWaiting(progress);
   }
@@ -320,7 +327,7 @@ public final class ChangeVerifier {
 
   private boolean cannotObserveProgress(Findings findings) {
     // Without the end offsets, a replica that catches up slowly looks like one that is stuck.
-    boolean lagUnknown = waitsForReplicas(findings) && awaitedReplicas(findings).isEmpty();
+    boolean lagUnknown = findings.check() == Check.ISR && node.checks().lag().isEmpty();
     return lagUnknown || findings.result() instanceof CheckResult.Unconfirmed;
   }
 
@@ -341,11 +348,29 @@ public final class ChangeVerifier {
       return newFailure(
           Failure.Type.UNCONFIRMED, findings, cause, Optional.of(progress.furthest()));
     }
-    if (waitsForReplicas(findings)) {
-      cause += "; check that it can reach the leaders of those partitions, which may be at fault";
-    }
     Progress.Milestone stalledAt = isServing() ? state.milestone() : progress.furthest();
+    if (findings.result() instanceof CheckResult.Inconclusive(_, _, List<Integer> suspectIds)) {
+      if (!suspectIds.isEmpty()) {
+        cause += "; the cause may be this node or " + PlannerMessageFormat.nodes(suspectIds);
+      }
+      return newFailure(Failure.Type.UNCONFIRMED, findings, cause, Optional.of(stalledAt));
+    }
+    if (findings.check() == Check.ISR) {
+      cause += "; check that it can reach the leaders of those partitions and log in to them";
+    }
     return newFailure(Failure.Type.DEFECT, findings, cause, Optional.of(stalledAt));
+  }
+
+  /** No node can register or catch up with the quorum while other voters keep the quorum down. */
+  private Failure unconfirmedIfQuorumWasDown(Failure failure) {
+    boolean needsQuorum = failure.check() == Check.REGISTRATION || failure.check() == Check.QUORUM;
+    boolean quorumWasDown = history.health().recent().wasQuorumDownAfter(change.startedAt());
+    if (failure.type() != Failure.Type.DEFECT || !needsQuorum || !quorumWasDown) {
+      return failure;
+    }
+    String cause = failure.cause() + "; the cause may be that the metadata quorum was down";
+    return new Failure(
+        Failure.Type.UNCONFIRMED, failure.check(), cause, failure.process(), failure.stalledAt());
   }
 
   /** Runs the checks that are possible in the node's current state. */
@@ -385,7 +410,7 @@ public final class ChangeVerifier {
     }
 
     var clients = new ClientChecks(node, change, policy);
-    var replication = new ReplicationChecks(snapshot, history, policy, node, change);
+    var replication = new ReplicationChecks(snapshot, history, policy, node, change, followers);
     SortedMap<Check, String> unverified = new TreeMap<>();
     SortedMap<Check, String> toleratedFailures = new TreeMap<>();
     for (Check check : checks) {
@@ -394,7 +419,9 @@ public final class ChangeVerifier {
         continue;
       }
       CheckResult result = runCheck(check, clients, replication, storage);
-      if (result instanceof CheckResult.Pending && effect != Effect.FULL) {
+      boolean noResultYet =
+          result instanceof CheckResult.Pending || result instanceof CheckResult.Inconclusive;
+      if (noResultYet && effect != Effect.FULL) {
         // The node does not show all of its dynamic config updates yet, so it may need another
         // update or a restart. The roll takes neither step while it waits for a check of this node,
         // such as the wait for minReadyTime. So skip the checks that have no result yet.
@@ -426,13 +453,13 @@ public final class ChangeVerifier {
       case SECURITY -> clients.security();
       case STORAGE -> storage;
       case QUORUM -> replication.quorum();
-      case ISR -> replication.isr(processStartedAt.orElseThrow());
+      case ISR -> replication.isr();
       case OFFLINE_PARTITIONS -> replication.offlinePartitions();
       case LEADERSHIP -> replication.leadership();
       case FOLLOWERS -> replication.followers();
       case REPLICATION -> replication.replication();
       case COORDINATORS -> clients.coordinators();
-      case CANARY -> clients.canary(canaryStart());
+      case CANARY -> checkCanary(clients);
       case HOOK -> clients.hook();
       case READY_TIME -> checkReadyTime(clients, replication);
       case SHUTDOWN -> checkShutdown();
@@ -449,6 +476,8 @@ public final class ChangeVerifier {
     Check check = findings.check();
     return switch (findings.result()) {
       case CheckResult.Pending(String condition, long remaining) ->
+          new NodeState.CatchingUp(check, condition, remaining);
+      case CheckResult.Inconclusive(String condition, long remaining, _) ->
           new NodeState.CatchingUp(check, condition, remaining);
       case CheckResult.Unconfirmed(String condition) ->
           new NodeState.CatchingUp(check, condition, 0);
@@ -497,6 +526,30 @@ public final class ChangeVerifier {
     }
     String hint = node.isBroker() ? "" : " without --bootstrap-controller";
     return Optional.of("its version cannot be read" + hint);
+  }
+
+  /** Checks the canary, whose errors point at this node only while the other brokers are calm. */
+  private CheckResult checkCanary(ClientChecks clients) {
+    if (othersMayCauseCanaryErrors(clients)) {
+      List<Integer> otherIds = disturbedOtherBrokers();
+      String condition =
+          "the canary has errors, but trouble on %s may explain them"
+              .formatted(PlannerMessageFormat.nodes(otherIds));
+      return new CheckResult.Inconclusive(condition, 0, otherIds);
+    }
+    return clients.canary(canaryStart());
+  }
+
+  private boolean othersMayCauseCanaryErrors(ClientChecks clients) {
+    return clients.canary(canaryStart()).isFailure() && !disturbedOtherBrokers().isEmpty();
+  }
+
+  /** Looks back for the check timeout, because clients take a while to recover. */
+  private List<Integer> disturbedOtherBrokers() {
+    Instant from =
+        Collections.max(List.of(change.since(), now.minus(policy.timeouts().checkTimeout())));
+    List<Integer> disturbedIds = history.health().recent().brokersDisturbedAfter(from);
+    return disturbedIds.stream().filter(id -> id != node.id()).toList();
   }
 
   /** Checks that the node has been healthy for long enough to show a fault. */
@@ -689,6 +742,11 @@ public final class ChangeVerifier {
   /** Returns the node's milestones and timers after this observation. */
   private Progress trackProgress(Findings findings, NodeState state) {
     Progress earlier = previous.progress();
+    // Otherwise, a brief hiccup at the end of a long minReadyTime would time the node out at once.
+    boolean wasHealthy = watch().flatMap(Progress.Watch::healthySince).isPresent();
+    if (wasHealthy && !findings.hasReached(Check.READY_TIME)) {
+      earlier = earlier.withoutHealthyPeriod(healthySince(), now);
+    }
     // Ignore the old process. If its milestones counted, the new process would seem to make no
     // progress until it had overtaken them.
     Progress.Milestone milestone =
@@ -744,8 +802,12 @@ public final class ChangeVerifier {
       soakingSince = Optional.of(now);
     }
     // The error rate counts from the first round trip that the node served with the change.
+    // It starts over after errors that something other than the node may have caused.
     Map<String, CanaryStatus.Counts> canaryStart = canaryStart();
-    if (canaryStart.isEmpty() && findings.hasPassed(Check.CANARY)) {
+    if (!findings.hasReached(Check.CANARY)
+        || othersMayCauseCanaryErrors(new ClientChecks(node, change, policy))) {
+      canaryStart = Map.of();
+    } else if (canaryStart.isEmpty() && findings.hasPassed(Check.CANARY)) {
       canaryStart = node.checks().canaryCounts();
     }
     return Optional.of(new Progress.Watch(watchedProcess, healthySince, soakingSince, canaryStart));
@@ -831,11 +893,6 @@ public final class ChangeVerifier {
 
   private static boolean isStorageLoss(Optional<Failure> failure) {
     return failure.isPresent() && failure.get().type() == Failure.Type.STORAGE_LOST;
-  }
-
-  /** Returns whether the node's replicas, or its followers, have yet to rejoin the ISR. */
-  private static boolean waitsForReplicas(Findings findings) {
-    return findings.check() == Check.ISR || findings.check() == Check.FOLLOWERS;
   }
 
   /** Returns the lag of the replicas that must rejoin the ISR before the node can pass. */

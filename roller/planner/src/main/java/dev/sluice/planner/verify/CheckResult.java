@@ -1,6 +1,7 @@
 package dev.sluice.planner.verify;
 
 import dev.sluice.planner.change.Failure;
+import java.util.List;
 
 /**
  * The result of one {@link Check} at one observation. A cause is a clause that starts with "it".
@@ -29,6 +30,16 @@ sealed interface CheckResult {
    * @param remaining the work that is left, in a unit of the check's choice
    */
   record Pending(String condition, long remaining) implements CheckResult {}
+
+  /**
+   * The node has yet to meet the condition, but something other than the node can be the cause. If
+   * the node makes no progress, the roll halts without blaming it.
+   *
+   * @param remaining as for {@link Pending}
+   * @param suspectIds the other nodes that may be the cause, if any are known
+   */
+  record Inconclusive(String condition, long remaining, List<Integer> suspectIds)
+      implements CheckResult {}
 
   /** The check has no answer yet. If it gets none, the roll halts without blaming the node. */
   record Unconfirmed(String condition) implements CheckResult {}
@@ -60,6 +71,10 @@ sealed interface CheckResult {
 
   static CheckResult defect(String cause) {
     return new Failed(Failure.Type.DEFECT, cause);
+  }
+
+  default boolean isFailure() {
+    return this instanceof Failing || this instanceof Failed;
   }
 
   default boolean allowsNextCheck() {

@@ -26,6 +26,7 @@ import java.util.SortedMap;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,7 +134,8 @@ public final class ClientChecks {
   }
 
   /**
-   * Checks the latest round trip and the error rate of every canary.
+   * Checks the latest round trip and the error rate of every canary. The caller must consider
+   * whether other brokers have caused a failure.
    *
    * @param startCounts each canary's counts from when the changed node first served it, by name
    */
@@ -144,7 +146,7 @@ public final class ClientChecks {
     CheckResult overall = CheckResult.passed();
     for (CanaryStatus canary : node.checks().canaries()) {
       CheckResult result = checkCanary(canary, countsAfterChange(canary, startCounts));
-      if (result instanceof CheckResult.Pending) {
+      if (result instanceof CheckResult.Inconclusive) {
         overall = result; // Keep looking, because another canary may already have failed.
       } else if (!(result instanceof CheckResult.Passed)) {
         return result;
@@ -171,13 +173,15 @@ public final class ClientChecks {
     }
     if (canary.route() == CanaryStatus.Route.NO_PARTITION) {
       return new CheckResult.NotVerifiable(
-          "it is cordoned, so the canary's topic has no partition on it");
+          "it is cordoned, or its partition of the canary's topic was reassigned, so the canary does not use it");
     }
     boolean usedOldConnection = !isAfterChange(canary.connectedAt());
     boolean mustLead = !policy.isExempt(node.id(), SafetyRule.LEADERSHIP);
     boolean servedByOtherBroker = canary.route() != CanaryStatus.Route.OWN_BROKER;
     if (usedOldConnection || (mustLead && servedByOtherBroker)) {
-      return new CheckResult.Pending("it has not served the canary as a leader yet", 0);
+      // A reassignment may have made another broker the preferred leader of the partition.
+      return new CheckResult.Inconclusive(
+          "it has not served the canary as a leader yet", 0, List.of());
     }
     if (after.needsKey() && !before.needsKey()) {
       return CheckResult.defect(
@@ -231,9 +235,13 @@ public final class ClientChecks {
     }
     Optional<NodeChecks.HookResult> run = observedAfterChange(node.checks().hook().get());
     if (run.isEmpty()) {
-      return new CheckResult.Pending("the verify hook has not passed yet", 0);
+      return new CheckResult.Inconclusive("the verify hook has not passed yet", 0, List.of());
     }
     Optional<String> failure = run.get().failure();
+    if (failure.isPresent() && run.get().temporary()) {
+      return new CheckResult.Inconclusive(
+          "the verify hook says not yet: " + failure.get(), 0, List.of());
+    }
     if (failure.isPresent()) {
       return new CheckResult.Failing("its verify hook fails: " + failure.get());
     }
@@ -265,11 +273,23 @@ public final class ClientChecks {
     return missing;
   }
 
-  /** Describes a canary that has failed for at least the given time, on any broker's partition. */
-  public static Optional<String> findCanaryFailure(ClusterSnapshot snapshot, Duration duration) {
+  /** Describes a canary whose latest round trip has failed, on any broker's partition. */
+  public static Optional<String> findCanaryFailure(ClusterSnapshot snapshot) {
+    return findCanary(snapshot, canary -> canary.error().isPresent());
+  }
+
+  /** Describes a canary that has failed for the given time, and has never worked in this run. */
+  public static Optional<String> findUnusableCanary(ClusterSnapshot snapshot, Duration duration) {
+    return findCanary(
+        snapshot,
+        canary -> canary.counts().clean() == 0 && canary.hasFailedFor(duration, snapshot.now()));
+  }
+
+  private static Optional<String> findCanary(
+      ClusterSnapshot snapshot, Predicate<CanaryStatus> fails) {
     for (NodeStatus node : snapshot.nodes().values()) {
       for (CanaryStatus canary : node.checks().canaries()) {
-        if (canary.hasFailedFor(duration, snapshot.now())) {
+        if (fails.test(canary)) {
           return Optional.of(describeFailure(canary, node.id()));
         }
       }

@@ -5,6 +5,7 @@ import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.HealthHistory;
 import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.journal.RecentTrouble;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
@@ -14,23 +15,29 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
 import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.PartitionVisibility;
+import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.Reassignments;
 import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.verify.RollInvolvement.Part;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -41,6 +48,10 @@ import java.util.stream.Collectors;
  * roll did not announce, such as an offline partition. It halts the roll even if it is over by
  * then.
  *
+ * <p>Both incidents and regressions count only if {@link RollInvolvement} finds that the roll has a
+ * part in them. Any other trouble is reported once, and is treated like trouble from before the
+ * roll.
+ *
  * <p>A <em>regression</em> is a way in which the cluster is less healthy than its baseline from
  * before the first action. The roll does not finish while there is a regression.
  */
@@ -50,34 +61,64 @@ public final class HealthTracker {
   private final RollHistory history;
   private final RollPolicy policy;
   private final Optional<PartitionTable> partitions;
+  private final Reassignments reassignments;
+  private final FollowerTracker followers;
+  private final RollInvolvement involvement;
 
   public HealthTracker(
       ClusterSnapshot snapshot,
       List<NodeAssessment> nodes,
       RollHistory history,
-      RollPolicy policy) {
+      RollPolicy policy,
+      FollowerTracker followers) {
     this.snapshot = snapshot;
     this.nodes = nodes;
     this.history = history;
     this.policy = policy;
     this.partitions = snapshot.partitions().toOptional();
+    this.reassignments = snapshot.knownReassignments();
+    this.followers = followers;
+    this.involvement = new RollInvolvement(snapshot, history, followers);
   }
 
   /** Returns the health history that includes the snapshot. */
   public HealthHistory track() {
     HealthHistory before = history.health();
-    List<Incident> incidents = new ArrayList<>(before.incidents());
-    for (Incident incident : findIncidents()) {
+    RecentTrouble recent = trackTrouble(before.recent());
+    List<Incident> incidents = withNew(before.incidents(), findIncidents(recent));
+    if (partitions.isEmpty()) {
+      return new HealthHistory(before.baseline(), before.latest(), incidents, recent);
+    }
+    ClusterHealth baseline = updatedBaseline(partitions.get());
+    ClusterHealth latest = healthWithLastKnownQuorum(partitions.get());
+    return new HealthHistory(Optional.of(baseline), Optional.of(latest), incidents, recent);
+  }
+
+  private RecentTrouble trackTrouble(RecentTrouble before) {
+    Map<Integer, Instant> disturbedAt = new HashMap<>(before.disturbedAt());
+    for (int brokerId :
+        DisturbanceDetector.findDisturbedBrokers(snapshot, history, activeIds(), involvement)) {
+      disturbedAt.put(brokerId, snapshot.now());
+    }
+    Optional<Instant> quorumDownAt = before.quorumDownAt();
+    if (DisturbanceDetector.isQuorumDownWithoutRoll(snapshot, history)) {
+      quorumDownAt = Optional.of(snapshot.now());
+    }
+    List<Incident> unrelated =
+        withNew(before.unrelated(), findUnrelatedTrouble()).stream()
+            .limit(RecentTrouble.MAX_UNRELATED)
+            .toList();
+    return new RecentTrouble(followers.trackStalls(), disturbedAt, quorumDownAt, unrelated);
+  }
+
+  private static List<Incident> withNew(List<Incident> known, List<Incident> found) {
+    List<Incident> incidents = new ArrayList<>(known);
+    for (Incident incident : found) {
       if (incidents.stream().noneMatch(earlier -> isSameIncident(earlier, incident))) {
         incidents.add(incident);
       }
     }
-    if (partitions.isEmpty()) {
-      return new HealthHistory(before.baseline(), before.latest(), incidents);
-    }
-    ClusterHealth baseline = updatedBaseline(partitions.get());
-    ClusterHealth latest = healthWithLastKnownQuorum(partitions.get());
-    return new HealthHistory(Optional.of(baseline), Optional.of(latest), incidents);
+    return incidents;
   }
 
   private static boolean isSameIncident(Incident first, Incident second) {
@@ -104,18 +145,137 @@ public final class HealthTracker {
 
   /**
    * Returns the health that the roll must restore. Until the first action, it is the current
-   * health. From then on it only gets stricter: a replica that has caught up must stay in sync.
+   * health. From then on, what has recovered must stay healthy, and only trouble in which the roll
+   * has no part is added.
    */
   private ClusterHealth updatedBaseline(PartitionTable table) {
-    Optional<ClusterHealth> baseline = history.health().baseline();
-    if (history.lastActionAt().isEmpty() || baseline.isEmpty()) {
+    if (!hasActed()) {
       Predicate<PartitionCursor> tolerated = partition -> !mayBeHarmedByPendingRestart(partition);
-      return health(table, tolerated, ClusterHealth.findOutOfSync(table, activeIds(), tolerated));
+      return health(
+          table,
+          tolerated,
+          ClusterHealth.findOutOfSync(table, reassignments, activeIds(), tolerated));
     }
-    if (!table.visibility().equals(PartitionVisibility.COMPLETE)) {
-      return baseline.get(); // A hidden partition would look as if it had caught up.
+    ClusterHealth before = history.health().tolerated();
+    PartitionSet offline = newUnrelatedOutages(table, PartitionCursor::isOffline, before.offline());
+    PartitionSet underMinIsr =
+        newUnrelatedOutages(table, PartitionCursor::isUnderMinIsr, before.underMinIsr());
+    // A hidden partition would look as if it had recovered.
+    if (table.visibility().equals(PartitionVisibility.COMPLETE)) {
+      before = before.withoutRecovered(table, reassignments);
     }
-    return baseline.get().withCaughtUp(table);
+    return before.with(nodesThatShouldServe(before), offline, underMinIsr);
+  }
+
+  private boolean hasActed() {
+    return history.lastActionAt().isPresent() && history.health().baseline().isPresent();
+  }
+
+  /**
+   * Gives up on a node that is down without the roll's doing only between two batches. A leader
+   * that is being verified must not pass just because its followers have gone down meanwhile.
+   */
+  private Set<Integer> nodesThatShouldServe(ClusterHealth before) {
+    boolean verifying =
+        history.nodes().values().stream().anyMatch(node -> node.change().pending().isPresent());
+    Set<Integer> nodeIds = new HashSet<>(activeIds());
+    for (int nodeId : before.activeNodes()) {
+      if (verifying || involvement.involves(nodeId)) {
+        nodeIds.add(nodeId);
+      }
+    }
+    return nodeIds;
+  }
+
+  /**
+   * Returns the partitions that have a problem in which the roll has no part, except known ones.
+   */
+  private PartitionSet newUnrelatedOutages(
+      PartitionTable table, Predicate<PartitionCursor> hasProblem, PartitionSet known) {
+    if (!known.isComplete()) {
+      return PartitionSet.EMPTY; // Without their names, known partitions would be counted again.
+    }
+    return PartitionSet.of(table, isNewUnrelatedOutage(hasProblem, known));
+  }
+
+  private Predicate<PartitionCursor> isNewUnrelatedOutage(
+      Predicate<PartitionCursor> hasProblem, PartitionSet known) {
+    return partition ->
+        hasProblem.test(partition)
+            && !known.contains(partition)
+            && involvement.inOutageOf(partition) == Part.NO;
+  }
+
+  /** Describes the trouble in which the roll has no part, and that is not in the baseline yet. */
+  private List<Incident> findUnrelatedTrouble() {
+    List<Incident> trouble = new ArrayList<>();
+    if (!hasActed()) {
+      return trouble;
+    }
+    ClusterHealth before = history.health().tolerated();
+    String at = " at " + PlannerMessageFormat.time(snapshot.now());
+    for (NodeAssessment node : nodes) {
+      int nodeId = node.nodeId();
+      boolean wasServing = before.activeNodes().contains(nodeId);
+      if (wasServing && !involvement.involves(nodeId) && isKnownNotToServe(nodeId)) {
+        String message =
+            "node " + nodeId + ", which this roll has not changed, stopped serving" + at;
+        trouble.add(incident(Incident.Type.NODE_DOWN, List.of(nodeId), message));
+      }
+    }
+    Optional<ClusterHealth> previous = history.health().latest();
+    if (previous.isPresent() && hasLostQuorum(previous.get()) && !hasPartInQuorumLoss()) {
+      String message = "the metadata quorum had no leader" + at + describeMissingNodes();
+      trouble.add(incident(Incident.Type.QUORUM_LOST, List.of(), message));
+    }
+    findUnrelatedOutage(Incident.Type.OFFLINE, PartitionCursor::isOffline, before.offline())
+        .ifPresent(trouble::add);
+    Predicate<PartitionCursor> onlyUnderMinIsr =
+        partition -> partition.isUnderMinIsr() && !partition.isOffline();
+    findUnrelatedOutage(Incident.Type.UNDER_MIN_ISR, onlyUnderMinIsr, before.underMinIsr())
+        .ifPresent(trouble::add);
+    return trouble;
+  }
+
+  /** One unanswered probe is not enough, so that a healthy roll prints no warning. */
+  private boolean isKnownNotToServe(int nodeId) {
+    NodeStatus node = snapshot.node(nodeId);
+    boolean stopped =
+        node.platform() instanceof Known<PlatformStatus>(var process, _) && !process.isRunning();
+    return stopped || node.isFenced();
+  }
+
+  private Optional<Incident> findUnrelatedOutage(
+      Incident.Type type, Predicate<PartitionCursor> hasProblem, PartitionSet known) {
+    PartitionTable table = partitions.orElse(PartitionTable.EMPTY);
+    PartitionSet affected = newUnrelatedOutages(table, hasProblem, known);
+    if (affected.isEmpty()) {
+      return Optional.empty();
+    }
+    Set<Integer> missingIds = new TreeSet<>();
+    Predicate<PartitionCursor> isAffected = isNewUnrelatedOutage(hasProblem, known);
+    table.forEach(
+        partition -> {
+          if (isAffected.test(partition)) {
+            missingIds.addAll(involvement.missingReplicas(partition));
+          }
+        });
+    String cause = "a reassignment has added a replica that is still catching up";
+    if (!missingIds.isEmpty()) {
+      cause =
+          "replicas are missing on %s, which this roll has not changed"
+              .formatted(PlannerMessageFormat.nodes(missingIds));
+    }
+    String message =
+        "%s at %s, because %s"
+            .formatted(
+                describeOutage(type, affected), PlannerMessageFormat.time(snapshot.now()), cause);
+    return Optional.of(incident(type, List.copyOf(missingIds), message));
+  }
+
+  private static String describeOutage(Incident.Type type, PartitionSet affected) {
+    boolean offline = type == Incident.Type.OFFLINE;
+    return affected.describe() + (offline ? " went offline" : " dropped below min.insync.replicas");
   }
 
   /**
@@ -129,7 +289,7 @@ public final class HealthTracker {
     // The restarted node was already down, so the roll did not cause the problem. Expect the
     // partition to recover only if all its other replicas are serving or being restarted too.
     return partition.hasReplica(this::hasPendingRestart)
-        && partition.allReplicasMatch(id -> hasPendingRestart(id) || servesRequests(id));
+        && partition.allReplicasMatch(id -> hasPendingRestart(id) || snapshot.servesRequests(id));
   }
 
   private boolean restartInterruptedService(int nodeId) {
@@ -139,10 +299,6 @@ public final class HealthTracker {
 
   private boolean hasPendingRestart(int nodeId) {
     return history.forNode(nodeId).hasPendingRestart();
-  }
-
-  private boolean servesRequests(int nodeId) {
-    return snapshot.nodes().containsKey(nodeId) && snapshot.node(nodeId).servesRequests();
   }
 
   /**
@@ -185,16 +341,23 @@ public final class HealthTracker {
   /** Returns whether the node serves. If its platform cannot be read, Kafka's answers decide. */
   private boolean isActive(NodeAssessment node) {
     if (node.state() instanceof NodeState.Unknown) {
-      return servesRequests(node.nodeId());
+      return snapshot.servesRequests(node.nodeId());
     }
     return node.isActive();
   }
 
-  private List<Incident> findIncidents() {
+  private List<Incident> findIncidents(RecentTrouble recent) {
     List<Incident> incidents = new ArrayList<>();
     for (NodeAssessment node : nodes) {
       if (hasPendingRestart(node.nodeId())) {
         findUncleanShutdown(node).ifPresent(incidents::add);
+      }
+      if (node.cutOff() && node.hasPassed()) {
+        String message =
+            "node %d passed its checks, but none of its followers has fetched from it for %s; check that they can reach its inter-broker listener"
+                .formatted(
+                    node.nodeId(), PlannerMessageFormat.duration(policy.timeouts().checkTimeout()));
+        incidents.add(incident(Incident.Type.LEADER_CUT_OFF, List.of(node.nodeId()), message));
       }
     }
     // The remaining incidents are differences from the previous observation. They need such an
@@ -203,12 +366,12 @@ public final class HealthTracker {
       return incidents;
     }
     ClusterHealth previous = history.health().latest().get();
-    if (!isOutageAnnounced()) {
+    if (!isOutageAnnounced() && !unrelatedTroubleDisturbsClients(recent)) {
       for (NodeAssessment node : nodes) {
         findCanaryErrors(node).ifPresent(incidents::add);
       }
     }
-    if (hasLostQuorum(previous)) {
+    if (hasLostQuorum(previous) && hasPartInQuorumLoss()) {
       incidents.add(outage(Incident.Type.QUORUM_LOST, "the metadata quorum had no leader"));
     }
     if (partitions.isPresent()) {
@@ -221,22 +384,37 @@ public final class HealthTracker {
   private Optional<Incident> findPartitionOutage(PartitionTable table, ClusterHealth previous) {
     PartitionSet offline = unannounced(table, PartitionCursor::isOffline).minus(previous.offline());
     if (!offline.isEmpty()) {
-      return Optional.of(outage(Incident.Type.OFFLINE, offline.describe() + " went offline"));
+      return Optional.of(
+          outage(Incident.Type.OFFLINE, describeOutage(Incident.Type.OFFLINE, offline)));
     }
     PartitionSet underMinIsr =
         unannounced(table, PartitionCursor::isUnderMinIsr).minus(previous.underMinIsr());
     if (!underMinIsr.isEmpty()) {
-      String problem = underMinIsr.describe() + " dropped below min.insync.replicas";
+      String problem = describeOutage(Incident.Type.UNDER_MIN_ISR, underMinIsr);
       return Optional.of(outage(Incident.Type.UNDER_MIN_ISR, problem));
     }
     return Optional.empty();
   }
 
-  /** Returns the partitions that have a problem that no pending restart was expected to cause. */
+  /** Returns the partitions with a problem that the roll has a part in, and has not announced. */
   private PartitionSet unannounced(PartitionTable table, Predicate<PartitionCursor> hasProblem) {
-    Predicate<PartitionCursor> announced =
-        partition -> partition.hasReplica(id -> restartExplainsOutage(id, partition));
-    return PartitionSet.of(table, hasProblem.and(announced.negate()));
+    return PartitionSet.of(
+        table,
+        partition ->
+            hasProblem.test(partition)
+                && involvement.inOutageOf(partition) == Part.YES
+                && !partition.hasReplica(id -> restartExplainsOutage(id, partition)));
+  }
+
+  private boolean hasPartInQuorumLoss() {
+    return involvement.inLossOf(snapshot.quorum().toOptional().orElseThrow());
+  }
+
+  /** Returns whether brokers have just disturbed clients, and the roll is involved with none. */
+  private boolean unrelatedTroubleDisturbsClients(RecentTrouble recent) {
+    Instant from = snapshot.now().minus(policy.timeouts().checkTimeout());
+    List<Integer> disturbedIds = recent.brokersDisturbedAfter(from);
+    return !disturbedIds.isEmpty() && disturbedIds.stream().noneMatch(involvement::involves);
   }
 
   /** Returns whether the roll has warned that a restart in progress causes an outage. */
@@ -379,7 +557,7 @@ public final class HealthTracker {
     return Optional.of(incident(Incident.Type.UNCLEAN_SHUTDOWN, List.of(nodeId), message));
   }
 
-  /** Describes how the cluster is, or may be, less healthy than before the roll. */
+  /** Describes how the roll has left the cluster less healthy than before, or may have. */
   public List<String> findRegressions() {
     if (history.lastActionAt().isEmpty()) {
       return List.of();
@@ -392,24 +570,27 @@ public final class HealthTracker {
     }
     PartitionTable table = partitions.orElseThrow();
     ClusterHealth before = history.health().tolerated();
-    ClusterHealth current = currentHealth(table);
+    ClusterHealth current =
+        health(table, partition -> involvement.inOutageOf(partition) != Part.NO, Map.of());
     List<String> problems = new ArrayList<>();
     for (NodeAssessment node : nodes) {
       findNodeRegression(node, table, before).ifPresent(problems::add);
     }
     for (int voterId : current.laggingVoters()) {
-      if (!before.laggingVoters().contains(voterId)) {
+      if (!before.laggingVoters().contains(voterId) && involvement.involves(voterId)) {
         problems.add("voter " + voterId + " is not caught up with the metadata quorum");
       }
     }
     PartitionSet newlyOffline = current.offline().minus(before.offline());
     PartitionSet newlyUnderMinIsr = current.underMinIsr().minus(before.underMinIsr());
     problems.addAll(describeUnavailable(newlyOffline, newlyUnderMinIsr));
-    ClientChecks.findCanaryFailure(snapshot, Duration.ZERO).ifPresent(problems::add);
+    if (!unrelatedTroubleDisturbsClients(history.health().recent())) {
+      ClientChecks.findCanaryFailure(snapshot).ifPresent(problems::add);
+    }
     return problems;
   }
 
-  /** A node must serve and be in sync if it served before the roll, or has passed a restart. */
+  /** A node that the roll is involved with must serve and be in sync, if it has ever done so. */
   private Optional<String> findNodeRegression(
       NodeAssessment node, PartitionTable table, ClusterHealth before) {
     int nodeId = node.nodeId();
@@ -418,16 +599,22 @@ public final class HealthTracker {
     }
     boolean mustServe =
         before.activeNodes().contains(nodeId) || history.forNode(nodeId).lastRestart().isPresent();
-    if (!mustServe) {
+    if (!mustServe || !involvement.involves(nodeId)) {
       return Optional.empty();
     }
     if (!isActive(node)) {
       return Optional.of("node " + nodeId + " is " + node.state().message());
     }
-    int outOfSync = before.newlyOutOfSync(table, nodeId);
-    if (outOfSync > 0 && !isReassigning(snapshot, nodeId)) {
+    int outOfSync = before.newlyOutOfSync(table, reassignments, nodeId);
+    if (outOfSync > 0) {
       String count = PlannerMessageFormat.count(outOfSync, "partition");
       return Optional.of("node " + nodeId + " has left the ISR of " + count);
+    }
+    List<Integer> silentIds = followers.report(nodeId).silentIds();
+    if (history.forNode(nodeId).isChangedByRoll() && !silentIds.isEmpty()) {
+      return Optional.of(
+          "node %d has out-of-sync followers that do not fetch from it, on %s"
+              .formatted(nodeId, PlannerMessageFormat.nodes(silentIds)));
     }
     return Optional.empty();
   }
@@ -467,10 +654,5 @@ public final class HealthTracker {
   static boolean mayHidePartitions(PartitionTable table, int nodeId, RollPolicy policy) {
     return table.visibility().unverifiedBrokers().containsKey(nodeId)
         && !policy.isExempt(nodeId, SafetyRule.VISIBILITY);
-  }
-
-  static boolean isReassigning(ClusterSnapshot snapshot, int nodeId) {
-    return snapshot.reassignments() instanceof Known<Reassignments>(var reassignments, _)
-        && reassignments.findPartitionOn(nodeId).isPresent();
   }
 }

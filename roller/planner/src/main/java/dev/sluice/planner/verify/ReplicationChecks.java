@@ -19,10 +19,11 @@ import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.ReplicaLag;
 import dev.sluice.planner.observe.ReplicationStatus;
 import dev.sluice.planner.policy.RollPolicy;
-import java.time.Instant;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Checks that a changed node, which responds and is unfenced, replicates as before.
@@ -39,11 +40,16 @@ final class ReplicationChecks {
   private final NodeStatus node;
   private final Change change;
   private final PartitionTable table;
+  private final FollowerTracker.Report followers;
 
-  /**
-   * For each follower, the number of this node's partitions on which it should be in sync but lags.
-   */
-  private final Map<Integer, Integer> outOfSyncByFollower = new HashMap<>();
+  /** The brokers that lead the partitions which this node follows. */
+  private final Set<Integer> leaderIds = new TreeSet<>();
+
+  /** The leaders behind which this node lags on at least one partition. */
+  private final Set<Integer> leadersAhead = new TreeSet<>();
+
+  /** Whether another follower is in sync on a partition on which this node lags. */
+  private boolean othersKeepUp;
 
   /** The number of partitions that prefer this node as their leader, but have another leader. */
   private int awaitingLeadership;
@@ -51,17 +57,17 @@ final class ReplicationChecks {
   /** The number of partitions that this node leads with at least one follower in the ISR. */
   private int ledWithFollowers;
 
-  /**
-   * The number of partitions that this node leads and whose healthy followers have left the ISR.
-   */
-  private int ledInIsolation;
+  /** The number of replicated partitions that this node leads without a follower in the ISR. */
+  private int ledAlone;
 
   ReplicationChecks(
       ClusterSnapshot snapshot,
       RollHistory history,
       RollPolicy policy,
       NodeStatus node,
-      Change change) {
+      Change change,
+      FollowerTracker.Report followers) {
+    this.followers = followers;
     this.snapshot = snapshot;
     this.history = history;
     this.policy = policy;
@@ -77,27 +83,28 @@ final class ReplicationChecks {
 
   /** Adds one partition to the counts, so that a single scan serves all checks. */
   private void countPartition(PartitionCursor partition) {
+    if (partition.isOffline() || !partition.hasReplica(id -> id == node.id())) {
+      return;
+    }
+    if (partition.isLedBy(node.id())) {
+      if (partition.isrSize() > 1) {
+        ledWithFollowers++;
+      } else if (partition.replicaCount() > 1) {
+        ledAlone++;
+      }
+      return;
+    }
     if (partition.awaitsPreferredLeader(node.id())) {
       awaitingLeadership++;
     }
-    if (!partition.isLedBy(node.id())) {
+    if (snapshot.knownReassignments().isAdding(partition, node.id())) {
       return;
     }
-    if (partition.isrSize() > 1) {
-      ledWithFollowers++;
-    }
-    if (partition.hasIsolatedLeader(id -> id == node.id() || hasBeenAbleToFollow(id))) {
-      ledInIsolation++;
-    }
-    for (int i = 0; i < partition.replicaCount(); i++) {
-      int followerId = partition.replica(i);
-      if (partition.isInSync(i) || !isAbleToFollow(followerId)) {
-        continue;
-      }
-      boolean laggedBeforeRoll = healthBeforeRoll.outOfSync(followerId).contains(partition);
-      if (!laggedBeforeRoll) {
-        outOfSyncByFollower.merge(followerId, 1, Integer::sum);
-      }
+    int leaderId = partition.replica(partition.leaderPosition());
+    leaderIds.add(leaderId);
+    if (partition.lags(node.id())) {
+      leadersAhead.add(leaderId);
+      othersKeepUp |= partition.isrSize() > 1;
     }
   }
 
@@ -149,26 +156,33 @@ final class ReplicationChecks {
   }
 
   /**
-   * Checks that the node is back in every ISR that it was in before the roll. Fails at once if the
-   * node leads partitions and its followers have dropped out, because writes are then at risk.
+   * Checks that the node is back in every ISR that it was in before the roll. Fails if the node has
+   * cut off its followers, even before it has caught up, because writes are then at risk.
    */
-  CheckResult isr(Instant processStartedAt) {
+  CheckResult isr() {
     boolean partitionsUnknown =
         snapshot.partitions() instanceof Missing<?>
             || HealthTracker.mayHidePartitions(table, node.id(), policy);
     if (node.isBroker() && partitionsUnknown) {
       return new CheckResult.Unconfirmed("ISR membership unknown");
     }
-    boolean followersDroppedOut = ledInIsolation > 0 && laggingFollowerReplicas() > 0;
-    if (followersDroppedOut && !replacedUnhealthyProcess(processStartedAt)) {
+    if (followers.cutOff()) {
       return CheckResult.defect(
-          "its followers dropped out of the ISR of %s that it leads; check that they can reach its inter-broker listener"
-              .formatted(partitions(ledInIsolation)));
+          "its followers dropped out of the ISR of %s that it leads, and none has fetched from it for %s; check that they can reach its inter-broker listener"
+              .formatted(
+                  partitions(ledAlone),
+                  PlannerMessageFormat.duration(policy.timeouts().checkTimeout())));
     }
-    int outOfSync = healthBeforeRoll.newlyOutOfSync(table, node.id());
+
+    int outOfSync =
+        healthBeforeRoll.newlyOutOfSync(table, snapshot.knownReassignments(), node.id());
     if (outOfSync > 0) {
-      String condition = "not yet in the ISR of " + partitions(outOfSync) + describeLag();
-      return new CheckResult.Pending(condition, outOfSync);
+      String condition =
+          "not yet in the ISR of " + partitions(outOfSync) + describeLag(node.checks().lag());
+      if (lagPointsAtThisNode()) {
+        return new CheckResult.Pending(condition, outOfSync);
+      }
+      return new CheckResult.Inconclusive(condition, outOfSync, List.copyOf(leadersAhead));
     }
     boolean comparedOnlyCounts = !healthBeforeRoll.outOfSync(node.id()).isComplete();
     if (comparedOnlyCounts && table.outOfSyncCount(node.id()) > 0) {
@@ -178,11 +192,25 @@ final class ReplicationChecks {
     return CheckResult.passed();
   }
 
+  /**
+   * Returns whether the node's leaders cannot explain its lag. A node that cannot fetch lags behind
+   * every leader, whereas a leader that cannot be reached holds back every follower.
+   */
+  private boolean lagPointsAtThisNode() {
+    boolean leaderMayBeBroken =
+        leadersAhead.stream().anyMatch(id -> history.forNode(id).change().pending().isPresent());
+    boolean behindEveryLeader = leadersAhead.equals(leaderIds);
+    return behindEveryLeader && !leaderMayBeBroken && (leadersAhead.size() > 1 || othersKeepUp);
+  }
+
   /** Checks that the node's partitions have a leader, unless they had none before the roll. */
   CheckResult offlinePartitions() {
     PartitionSet offline = PartitionSet.of(table, this::isOfflineBecauseOfThisNode);
     int count = offline.minus(healthBeforeRoll.offline()).count();
-    return pendingUnlessZero(count, "no leader for " + partitions(count));
+    if (count > 0) {
+      return new CheckResult.Pending("no leader for " + partitions(count), count);
+    }
+    return CheckResult.passed();
   }
 
   private boolean isOfflineBecauseOfThisNode(PartitionCursor partition) {
@@ -190,7 +218,7 @@ final class ReplicationChecks {
       return false;
     }
     // If another replica is unavailable, the partition may be waiting for that replica's log.
-    return partition.allReplicasMatch(id -> id == node.id() || servesAllItsLogs(id));
+    return partition.allReplicasMatch(id -> id == node.id() || snapshot.servesAllItsLogs(id));
   }
 
   /** Checks that the node leads the partitions that have it as their preferred leader. */
@@ -203,8 +231,12 @@ final class ReplicationChecks {
     if (awaitingLeadership > 0 && policy.isExempt(node.id(), SafetyRule.LEADERSHIP)) {
       return new CheckResult.NotVerifiable("it is exempt");
     }
+    if (awaitingLeadership == 0) {
+      return CheckResult.passed();
+    }
+    // The node is in sync, so only the controller can be holding up the election.
     String condition = "not yet the leader of " + partitions(awaitingLeadership);
-    return pendingUnlessZero(awaitingLeadership, condition);
+    return new CheckResult.Inconclusive(condition, awaitingLeadership, List.of());
   }
 
   private boolean anotherBrokerServesCanary() {
@@ -216,19 +248,56 @@ final class ReplicationChecks {
     return false;
   }
 
-  /** Checks that the followers of the partitions that the node leads are in sync. */
+  /**
+   * Checks that followers can fetch from the node. It does not wait for a follower that has trouble
+   * of its own, or that is catching up, as long as some follower is in sync.
+   */
   CheckResult followers() {
-    int lagging = laggingFollowerReplicas();
-    String replicas = PlannerMessageFormat.count(lagging, "follower replica");
-    return pendingUnlessZero(lagging, replicas + " of its partitions out of sync" + describeLag());
+    if (!followers.silentIds().isEmpty()) {
+      String condition =
+          "no fetch seen from its out-of-sync followers on "
+              + PlannerMessageFormat.nodes(followers.silentIds());
+      return new CheckResult.Inconclusive(
+          condition, followers.laggingReplicas(), followers.silentIds());
+    }
+    // Without any follower in sync, nothing shows that the node replicates. A node that was down
+    // is the exception, because its followers may be down too, and waiting for the roll to start
+    // them.
+    List<Integer> laggingIds = followers.laggingIds();
+    if (ledWithFollowers > 0 || laggingIds.isEmpty() || !change.nodeServedBefore()) {
+      return CheckResult.passed();
+    }
+    Optional<ReplicaLag> smallestLag =
+        node.checks().followerLag().values().stream()
+            .min(Comparator.comparingLong(ReplicaLag::records));
+    String condition =
+        "waiting for a follower on "
+            + PlannerMessageFormat.nodes(laggingIds)
+            + " to rejoin the ISR"
+            + describeLag(smallestLag);
+    return new CheckResult.Inconclusive(condition, followers.laggingReplicas(), laggingIds);
   }
 
   /** Checks that no high watermark is stuck, which shows a fault long before the ISR shrinks. */
   CheckResult replication() {
     if (table.replication(node.id()) == ReplicationStatus.STALLED) {
-      return new CheckResult.Pending("its followers do not fetch new records", 0);
+      // One slow follower in the ISR is enough to hold back a high watermark.
+      return new CheckResult.Inconclusive(
+          "a follower does not fetch its new records", 0, inSyncFollowerIds());
     }
     return CheckResult.passed();
+  }
+
+  private List<Integer> inSyncFollowerIds() {
+    Set<Integer> ids = new TreeSet<>();
+    table.forEach(
+        partition -> {
+          if (partition.isLedBy(node.id())) {
+            ids.addAll(partition.isr());
+          }
+        });
+    ids.remove(node.id());
+    return List.copyOf(ids);
   }
 
   /**
@@ -250,75 +319,16 @@ final class ReplicationChecks {
     return endpoint.isPresent() && endpoint.equals(change.baseline().replicationEndpoint());
   }
 
-  private static CheckResult pendingUnlessZero(int remaining, String condition) {
-    return remaining > 0 ? new CheckResult.Pending(condition, remaining) : CheckResult.passed();
-  }
-
   private static String partitions(int count) {
     return PlannerMessageFormat.count(count, "partition");
   }
 
   /** Returns a suffix such as ", 340 records behind, about 2m left", if the lag is known. */
-  private String describeLag() {
-    if (node.checks().lag().isEmpty()) {
+  private static String describeLag(Optional<ReplicaLag> lag) {
+    if (lag.isEmpty()) {
       return "";
     }
-    ReplicaLag lag = node.checks().lag().get();
-    String behind = ", " + PlannerMessageFormat.count(lag.records(), "record") + " behind";
-    if (lag.timeLeft().isEmpty()) {
-      return behind + ", time left unknown";
-    }
-    return behind + ", about " + PlannerMessageFormat.duration(lag.timeLeft().get()) + " left";
-  }
-
-  /** Counts the follower replicas of this node's partitions that left the ISR during the roll. */
-  private int laggingFollowerReplicas() {
-    int total = 0;
-    for (var follower : outOfSyncByFollower.entrySet()) {
-      int behindThisNode = follower.getValue();
-      // behindThisNode can include lag from before the roll, if there were too many lagging
-      // partitions to record by name. So count at most the number by which the follower's lagging
-      // partitions have grown.
-      int newlyBehindAnyNode =
-          Math.max(0, healthBeforeRoll.newlyOutOfSync(table, follower.getKey()));
-      total += Math.min(behindThisNode, newlyBehindAnyNode);
-    }
-    return total;
-  }
-
-  private boolean servesAllItsLogs(int nodeId) {
-    NodeStatus other = snapshot.nodes().get(nodeId);
-    return other != null
-        && other.servesRequests()
-        && other.server().knownOfflineLogDirs().isEmpty();
-  }
-
-  /**
-   * Returns whether the node's process took over from a process that was broken or down. The
-   * followers may have dropped out before this process started, so they get time to catch up.
-   */
-  private boolean replacedUnhealthyProcess(Instant processStartedAt) {
-    if (change.failure().isPresent()) {
-      Instant failedProcess = change.failure().get().process();
-      return !failedProcess.equals(processStartedAt);
-    }
-    return change.restart().isPresent() && !change.restart().get().replacesHealthyProcess();
-  }
-
-  /** Returns whether a follower is able to follow, and has not restarted since the change began. */
-  private boolean hasBeenAbleToFollow(int nodeId) {
-    return isAbleToFollow(nodeId) && !snapshot.node(nodeId).processChangedAfter(change.startedAt());
-  }
-
-  /**
-   * Returns whether a follower's lag can be blamed on its leader. It cannot if the follower is
-   * down, is being restarted or is part of a reassignment.
-   */
-  private boolean isAbleToFollow(int nodeId) {
-    NodeStatus follower = snapshot.nodes().get(nodeId);
-    return follower != null
-        && follower.servesRequests()
-        && !history.forNode(nodeId).hasPendingRestart()
-        && !HealthTracker.isReassigning(snapshot, nodeId);
+    String records = PlannerMessageFormat.count(lag.get().records(), "record");
+    return ", %s behind, %s".formatted(records, PlannerMessageFormat.timeLeft(lag.get()));
   }
 }

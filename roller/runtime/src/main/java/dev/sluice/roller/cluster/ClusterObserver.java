@@ -4,6 +4,7 @@ import static dev.sluice.roller.cluster.client.MissingAclCollector.ALTER;
 import static dev.sluice.roller.cluster.client.MissingAclCollector.DESCRIBE;
 
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.CurrentConfig;
@@ -245,19 +246,20 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   }
 
   /**
-   * Returns a probe for each node that has restarted but is not accepted yet, by node ID. Discards
-   * the probes of all other nodes.
+   * Returns a probe for each node that runs its change but is not accepted yet, by node ID.
+   * Discards the probes of all other nodes.
    */
   private Map<Integer, ReplicationProbe> updateReplicationProbes(
       ClusterSnapshot snapshot, RollHistory history) {
     Map<Integer, ReplicationProbe> probes = new HashMap<>();
     for (NodeStatus node : snapshot.nodes().values()) {
-      Optional<Restart> restart = history.forNode(node.id()).pendingRestart();
+      Optional<Change> change = history.forNode(node.id()).change().pending();
       Optional<PlatformStatus> process = node.platform().toOptional();
-      if (restart.isEmpty() || process.isEmpty()) {
+      if (change.isEmpty() || process.isEmpty()) {
         continue;
       }
-      if (restart.get().hasReplacedProcess(process.get())) {
+      Optional<Restart> restart = change.get().restart();
+      if (restart.isEmpty() || restart.get().hasReplacedProcess(process.get())) {
         var processKey = Map.entry(node.id(), process.get().since());
         probes.put(
             node.id(), replicationProbes.computeIfAbsent(processKey, _ -> new ReplicationProbe()));

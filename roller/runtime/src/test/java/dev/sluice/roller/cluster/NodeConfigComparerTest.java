@@ -348,7 +348,8 @@ class NodeConfigComparerTest {
             new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
-            Optional.empty()));
+            Optional.empty(),
+            false));
   }
 
   private List<Action> actions() {

@@ -173,6 +173,7 @@ class RollForecastTest {
         new NodeChange.Untouched(),
         ServerInfo.UNKNOWN,
         NodeChecks.NONE,
-        Optional.empty());
+        Optional.empty(),
+        false);
   }
 }

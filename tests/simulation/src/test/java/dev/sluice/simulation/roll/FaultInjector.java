@@ -182,14 +182,8 @@ final class FaultInjector {
     }
     SimPartition partition = random.oneOf(cluster.partitions);
     SimNode target = random.oneOf(brokers);
-    if (partition.reassigning || partition.hasReplica(target.id)) {
-      return;
-    }
-    partition.reassigning = true;
-    partition.replicas |= 1 << target.id;
-    partition.changedAt = time.now();
-    cluster.scheduleReplicaCatchUp(target, target.epoch);
-    time.schedule(random.durationMs(10_000, 60_000), () -> partition.reassigning = false);
+    cluster.reassign(
+        partition, target, /* replacesReplica= */ false, random.durationMs(10_000, 60_000));
   }
 
   /** Removes a follower from the ISR temporarily. */
@@ -253,7 +247,9 @@ final class FaultInjector {
         cluster.start(node);
       }
     }
-    cluster.partitions.forEach(partition -> partition.reassigning = false);
+    if (!cluster.hasOnlyBackgroundTrouble) {
+      cluster.cancelReassignments(); // A broken broker could keep one from ever finishing.
+    }
     cluster.maybeScheduleElection();
     cluster.nodes.stream()
         .filter(SimNode::isServing)

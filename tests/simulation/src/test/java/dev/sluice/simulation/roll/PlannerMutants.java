@@ -272,13 +272,41 @@ final class PlannerMutants {
             () ->
                 mutateHealth(
                     health ->
-                        new HealthHistory(health.latest(), health.latest(), health.incidents()))),
+                        new HealthHistory(
+                            health.latest(),
+                            health.latest(),
+                            health.incidents(),
+                            health.recent()))),
         new Mutant<>(
             "forgets an outage that has passed",
             Set.of(RollInvariant.SUCCESS_MEANS_NO_OUTAGE),
             () ->
                 mutateHealth(
-                    health -> new HealthHistory(health.baseline(), health.latest(), List.of()))),
+                    health ->
+                        new HealthHistory(
+                            health.baseline(), health.latest(), List.of(), health.recent()))),
+        new Mutant<>(
+            "overlooks that a follower fetches",
+            Set.of(RollInvariant.NO_BLAME_FOR_OTHER_NODES_TROUBLE),
+            () ->
+                mutateFollowerLag(
+                    lag -> new ReplicaLag(lag.records(), Optional.empty(), lag.timeLeft()))),
+        new Mutant<>(
+            "lifts min ISR although a follower fetches",
+            Set.of(RollInvariant.LAST_IN_SYNC_REPLICA_IS_PRESERVED),
+            () ->
+                mutateFollowerLag(
+                    lag -> new ReplicaLag(lag.records(), Optional.empty(), lag.timeLeft()))),
+        new Mutant<>(
+            "takes the verify hook's 'not yet' for a failure",
+            Set.of(RollInvariant.NO_BLAME_FOR_OTHER_NODES_TROUBLE),
+            () -> mutateChecks(PlannerMutants::withoutTemporaryHookFailures)),
+        new Mutant<>(
+            "has a part in every outage",
+            Set.of(RollInvariant.ROLL_FINISHES_AFTER_TROUBLE),
+            () ->
+                mutateNodes(
+                    node -> node.withHost(Optional.of(node.id() == 0 ? "first" : "shared")))),
         new Mutant<>(
             "ignores the quorum",
             Set.of(RollInvariant.QUORUM_MAJORITY_IS_PRESERVED),
@@ -645,6 +673,31 @@ final class PlannerMutants {
                 checks.lag(),
                 checks.followerLag(),
                 checks.coordinatorsLoaded()));
+  }
+
+  private static PlannerUnderTest mutateFollowerLag(UnaryOperator<ReplicaLag> mutation) {
+    return mutateChecks(
+        checks -> {
+          Map<Integer, ReplicaLag> followerLag = new TreeMap<>(checks.followerLag());
+          followerLag.replaceAll((_, lag) -> mutation.apply(lag));
+          return new NodeChecks(
+              checks.listeners(),
+              checks.canaries(),
+              checks.hook(),
+              checks.storage(),
+              checks.shutdown(),
+              checks.lag(),
+              followerLag,
+              checks.coordinatorsLoaded());
+        });
+  }
+
+  private static NodeChecks withoutTemporaryHookFailures(NodeChecks checks) {
+    var hook =
+        checks
+            .hook()
+            .map(observed -> observed.map(run -> new NodeChecks.HookResult(run.failure(), false)));
+    return SimRecords.withClients(checks, checks.listeners(), checks.canaries(), hook);
   }
 
   private static CanaryStatus healthy(CanaryStatus canary) {

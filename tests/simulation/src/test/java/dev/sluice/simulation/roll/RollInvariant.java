@@ -10,7 +10,10 @@ public enum RollInvariant {
    * in-sync replica leads it next.
    */
   MIN_ISR_IS_PRESERVED,
-  /** Only the repair of its leader stops the last in-sync replica of a replicated partition. */
+  /**
+   * Only the repair of a leader that no follower can reach stops the last in-sync replica of a
+   * replicated partition.
+   */
   LAST_IN_SYNC_REPLICA_IS_PRESERVED,
   /** An action names every partition that it makes unavailable. */
   OUTAGES_ARE_ANNOUNCED,
@@ -59,11 +62,26 @@ public enum RollInvariant {
   /** A roll without faults never halts, and so never rolls back, however slow its nodes are. */
   HEALTHY_ROLL_NEVER_HALTS,
 
+  /** While a good change rolls out, no node is found defective for another node's trouble. */
+  NO_BLAME_FOR_OTHER_NODES_TROUBLE,
+
+  /**
+   * Once other nodes' trouble ends, the roll of a good change finishes after at most one retry. It
+   * needs a waiver only for an outage in which it had a part.
+   */
+  ROLL_FINISHES_AFTER_TROUBLE,
+
   /** A roll that completes has itself restarted every requested node. */
   SUCCESS_MEANS_RESTARTED,
-  /** A roll that completes leaves the cluster at least as healthy as before its first action. */
+  /**
+   * A roll that completes leaves the nodes that it changed, and their partitions, at least as
+   * healthy as before its first action.
+   */
   SUCCESS_MEANS_HEALTHY,
-  /** No roll completes after an unannounced outage was visible, until the operator waives that. */
+  /**
+   * No roll completes after it had a part in a visible outage that it had not announced, until the
+   * operator waives that.
+   */
   SUCCESS_MEANS_NO_OUTAGE,
   /** No restart is repeated for a reason that the previous restart did not resolve. */
   NO_RESTART_LOOPS,

@@ -90,6 +90,7 @@ final class RollInvariantChecker {
         !(cluster.faults.calm()
             && !cluster.hasLatentFault
             && !cluster.hasBadChange
+            && !cluster.hasOnlyBackgroundTrouble
             && decision instanceof RollDecision.Halt),
         decision::message);
     RollInvariant.UNMANAGED_NODES_ARE_REPORTED.require(
@@ -353,7 +354,9 @@ final class RollInvariantChecker {
     int repairMask = 0;
     for (SimNode node : stopped) {
       batchMask |= node.bit();
-      repairMask |= node.isServing() && outcomeChecker.isUnderRepair(node.id) ? node.bit() : 0;
+      // The restart of a node that has no defect, as on a retry, lifts no rule.
+      boolean repair = outcomeChecker.isUnderRepair(node.id) && !cluster.hasOnlyBackgroundTrouble;
+      repairMask |= node.isServing() && repair ? node.bit() : 0;
     }
     // A node under repair may be stopped as an out-of-sync replica just after it has caught up.
     if (changedRecently(partition)
@@ -372,9 +375,10 @@ final class RollInvariantChecker {
     if ((liveIsr & batchMask) == 0) {
       return;
     }
-    // Lagging followers look the same as a leader that they cannot reach.
+
     boolean repairsLeader =
         (repairMask & (1 << partition.leader)) != 0
+            && cluster.nodes.get(partition.leader).defect == SimNode.Defect.UNREACHABLE
             && Integer.bitCount(partition.isr)
                 < Math.max(2, partition.minIsr(cluster.servingMask()));
     if (!repairsLeader) {

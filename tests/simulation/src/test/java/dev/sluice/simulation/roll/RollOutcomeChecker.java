@@ -18,6 +18,7 @@ import dev.sluice.simulation.roll.SimNode.Defect;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +40,7 @@ import java.util.TreeSet;
  *   <li>An outage counts if it began after the first action, and between two observations of one
  *       run. One that a run finds when it starts counts only if it lasts to the end. A lost quorum
  *       counts if the run had seen its leader together with the partitions.
+ *   <li>A problem counts only if the roll has a part in it; see {@link SimRollImpact}.
  *   <li>If the roller crashes between journaling a restart and executing it, and something else
  *       restarts the node just then, that passes for the roll's restart.
  *   <li>An unreachable leader must be noticed only if it has a partition that nothing else
@@ -100,9 +102,16 @@ final class RollOutcomeChecker {
   private Harm journaledHarm = Harm.NONE;
   private int servingAtDecision;
   private Instant runStartedAt = Instant.MIN;
+  private SimRollImpact impact;
+
+  /**
+   * The partitions that were seen unavailable while the roll had no part in that, and still are.
+   */
+  private final Set<SimPartition> unrelatedOutages = new HashSet<>();
 
   RollOutcomeChecker(SimKafkaCluster cluster) {
     this.cluster = cluster;
+    this.impact = SimRollImpact.of(cluster, RollHistory.EMPTY);
   }
 
   void onRequest(boolean requestsRestarts) {
@@ -136,7 +145,9 @@ final class RollOutcomeChecker {
     return restart != null && restart.repair;
   }
 
-  void afterObservation(SimObserver.Observation observation, RollPolicy policy) {
+  void afterObservation(
+      SimObserver.Observation observation, SimRollImpact current, RollPolicy policy) {
+    impact = current;
     if (harm.uncontrolledShutdown().isEmpty()) {
       harm = new Harm(harm.outage(), findUncontrolledShutdown(observation));
     }
@@ -147,6 +158,15 @@ final class RollOutcomeChecker {
       sawLeader = observation.readsQuorum() ? cluster.leader >= 0 : sawLeader;
       previous = Optional.of(SimHealth.of(cluster));
       before = acted ? before : previous.get();
+      for (SimPartition partition : previous.get().underMinIsr()) {
+        if (!impact.hasPartInOutageOf(partition)) {
+          unrelatedOutages.add(partition);
+        }
+      }
+      if (cluster.partitions.stream()
+          .noneMatch(partition -> partition.isHidden(cluster.time.now()))) {
+        unrelatedOutages.retainAll(previous.get().underMinIsr());
+      }
     }
   }
 
@@ -378,7 +398,8 @@ final class RollOutcomeChecker {
       RollInvariant.SUCCESS_MEANS_NO_LOST_RECORDS.require(
           partition.unreportedLosses == 0, () -> "the roll lost the records of " + partition);
     }
-    Optional<String> regression = acted ? before.findRegression(cluster) : Optional.empty();
+    Optional<String> regression =
+        acted ? before.findRegression(impact, unrelatedOutages) : Optional.empty();
     RollInvariant.SUCCESS_MEANS_HEALTHY.require(regression.isEmpty(), regression::orElseThrow);
     RollInvariant.SUCCESS_MEANS_NO_OUTAGE.require(
         harm.outage().isEmpty(), harm.outage()::orElseThrow);
@@ -402,6 +423,18 @@ final class RollOutcomeChecker {
             && !(node.controller && restart.wasServing && !cluster.isCaughtUp(node)),
         () -> "accepted " + node);
     for (SimPartition partition : restart.preferred) {
+      // Trouble with its followers can hide that a leader is unreachable, but must not pass it.
+      boolean leadsAlone =
+          cluster.partitions.contains(partition)
+              && !partition.isHidden(now)
+              && partition.leader == node.id
+              && partition.isr == node.bit();
+      RESTARTED_NODES_ARE_VERIFIED.require(
+          !(node.defect == Defect.UNREACHABLE
+              && restart.wasServing
+              && leadsAlone
+              && !leadsInSyncFollower(node)),
+          () -> "accepted %s without a follower in sync: %s".formatted(node, partition));
       RESTARTED_NODES_ARE_VERIFIED.require(
           !isUndisturbed(partition, restart)
               || (node.defect != Defect.UNREACHABLE
@@ -409,6 +442,11 @@ final class RollOutcomeChecker {
                   && !partition.leaderSince.plus(policy.timeouts().minReadyTime()).isAfter(now)),
           () -> "accepted %s with %s".formatted(node, partition));
     }
+  }
+
+  private boolean leadsInSyncFollower(SimNode node) {
+    return cluster.partitions.stream()
+        .anyMatch(partition -> partition.leader == node.id && partition.isr != node.bit());
   }
 
   /** Returns whether only the restart of its preferred leader can have affected the partition. */
@@ -426,14 +464,16 @@ final class RollOutcomeChecker {
                         && (node.id == partition.preferredLeader
                             || (node.isServing()
                                 && node.defect == Defect.NONE
-                                && !unverified.containsKey(node.id)
-                                && !cluster.isReassigning(node))));
+                                && !unverified.containsKey(node.id))));
   }
 
   private Optional<String> findOutage(
       SimObserver.Observation observation, SimHealth earlier, RollPolicy policy) {
     Instant now = cluster.time.now();
-    if (observation.readsQuorum() && cluster.leader < 0 && cluster.voterCount() > 2 && sawLeader) {
+    if (observation.readsQuorum()
+        && impact.hasPartInQuorumLoss()
+        && cluster.voterCount() > 2
+        && sawLeader) {
       return Optional.of("the quorum had no leader at " + now);
     }
     int servingMask = cluster.servingMask();
@@ -441,6 +481,7 @@ final class RollOutcomeChecker {
       if (observation.readsPartitions()
           && !partition.isHidden(now)
           && earlier.hasFailedSince(partition, servingMask)
+          && impact.hasPartInOutageOf(partition)
           && !isExpectedToFail(partition, policy)) {
         return Optional.of(partition + " was unavailable at " + now);
       }

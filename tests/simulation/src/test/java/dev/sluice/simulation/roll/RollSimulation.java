@@ -9,6 +9,7 @@ import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -32,6 +33,12 @@ public final class RollSimulation implements Simulation {
   /** One in this many seeds has no faults. */
   private static final int CALM_SEED_INTERVAL = 10;
 
+  /** The last digits of the seeds whose only faults are {@link BackgroundTrouble}. */
+  private static final Set<Integer> GOOD_CHANGE_AMID_TROUBLE = Set.of(1, 5);
+
+  /** The last digits of the seeds that have that trouble on top of bad changes and other faults. */
+  private static final Set<Integer> FAULTS_AMID_TROUBLE = Set.of(7, 9);
+
   /** One in this many seeds may have a late fault in every file, and no other. */
   private static final int LATENT_FAULT_SEED_INTERVAL = 2 * CALM_SEED_INTERVAL;
 
@@ -44,6 +51,7 @@ public final class RollSimulation implements Simulation {
   private final SimCommands commands;
   private final SimRoller roller;
   private final FaultInjector faultInjector;
+  private final Optional<BackgroundTrouble> trouble;
   private final RollInvariantChecker checker;
   private final Duration faultPhaseDuration;
   private final boolean serves;
@@ -62,8 +70,12 @@ public final class RollSimulation implements Simulation {
       long seed, Command command, PlannerUnderTest planner, Consumer<RollDecision> onDecision) {
     serves = command == Command.SERVE;
     SeededRandom random = new SeededRandom(seed);
-    FaultSelection faults = FaultSelection.random(random, seed % CALM_SEED_INTERVAL == 3);
+    int lastDigit = Math.floorMod(seed, 10);
+    boolean onlyTrouble = GOOD_CHANGE_AMID_TROUBLE.contains(lastDigit);
+    FaultSelection faults =
+        FaultSelection.random(random, onlyTrouble || seed % CALM_SEED_INTERVAL == 3);
     cluster = new SimKafkaCluster(faults, random, time, trace);
+    cluster.hasOnlyBackgroundTrouble = onlyTrouble;
     if (seed % CONFIG_SEED_INTERVAL == 0) {
       cluster.configs = Optional.of(new SimConfigs(cluster));
     }
@@ -90,6 +102,14 @@ public final class RollSimulation implements Simulation {
       case 49 -> roller.forbidOutages();
       default -> {}
     }
+    if (onlyTrouble || FAULTS_AMID_TROUBLE.contains(lastDigit)) {
+      trouble = Optional.of(new BackgroundTrouble(cluster, outcomeChecker::hasUnverifiedChange));
+      if (cluster.clients.isPresent() && random.oneIn(2)) {
+        cluster.clients.get().addVerifyHook();
+      }
+    } else {
+      trouble = Optional.empty();
+    }
     faultInjector = new FaultInjector(cluster);
     faultPhaseDuration =
         cluster.hasLatentFault
@@ -107,10 +127,12 @@ public final class RollSimulation implements Simulation {
   @Override
   public void run() {
     faultInjector.start(serves);
+    trouble.ifPresent(BackgroundTrouble::start);
     roller.start();
     Instant end = time.now().plus(faultPhaseDuration);
     runUntil(end);
     trace.append(time.now() + " faults removed");
+    trouble.ifPresent(BackgroundTrouble::end);
     faultInjector.heal();
     commands.heal();
     roller.startFinalRoll();

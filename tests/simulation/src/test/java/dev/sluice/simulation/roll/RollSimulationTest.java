@@ -184,7 +184,9 @@ class RollSimulationTest {
         .filter(type -> !EXCLUDED_FROM_COVERAGE.contains(type))
         .forEach(type -> expected.add(type.getSimpleName()));
     Stream.of(Outage.Type.values()).forEach(type -> expected.add(type.name()));
-    Stream.of(Incident.Type.values()).forEach(type -> expected.add("incident " + type));
+    Stream.of(Incident.Type.values())
+        .filter(type -> type != Incident.Type.NODE_DOWN) // It halts no roll.
+        .forEach(type -> expected.add("incident " + type));
     Stream.of(RollStage.values()).forEach(stage -> expected.add(stage.name()));
     expected.add(Failure.Type.STORAGE_LOST.name());
     expected.addAll(

@@ -6,6 +6,7 @@ import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ListenerProperty;
 import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.NodeChecks;
+import dev.sluice.planner.observe.NodeChecks.HookResult;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Duration;
@@ -58,6 +59,7 @@ final class SimClients {
 
   private final Set<Integer> everBroken = new TreeSet<>();
   private int updates = 1;
+  private boolean hasVerifyHook;
 
   SimClients(SimKafkaCluster cluster, boolean hasCanary) {
     this.cluster = cluster;
@@ -67,6 +69,34 @@ final class SimClients {
 
   void onRevisionDeployed() {
     maybeMakeBad(cluster.desiredRevision);
+  }
+
+  void addVerifyHook() {
+    hasVerifyHook = true;
+  }
+
+  /** Like a check of consumer lag, answers "not yet" during any broker's pause or slow catch-up. */
+  private Optional<Observed<HookResult>> verifyHookResult() {
+    if (!hasVerifyHook) {
+      return Optional.empty();
+    }
+    Instant now = cluster.time.now();
+    boolean trouble =
+        cluster.nodes.stream()
+            .anyMatch(
+                node ->
+                    node.paused
+                        || node.uncleanShutdown
+                        || now.isBefore(node.stalledUntil)
+                        || now.isBefore(node.catchesUpAt));
+    boolean notYet = trouble && !cluster.healed;
+    return Optional.of(
+        Observed.known(notYet ? HookResult.notYet("consumers lag") : HookResult.PASSED, now));
+  }
+
+  /** A frozen follower holds up every write with {@code acks=all} until it is fenced. */
+  private boolean writesHang() {
+    return cluster.nodes.stream().anyMatch(node -> node.broker && node.paused && !node.fenced);
   }
 
   void injectFault(SimNode node) {
@@ -220,7 +250,7 @@ final class SimClients {
                   cluster.time.now())
               : Observed.missing("the node is not serving"),
           hasCanary && node.broker ? List.of(canary(node)) : List.of(),
-          Optional.empty());
+          verifyHookResult());
     }
 
     /** Another broker leads the canary's partition while the node does not serve. */
@@ -238,7 +268,8 @@ final class SimClients {
             since);
       }
       failingSince.remove(node.id);
-      int retried = node.isServing() && has(node, Symptom.CANARY_RETRIES) ? 10 : 0;
+      boolean retries = writesHang() || (node.isServing() && has(node, Symptom.CANARY_RETRIES));
+      int retried = retries ? 10 : 0;
       var total =
           counts.merge(
               node.id,

@@ -164,6 +164,8 @@ final class SimCommands {
         host.result.isPresent(), () -> step + " began during " + host.command + " on " + node);
     if (step == ROLLBACK) {
       RollInvariant.ROLLBACK_RUNS_ONCE.require(!host.rolledBack, () -> "rolled back " + node);
+      RollInvariant.NO_BLAME_FOR_OTHER_NODES_TROUBLE.require(
+          !cluster.hasOnlyBackgroundTrouble, () -> "rolled back " + node);
       RollInvariant.HEALTHY_ROLL_NEVER_HALTS.require(
           !cluster.faults.calm() || cluster.hasLatentFault, () -> "rolled back " + node);
       host.rollbackBegan = true;

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The actual health of the cluster at one moment, to compare a later moment with.
@@ -66,8 +67,13 @@ record SimHealth(
             && !underMinIsr.contains(partition);
   }
 
-  /** Describes a way in which the cluster is now less healthy. */
-  Optional<String> findRegression(SimKafkaCluster cluster) {
+  /**
+   * Describes a way in which a roll has left the cluster less healthy.
+   *
+   * @param excused the partitions whose outage began without the roll having a part in it
+   */
+  Optional<String> findRegression(SimRollImpact impact, Set<SimPartition> excused) {
+    SimKafkaCluster cluster = impact.cluster();
     int servingMask = cluster.servingMask();
     // No request reveals a topic that is denied, or one whose brokers are all down.
     List<SimPartition> partitions =
@@ -78,17 +84,20 @@ record SimHealth(
                         || (!partition.denied && (partition.replicas & servingMask) != 0))
             .toList();
     for (SimNode node : cluster.nodes) {
+      if (!impact.hasChanged(node)) {
+        continue;
+      }
       boolean served = (servingNodes & node.bit()) != 0;
       long newlyLagging =
           partitions.stream()
-              .filter(partition -> !partition.isOffline())
+              .filter(partition -> !partition.isOffline() && partition.adding != node.bit())
               .filter(partition -> partition.hasReplica(node.id) && !partition.isInSync(node.id))
               .filter(partition -> served && !outOfSync.get(node.id).contains(partition))
               .count();
       if (served && !node.isServing()) {
         return Optional.of("node " + node + " no longer serves");
       }
-      if (newlyLagging > 0 && !cluster.isReassigning(node)) {
+      if (newlyLagging > 0) {
         return Optional.of("node " + node + " is in fewer ISRs: " + partitions);
       }
       if ((caughtUpVoters & node.bit()) != 0 && !cluster.isCaughtUp(node)) {
@@ -97,6 +106,7 @@ record SimHealth(
     }
     return partitions.stream()
         .filter(partition -> hasFailedSince(partition, servingMask))
+        .filter(partition -> impact.hasPartInOutageOf(partition) && !excused.contains(partition))
         .findFirst()
         .map(partition -> partition + " has become unavailable");
   }

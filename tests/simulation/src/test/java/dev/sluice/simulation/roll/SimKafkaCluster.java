@@ -52,6 +52,9 @@ final class SimKafkaCluster {
   /** Whether a run without other faults deploys a change that must halt the roll. */
   boolean hasBadChange;
 
+  /** Whether the change is good, and the only faults are {@link BackgroundTrouble}. */
+  boolean hasOnlyBackgroundTrouble;
+
   String badRevision = "";
   int leader = -1;
   Instant leaderlessSince;
@@ -117,7 +120,9 @@ final class SimKafkaCluster {
       replicas |= (1 << preferredLeader) & servingMask;
     }
     int minIsr =
-        random.oneIn(6) ? replicationFactor : Math.max(1, replicationFactor - random.between(1, 2));
+        random.oneIn(6)
+            ? Math.max(2, replicationFactor)
+            : Math.max(1, replicationFactor - random.between(1, 2));
     var partition =
         new SimPartition(
             nextTopicId++,
@@ -136,9 +141,120 @@ final class SimKafkaCluster {
     return leader >= 0 && servingMask() != 0 && !time.now().isBefore(lockLostUntil);
   }
 
-  boolean isReassigning(SimNode node) {
-    return partitions.stream()
-        .anyMatch(partition -> partition.reassigning && partition.hasReplica(node.id));
+  /** Begins to add a replica, unless the partition has one there or is being reassigned. */
+  void reassign(
+      SimPartition partition, SimNode target, boolean replacesReplica, Duration copyTime) {
+    if (partition.adding != 0 || partition.hasReplica(target.id)) {
+      return;
+    }
+    trace.append(time.now() + " reassigning " + partition + " to " + target);
+    partition.removing = replacesReplica ? Integer.highestOneBit(partition.replicas) : 0;
+    partition.adding = target.bit();
+    partition.replicas |= target.bit();
+    partition.copiedAt = time.now().plus(copyTime);
+    partition.changedAt = time.now();
+    scheduleReplicaCatchUp(target, target.epoch);
+  }
+
+  /** Removes the old replica, now that the new replica is in the ISR. */
+  private void finishReassignment(SimPartition partition, SimNode target) {
+    partition.replicas &= ~partition.removing;
+    partition.isr &= ~partition.removing;
+    partition.elr &= ~partition.removing;
+    if (!partition.hasReplica(partition.preferredLeader)) {
+      partition.preferredLeader = target.id;
+    }
+    if (!partition.hasReplica(partition.leader)) {
+      setLeader(partition, target.id);
+    }
+    partition.adding = 0;
+    partition.changedAt = time.now();
+  }
+
+  void cancelReassignments() {
+    for (SimPartition partition : partitions) {
+      if (partition.adding != 0) {
+        partition.replicas &= ~partition.adding;
+        partition.adding = 0;
+        partition.changedAt = time.now();
+      }
+    }
+  }
+
+  /** Freezes a node's process. The node is fenced if the pause outlasts its session. */
+  void pause(SimNode node, Duration duration) {
+    trace.append(time.now() + " paused for " + duration + ": " + node);
+    int epoch = ++node.epoch;
+    node.paused = true;
+    node.agentDownSince = time.now();
+    node.lastFaultAt = time.now();
+    leaveQuorum(node);
+    time.schedule(
+        SESSION_TIMEOUT,
+        () -> {
+          if (node.epoch == epoch && node.paused) {
+            node.fenced = true;
+            leaveIsrs(node);
+          }
+        });
+    time.schedule(
+        duration,
+        () -> {
+          if (node.epoch == epoch) {
+            resume(node);
+          }
+        });
+  }
+
+  void resume(SimNode node) {
+    if (node.paused) {
+      node.paused = false;
+      node.lastFaultAt = time.now();
+      scheduleVoterCatchUp(node, node.epoch);
+      onUnfenced(node, node.epoch);
+    }
+  }
+
+  /** Drops a broker from the ISRs in which it follows, and lets it catch up only slowly. */
+  void throttle(SimNode node, Duration duration) {
+    trace.append(time.now() + " throttled for " + duration + ": " + node);
+    node.catchesUpAt = time.now().plus(duration);
+    dropAsFollower(node);
+  }
+
+  /** Keeps a broker from fetching, although it answers requests. */
+  void stall(SimNode node, Duration duration) {
+    trace.append(time.now() + " stalled for " + duration + ": " + node);
+    node.stalledUntil = time.now().plus(duration);
+    time.schedule(
+        Duration.ofMillis(REPLICA_LAG_TIME_MS),
+        () -> {
+          if (time.now().isBefore(node.stalledUntil)) {
+            dropAsFollower(node);
+          }
+        });
+  }
+
+  private void dropAsFollower(SimNode node) {
+    for (SimPartition partition : partitions) {
+      if (partition.isInSync(node.id) && partition.leader != node.id && !partition.isOffline()) {
+        partition.leaveIsr(node.id, time.now());
+        partition.changedAt = time.now();
+      }
+    }
+    scheduleReplicaCatchUp(node, node.epoch);
+  }
+
+  /** Returns whether a follower gets records from the partition's leader, however slowly. */
+  boolean canFetch(SimPartition partition, SimNode follower) {
+    if (partition.isOffline() || follower.hasLost(partition)) {
+      return false;
+    }
+    SimNode partitionLeader = nodes.get(partition.leader);
+    return follower.isServing()
+        && !time.now().isBefore(follower.stalledUntil)
+        && partitionLeader.isServing()
+        && partitionLeader.defect != Defect.UNREACHABLE;
   }
 
   void electPreferredLeader(SimNode node) {
@@ -255,6 +371,8 @@ final class SimKafkaCluster {
   void stopForRoll(SimNode node, boolean wasActive) {
     beforeStopForRoll(node, wasActive);
     node.stoppedByCommand = true;
+    node.staysDown &= !hasOnlyBackgroundTrouble; // Its start is now up to the roll.
+
     if (node.state != State.DOWN) {
       restart(node);
     }
@@ -265,6 +383,7 @@ final class SimKafkaCluster {
       node.previousRevision = node.runningRevision;
     }
     Instant cutoff = time.now().minus(RollInvariantChecker.RACE_WINDOW);
+    node.crashedJustBeforeStop |= wasActive && node.uncleanShutdown;
     if (node.state != State.DOWN) {
       node.stoppedAt = time.now();
       node.stoppedProcess = node.processStartedAt;
@@ -399,13 +518,15 @@ final class SimKafkaCluster {
     if (!partition.hasReplica(node.id) || partition.isInSync(node.id) || node.hasLost(partition)) {
       return true;
     }
-    if (partition.isOffline()
-        || time.now().isBefore(node.catchesUpAt)
-        || !nodes.get(partition.leader).isServing()
-        || nodes.get(partition.leader).defect == Defect.UNREACHABLE) {
+    boolean adding = partition.adding == node.bit();
+    Instant caughtUpAt = adding ? partition.copiedAt : node.catchesUpAt;
+    if (!canFetch(partition, node) || time.now().isBefore(caughtUpAt)) {
       return false;
     }
     partition.joinIsr(node.id, time.now());
+    if (adding) {
+      finishReassignment(partition, node);
+    }
     return true;
   }
 

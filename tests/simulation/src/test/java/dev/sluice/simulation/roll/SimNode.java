@@ -116,6 +116,15 @@ final class SimNode {
   /** Its replicas fetch slowly, and cannot join the ISR, until this time. */
   Instant catchesUpAt = Instant.MIN;
 
+  /** It answers requests, but fetches nothing, until this time. */
+  Instant stalledUntil = Instant.MIN;
+
+  /** Whether its process is frozen, as by a long garbage collection. */
+  boolean paused;
+
+  /** Whether it has ever crashed too shortly before a stop for the roller to notice. */
+  boolean crashedJustBeforeStop;
+
   SimNode(int id, boolean broker, boolean controller, Instant now) {
     this.id = id;
     this.broker = broker;
@@ -157,16 +166,18 @@ final class SimNode {
 
   void transitionTo(State next, Instant now) {
     state = next;
+    paused = false;
+    stalledUntil = Instant.MIN;
     stateChangedAt = now;
   }
 
   boolean isServing() {
-    return state == State.UP && !fenced;
+    return state == State.UP && !fenced && !paused;
   }
 
   /** A combined node can vote while its broker is in log recovery. */
   boolean canVote() {
-    return controller && (state == State.UP || state == State.RECOVERING);
+    return controller && !paused && (state == State.UP || state == State.RECOVERING);
   }
 
   /**
@@ -180,7 +191,7 @@ final class SimNode {
   }
 
   boolean isAgentDown(Instant now) {
-    return now.isBefore(agentDownUntil) || defect == Defect.WRONG_PROBES;
+    return now.isBefore(agentDownUntil) || paused || defect == Defect.WRONG_PROBES;
   }
 
   boolean isPlatformDown(Instant now) {
@@ -199,6 +210,7 @@ final class SimNode {
     return id
         + " "
         + state
+        + (paused ? " paused" : "")
         + (fenced ? " fenced " : " ")
         + runningRevision
         + (defect == Defect.NONE ? "" : " " + defect);

@@ -21,7 +21,7 @@ import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.QuorumStatus.Replica;
 import dev.sluice.planner.observe.Reassignments;
-import dev.sluice.planner.observe.ReplicaLag;
+import dev.sluice.planner.observe.Reassignments.Reassignment;
 import dev.sluice.planner.observe.ReplicationStatus;
 import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.planner.observe.ShutdownReport;
@@ -34,7 +34,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +71,7 @@ final class SimObserver {
   private final List<RestartRequest> requests;
   private final Optional<SimClients.Observer> clients;
   private final Instant runStartedAt;
+  private final SimLagProbe lag;
   private boolean runsCanary = true;
   private final Map<Integer, ReplicationSample> replicationSamples = new HashMap<>();
 
@@ -79,6 +79,7 @@ final class SimObserver {
     this.cluster = cluster;
     this.requests = requests;
     this.runStartedAt = cluster.time.now();
+    this.lag = new SimLagProbe(cluster);
     this.clients = cluster.clients.map(model -> model.new Observer());
   }
 
@@ -170,6 +171,7 @@ final class SimObserver {
                   || (cluster.leaderlessSince.plus(ELECTION_GRACE_PERIOD).isBefore(now)
                       && cluster.nodes.stream().anyMatch(SimNode::canVote)))
               && requestSucceeds();
+      lag.measure(readsPartitions);
       SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
       for (SimNode node : cluster.nodes) {
         nodes.put(
@@ -277,7 +279,7 @@ final class SimObserver {
       RollHistory history,
       RollPolicy policy) {
     boolean up = torn ? probes.responsive() : node.state == State.UP;
-    boolean responsive = up && node.defect != Defect.REJECTS_LOGINS;
+    boolean responsive = up && !node.paused && node.defect != Defect.REJECTS_LOGINS;
     NodeChecks clientChecks =
         clients.map(observer -> observer.observe(node)).orElse(NodeChecks.NONE);
     NodeHistory nodeHistory = history.forNode(node.id);
@@ -287,7 +289,7 @@ final class SimObserver {
         probes.platform(),
         probes.recovery(),
         responsive ? Observed.known(true, now) : Observed.missing("no response"),
-        Observed.known(node.broker && !(up && node.isServing()), now),
+        Observed.known(node.broker && !(up && node.state == State.UP && !node.fenced), now),
         responsive
             ? Observed.known(
                 cluster
@@ -312,8 +314,8 @@ final class SimObserver {
                 ? Observed.known(storage(node, nodeHistory), now)
                 : Observed.missing("the node is not serving"),
             nodeHistory.pendingRestart().flatMap(restart -> shutdown(node, restart)),
-            Optional.of(lag(node, now)),
-            Map.of(),
+            lag.lagOf(node.id),
+            lag.lagBehind(node.id),
             Observed.known(true, now)),
         Optional.empty());
   }
@@ -339,7 +341,7 @@ final class SimObserver {
     for (SimPartition partition : cluster.partitions) {
       long end = (partition.emptyReplicas & node.bit()) == 0 ? RECORDS : 0;
       for (StorageReport.Log log : baseline) {
-        if (log.topic().equals(partition.topic)) {
+        if (log.topic().equals(partition.topic) && partition.hasReplica(node.id)) {
           logs.add(
               log.withEndOffset(log.onlyCopy() && log.leaderEpoch() != partition.losses ? 0 : end));
         }
@@ -369,12 +371,6 @@ final class SimObserver {
         node.stopWasKill
             ? ShutdownReport.uncontrolled("it was killed")
             : ShutdownReport.controlled("it exited"));
-  }
-
-  /** A slow replica keeps fetching, and any other that is out of sync is stuck. */
-  private ReplicaLag lag(SimNode node, Instant now) {
-    Instant fetchedAt = Collections.min(List.of(now, node.catchesUpAt));
-    return new ReplicaLag(RECORDS, Optional.of(fetchedAt), Optional.empty());
   }
 
   private static ServerInfo serverInfo(SimNode node, Instant now) {
@@ -410,7 +406,7 @@ final class SimObserver {
     List<String> missingAcls = new ArrayList<>();
     SortedMap<Integer, String> unverifiedBrokers = new TreeMap<>();
     for (SimNode node : cluster.nodes) {
-      if (node.isServing() && history.forNode(node.id).pendingRestart().isPresent()) {
+      if (node.isServing() && history.forNode(node.id).change().pending().isPresent()) {
         builder.replication(node.id, sampleReplication(node));
       }
     }
@@ -451,9 +447,10 @@ final class SimObserver {
     boolean stalled = false;
     ReplicationSample previous = replicationSamples.get(node.id);
     if (previous != null && previous.processStartedAt().equals(node.processStartedAt)) {
-      boolean written = sampled.stream().anyMatch(previous.partitions()::contains);
-      stalled = written && node.defect == Defect.UNREACHABLE;
-      advanced = previous.advanced() || (written && !stalled);
+      List<SimPartition> written =
+          sampled.stream().filter(previous.partitions()::contains).toList();
+      stalled = written.stream().anyMatch(this::waitsForInSyncFollower);
+      advanced = previous.advanced() || !written.stream().allMatch(this::waitsForInSyncFollower);
     }
     replicationSamples.put(
         node.id, new ReplicationSample(node.processStartedAt, sampled, advanced));
@@ -461,6 +458,15 @@ final class SimObserver {
       return ReplicationStatus.STALLED;
     }
     return advanced ? ReplicationStatus.ADVANCING : ReplicationStatus.IDLE;
+  }
+
+  private boolean waitsForInSyncFollower(SimPartition partition) {
+    for (int id : nodeIds(partition.isr)) {
+      if (id != partition.leader && !cluster.canFetch(partition, cluster.nodes.get(id))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns the replicas with the preferred leader first. */
@@ -472,15 +478,19 @@ final class SimObserver {
   }
 
   private Reassignments reassignments() {
-    Map<String, Reassignments.Reassignment> byPartition = new HashMap<>();
+    Map<String, Reassignment> byPartition = new HashMap<>();
     for (SimPartition partition : cluster.partitions) {
-      if (partition.reassigning) {
-        Set<Integer> ids =
-            Arrays.stream(nodeIds(partition.replicas)).boxed().collect(Collectors.toSet());
-        byPartition.put(partition.topic + "-0", new Reassignments.Reassignment(ids, Set.of()));
+      if (partition.adding != 0) {
+        byPartition.put(
+            partition.topic + "-0",
+            new Reassignment(nodeIdSet(partition.replicas), nodeIdSet(partition.adding)));
       }
     }
-    return Reassignments.of(byPartition);
+    return Reassignments.of(byPartition).withLag(lag.lagOfReassignments());
+  }
+
+  private static Set<Integer> nodeIdSet(int mask) {
+    return Arrays.stream(nodeIds(mask)).boxed().collect(Collectors.toSet());
   }
 
   private static int[] nodeIds(int mask) {

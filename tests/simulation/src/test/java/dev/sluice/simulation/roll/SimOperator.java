@@ -90,7 +90,8 @@ final class SimOperator {
    * asks the operator to check the leaders. One that has failed a check itself is left to the roll.
    */
   void checkLeaders(HaltReason reason, RollHistory history) {
-    if (!reason.message().contains("reach the leaders")) {
+    if (!reason.message().contains("reach the leaders")
+        && !reason.message().contains("may be this node or")) {
       return;
     }
     for (SimNode node : cluster.nodes) {
@@ -119,6 +120,6 @@ final class SimOperator {
         || reason instanceof BlockReason.MetadataLogUnknown
         || (cluster.servingMask() == 0
             && (reason instanceof BlockReason.PartitionsUnknown
-                || reason instanceof BlockReason.ReassignmentInProgress));
+                || reason instanceof BlockReason.ReassignmentsUnknown));
   }
 }

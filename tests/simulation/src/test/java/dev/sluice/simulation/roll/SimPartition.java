@@ -14,14 +14,22 @@ final class SimPartition {
   final int id;
   final String topic;
   final int topicMinIsr;
-  final int preferredLeader;
+
   final boolean hasWrites;
+  int preferredLeader;
   int replicas;
   int isr;
   int elr;
   int leader = -1;
   Instant leaderSince;
-  boolean reassigning;
+
+  /** The replica that a reassignment is adding, and the one that it then removes, if any. */
+  int adding;
+
+  int removing;
+
+  /** The replica that is being added cannot join the ISR until this time. */
+  Instant copiedAt = Instant.MIN;
 
   /** Observations omit the partition until this time. */
   Instant hiddenUntil = Instant.MIN;
@@ -124,7 +132,7 @@ final class SimPartition {
     }
     isr &= ~bit;
     shrunkAt = now;
-    if (Integer.bitCount(isr) < topicMinIsr) {
+    if (Integer.bitCount(isr) < effectiveMinIsr()) {
       elr |= bit;
     }
   }
@@ -132,8 +140,12 @@ final class SimPartition {
   void joinIsr(int nodeId, Instant now) {
     isr |= 1 << nodeId;
     emptyReplicas &= ~isr;
-    elr = Integer.bitCount(isr) >= topicMinIsr ? 0 : elr & ~isr;
+    elr = Integer.bitCount(isr) >= effectiveMinIsr() ? 0 : elr & ~isr;
     expandedAt = now;
+  }
+
+  private int effectiveMinIsr() {
+    return Math.min(topicMinIsr, replicaCount());
   }
 
   @Override

@@ -75,6 +75,7 @@ final class SimRoller {
   private final boolean serves;
 
   private final SimOperator operator;
+  private final BlameChecker blameChecker;
   private boolean onlyRepeats;
   private boolean unattended;
   private String revisionAtHalt = "";
@@ -94,6 +95,7 @@ final class SimRoller {
       boolean serves) {
     this.serves = serves;
     this.operator = new SimOperator(cluster);
+    this.blameChecker = new BlameChecker(cluster);
     this.onlyRepeats = cluster.random.oneIn(3);
     this.cluster = cluster;
     this.commands = commands;
@@ -350,7 +352,9 @@ final class SimRoller {
               obstacles = obstacles.withLockFailure("the lock is unavailable");
             }
             snapshot = snapshot.withObstacles(obstacles);
-            outcomeChecker.afterObservation(observation, policy);
+            SimRollImpact impact = SimRollImpact.of(cluster, history);
+            outcomeChecker.afterObservation(observation, impact, policy);
+            blameChecker.afterObservation(impact);
             history = planner.track(new Input(snapshot, history, policy));
             next.accept(new Input(snapshot, history, policy));
           });
@@ -380,6 +384,8 @@ final class SimRoller {
     private void decide(Input input) {
       RollDecision decision = planner.decide(input);
       checker.afterDecision(decision);
+      // The final 'roll run' is itself the one retry, whereas 'serve' must halt to ask for it.
+      blameChecker.afterDecision(decision, serves ? 1 : 0);
       checker.checkCorrection(decision, history);
       outcomeChecker.afterDecision(decision, policy);
       electPreferredLeaders(cluster, decision);

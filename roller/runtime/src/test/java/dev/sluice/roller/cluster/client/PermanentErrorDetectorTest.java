@@ -78,7 +78,8 @@ class PermanentErrorDetectorTest {
             new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
-            Optional.empty());
+            Optional.empty(),
+            false);
     history =
         history.after(
             new RollDecision.Execute(

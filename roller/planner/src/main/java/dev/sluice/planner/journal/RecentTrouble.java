@@ -1,0 +1,61 @@
+package dev.sluice.planner.journal;
+
+import dev.sluice.planner.model.Incident;
+import dev.sluice.planner.model.PartitionSet;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The trouble that this run has seen, from which it tells whose fault a failure is. It is not
+ * journaled, because a later run cannot know what happened while no roller was watching.
+ *
+ * @param followerStalls at most one for each pair of a changed leader and a follower
+ * @param disturbedAt by broker ID, when the broker was last in a state that makes clients of other
+ *     brokers fail or retry
+ * @param quorumDownAt when the metadata quorum was last down because of voters that the roll was
+ *     not changing
+ * @param unrelated the problems in which the roll had no part, for the operator to read; at most
+ *     {@link #MAX_UNRELATED}
+ */
+public record RecentTrouble(
+    List<FollowerStall> followerStalls,
+    Map<Integer, Instant> disturbedAt,
+    Optional<Instant> quorumDownAt,
+    List<Incident> unrelated) {
+
+  public static final RecentTrouble NONE =
+      new RecentTrouble(List.of(), Map.of(), Optional.empty(), List.of());
+
+  public static final int MAX_UNRELATED = 20;
+
+  /**
+   * A follower that has answered and lagged behind a leader at every observation for a while,
+   * without fetching from that leader.
+   *
+   * @param partitions the partitions that the leader shared with the follower when the stall began.
+   *     A later partition proves nothing, because Kafka creates it with every replica in the ISR.
+   */
+  public record FollowerStall(
+      int leaderId, int followerId, Instant since, PartitionSet partitions) {}
+
+  public RecentTrouble {
+    followerStalls = List.copyOf(followerStalls);
+    disturbedAt = Map.copyOf(disturbedAt);
+    unrelated = List.copyOf(unrelated);
+  }
+
+  /** Returns the IDs of the brokers that may have made clients fail after a time, in order. */
+  public List<Integer> brokersDisturbedAfter(Instant time) {
+    return disturbedAt.entrySet().stream()
+        .filter(broker -> broker.getValue().isAfter(time))
+        .map(Map.Entry::getKey)
+        .sorted()
+        .toList();
+  }
+
+  public boolean wasQuorumDownAfter(Instant time) {
+    return quorumDownAt.isPresent() && quorumDownAt.get().isAfter(time);
+  }
+}

@@ -1,0 +1,128 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.simulation.SeededRandom;
+import dev.sluice.simulation.VirtualTime;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.IntPredicate;
+
+/**
+ * What happens to a busy cluster whether or not it is being rolled: brokers pause, lag, crash and
+ * return, partitions move, and topics come and go. It spares the nodes that the roll is changing,
+ * so none of it is their fault.
+ */
+final class BackgroundTrouble {
+
+  private static final int MAX_PARTITIONS = 20;
+
+  private final SimKafkaCluster cluster;
+  private final SeededRandom random;
+  private final VirtualTime time;
+  private final IntPredicate isBeingChanged;
+
+  /** A rebalancer keeps most brokers from being restarted, so only some runs have one. */
+  private final boolean movesPartitions;
+
+  private boolean enabled = true;
+
+  BackgroundTrouble(SimKafkaCluster cluster, IntPredicate isBeingChanged) {
+    this.cluster = cluster;
+    this.random = cluster.random;
+    this.time = cluster.time;
+    this.isBeingChanged = isBeingChanged;
+    this.movesPartitions = random.oneIn(2);
+  }
+
+  void start() {
+    time.schedule(
+        random.durationMs(2_000, 60_000),
+        () -> {
+          if (enabled) {
+            inject();
+            start();
+          }
+        });
+  }
+
+  /** Begins no more trouble, and ends the pauses and stalls. Replicas still have to catch up. */
+  void end() {
+    enabled = false;
+    for (SimNode node : cluster.nodes) {
+      cluster.resume(node);
+      node.stalledUntil = Instant.MIN;
+    }
+  }
+
+  private void inject() {
+    List<SimNode> brokers =
+        cluster.nodes.stream()
+            .filter(node -> node.broker && node.isServing() && !isBeingChanged.test(node.id))
+            .toList();
+    if (brokers.isEmpty()) {
+      return;
+    }
+    SimNode broker = random.oneOf(brokers);
+    switch (random.between(0, 7)) {
+      case 0, 1 -> pause(broker);
+      case 2 -> cluster.throttle(broker, random.durationMs(20_000, 900_000));
+      case 3 -> maybeStall(broker);
+      case 4 -> crash(broker);
+      case 5 -> maybeMovePartitionTo(broker);
+      default -> createOrDeleteTopic();
+    }
+  }
+
+  /** Half of the brokers that wake up have so much to copy that their throttle matters. */
+  private void pause(SimNode broker) {
+    cluster.pause(broker, random.durationMs(5_000, random.oneIn(4) ? 400_000 : 30_000));
+    if (random.oneIn(2)) {
+      broker.catchesUpAt = time.now().plus(random.durationMs(60_000, 400_000));
+    }
+  }
+
+  /**
+   * Stops a broker from fetching, although it still answers. The broker goes without a fetch for
+   * less than the check timeout, because a longer stall of a leader's only follower is the same
+   * evidence as a leader that no follower can reach.
+   */
+  private void maybeStall(SimNode broker) {
+    boolean inSync =
+        cluster.partitions.stream()
+            .allMatch(
+                partition -> !partition.hasReplica(broker.id) || partition.isInSync(broker.id));
+    if (inSync) {
+      cluster.stall(broker, random.durationMs(12_000, 25_000));
+    }
+  }
+
+  private void crash(SimNode broker) {
+    boolean staysDown = random.oneIn(3);
+    cluster.crash(broker, staysDown);
+    int epoch = broker.epoch;
+    time.schedule(
+        random.durationMs(30_000, 400_000),
+        () -> {
+          if (broker.epoch == epoch && !broker.stoppedByCommand) {
+            cluster.startIfDown(broker);
+          }
+        });
+  }
+
+  private void maybeMovePartitionTo(SimNode target) {
+    if (!movesPartitions || cluster.partitions.isEmpty()) {
+      return;
+    }
+    SimPartition partition = random.oneOf(cluster.partitions);
+    Duration copyTime = random.durationMs(5_000, random.oneIn(4) ? 900_000 : 60_000);
+    cluster.reassign(partition, target, /* replacesReplica= */ true, copyTime);
+  }
+
+  private void createOrDeleteTopic() {
+    if (random.oneIn(2) && !cluster.partitions.isEmpty()) {
+      cluster.partitions.remove(random.oneOf(cluster.partitions));
+    } else if (cluster.partitions.size() < MAX_PARTITIONS) {
+      cluster.createTopic();
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package dev.sluice.simulation.roll;
+
+import static dev.sluice.simulation.roll.RollInvariant.NO_BLAME_FOR_OTHER_NODES_TROUBLE;
+import static dev.sluice.simulation.roll.RollInvariant.ROLL_FINISHES_AFTER_TROUBLE;
+
+import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
+import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.RollDecision;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Checks the decisions of a roll whose change is good, and whose only faults are {@link
+ * BackgroundTrouble}. {@link RollInvariantChecker} checks that such a roll lifts no safety rule.
+ */
+final class BlameChecker {
+
+  private final SimKafkaCluster cluster;
+
+  /** The observations at which the cluster had an outage in which the roll had a part. */
+  private final Set<Instant> outageTimes = new HashSet<>();
+
+  private int haltsSinceTroubleEnded;
+
+  BlameChecker(SimKafkaCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  void afterObservation(SimRollImpact impact) {
+    boolean outage = cluster.partitions.stream().anyMatch(impact::hasPartInOutageOf);
+    if (outage || impact.mayHavePartInQuorumLoss()) {
+      outageTimes.add(cluster.time.now());
+    }
+  }
+
+  /**
+   * Checks a decision.
+   *
+   * @param allowedHalts how often the roll may halt after the trouble, other than for an outage
+   */
+  void afterDecision(RollDecision decision, int allowedHalts) {
+    if (!cluster.hasOnlyBackgroundTrouble) {
+      return;
+    }
+    for (NodeAssessment node : decision.nodes()) {
+      Optional<Failure> failure = node.change().pending().flatMap(Change::failure);
+      boolean blamed = failure.isPresent() && failure.get().type() != Failure.Type.UNCONFIRMED;
+      NO_BLAME_FOR_OTHER_NODES_TROUBLE.require(
+          !blamed && !(node.state() instanceof NodeState.Faulty),
+          () -> "node %d is %s: %s".formatted(node.nodeId(), node.stateMessage(), failure));
+    }
+    if (!(decision instanceof RollDecision.Halt halt)) {
+      return;
+    }
+    if (halt.reason().condition() instanceof HaltReason.Incidents(var incidents)) {
+      for (Incident incident : incidents) {
+        ROLL_FINISHES_AFTER_TROUBLE.require(
+            isJustified(incident), () -> "needs a waiver for: " + incident.message());
+      }
+    } else if (cluster.healed) {
+      ROLL_FINISHES_AFTER_TROUBLE.require(++haltsSinceTroubleEnded <= allowedHalts, halt::message);
+    }
+  }
+
+  private boolean isJustified(Incident incident) {
+    if (incident.type() == Incident.Type.UNCLEAN_SHUTDOWN) {
+      return cluster.nodes.get(incident.nodeIds().getFirst()).crashedJustBeforeStop;
+    }
+    return outageTimes.contains(incident.time());
+  }
+}

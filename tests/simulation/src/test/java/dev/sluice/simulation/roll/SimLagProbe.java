@@ -1,0 +1,84 @@
+package dev.sluice.simulation.roll;
+
+import dev.sluice.planner.observe.ReplicaLag;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Measures the out-of-sync replicas for one run, as {@code LagTracker} does. */
+final class SimLagProbe {
+
+  /** A throttled follower fetches only this often, so most observations see no progress. */
+  private static final int FETCH_INTERVAL_SECONDS = 11;
+
+  private static final int ANY = -1;
+  private static final Group ADDING = new Group(ANY, ANY);
+
+  private record Group(int leaderId, int followerId) {}
+
+  private final SimKafkaCluster cluster;
+  private Map<Group, Optional<Instant>> fetchedAt = Map.of();
+  private long previousInterval;
+
+  SimLagProbe(SimKafkaCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  void measure(boolean readsPartitions) {
+    Instant now = cluster.time.now();
+    long interval = now.getEpochSecond() / FETCH_INTERVAL_SECONDS;
+    Map<Group, Optional<Instant>> current = new HashMap<>();
+    for (SimPartition partition : cluster.partitions) {
+      for (SimNode node : cluster.nodes) {
+        if (!readsPartitions || !isMeasurable(partition, node)) {
+          continue;
+        }
+        boolean fetched = interval > previousInterval && cluster.canFetch(partition, node);
+        Group total = partition.adding == node.bit() ? ADDING : new Group(ANY, node.id);
+        for (Group group : List.of(total, new Group(partition.leader, node.id))) {
+          if (fetched && fetchedAt.containsKey(group)) {
+            current.put(group, Optional.of(now));
+          } else {
+            current.putIfAbsent(group, fetchedAt.getOrDefault(group, Optional.empty()));
+          }
+        }
+      }
+    }
+    fetchedAt = current;
+    previousInterval = interval;
+  }
+
+  private boolean isMeasurable(SimPartition partition, SimNode node) {
+    boolean lags =
+        partition.hasReplica(node.id) && !partition.isInSync(node.id) && !partition.isOffline();
+    return lags
+        && node.isServing()
+        && !node.hasLost(partition)
+        && !partition.isHidden(cluster.time.now());
+  }
+
+  Optional<ReplicaLag> lagOf(int brokerId) {
+    return lag(new Group(ANY, brokerId));
+  }
+
+  Map<Integer, ReplicaLag> lagBehind(int leaderId) {
+    Map<Integer, ReplicaLag> byFollower = new HashMap<>();
+    for (Group group : fetchedAt.keySet()) {
+      if (group.leaderId() == leaderId) {
+        byFollower.put(group.followerId(), lag(group).orElseThrow());
+      }
+    }
+    return byFollower;
+  }
+
+  Optional<ReplicaLag> lagOfReassignments() {
+    return lag(ADDING);
+  }
+
+  private Optional<ReplicaLag> lag(Group group) {
+    return Optional.ofNullable(fetchedAt.get(group))
+        .map(time -> new ReplicaLag(100, time, Optional.empty()));
+  }
+}
