@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -31,7 +32,9 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
@@ -45,8 +48,8 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ThrowingRunnable;
 
 /**
- * Three combined nodes on which tests take turns. Sets up faults, and watches the cluster with its
- * own clients and the supervisor, so that no test depends on the roller's observations.
+ * Three brokers on which tests take turns. Sets up faults, and watches the cluster with its own
+ * clients and the supervisor, so that no test depends on the roller's observations.
  */
 final class WatchedCluster implements AutoCloseable {
 
@@ -69,10 +72,10 @@ final class WatchedCluster implements AutoCloseable {
   private Runnable stopWrites = () -> {};
   private int topicCount;
 
-  WatchedCluster(LocalClusterConfig threeCombinedNodes, Path dir) throws Exception {
+  WatchedCluster(LocalClusterConfig threeBrokers, Path dir) throws Exception {
     harness =
         RollTestHarness.start(
-            threeCombinedNodes
+            threeBrokers
                 .withListener(INTER_BROKER_LISTENER, "PLAINTEXT")
                 .withProperty("inter.broker.listener.name", INTER_BROKER_LISTENER)
                 .withProperty("auto.create.topics.enable", "false")
@@ -198,10 +201,15 @@ final class WatchedCluster implements AutoCloseable {
 
   /** Creates a topic whose leader sends one fetch a second to a follower outside the ISR. */
   String createThrottledTopic(List<Integer> replicas) throws Exception {
+    return createThrottledTopic(replicas, 2);
+  }
+
+  String createThrottledTopic(List<Integer> replicas, int minIsr) throws Exception {
     alterConfig(
         broker(replicas.getFirst()), THROTTLE_RATE, "" + FETCH_BYTES, AlterConfigOp.OpType.SET);
     return createTopic(
-        List.of(replicas), Map.of(MIN_ISR, "2", "leader.replication.throttled.replicas", "*"));
+        List.of(replicas),
+        Map.of(MIN_ISR, "" + minIsr, "leader.replication.throttled.replicas", "*"));
   }
 
   void removeThrottles() {
@@ -213,14 +221,55 @@ final class WatchedCluster implements AutoCloseable {
   /** Writes records to a topic, and waits until all are acknowledged. */
   void write(String topic, int records, int bytes) throws Exception {
     try (var producer = clients.producer(Map.of("acks", "all"))) {
-      var sends =
-          IntStream.range(0, records)
-              .mapToObj(_ -> producer.send(new ProducerRecord<>(topic, "x".repeat(bytes))))
-              .toList();
-      for (var send : sends) {
-        send.get();
+      write(producer, topic, records, bytes);
+    }
+  }
+
+  private static void write(Producer<String, String> producer, String topic, int records, int bytes)
+      throws Exception {
+    var sends =
+        IntStream.range(0, records)
+            .mapToObj(_ -> producer.send(new ProducerRecord<>(topic, "x".repeat(bytes))))
+            .toList();
+    for (var send : sends) {
+      send.get();
+    }
+  }
+
+  /**
+   * Freezes a follower of a topic with one partition until it has left the ISR and has missed the
+   * given number of fetches.
+   */
+  void pauseFollower(int followerId, String topic, int missedFetches) throws Exception {
+    var follower = kafka.node(followerId);
+    try (var producer = clients.producer(Map.of("acks", "all"))) {
+      // Find the leader first, because the producer might otherwise ask the frozen broker.
+      write(producer, topic, 1, 1);
+      follower.pause();
+      // The leader acknowledges these records only once the follower has left the ISR.
+      write(producer, topic, missedFetches, FETCH_BYTES);
+    } finally {
+      follower.resume();
+    }
+  }
+
+  /** Starts to move partition 0 of a topic to the given replicas. */
+  void reassign(String topic, List<Integer> replicas) throws Exception {
+    var target = Optional.of(new NewPartitionReassignment(replicas));
+    getResult(
+        admin.alterPartitionReassignments(Map.of(new TopicPartition(topic, 0), target)).all());
+  }
+
+  /** Returns the size in bytes of a broker's replica of partition 0, or 0 if it has none. */
+  long replicaSize(String topic, int brokerId) throws Exception {
+    var logDirs = getResult(admin.describeLogDirs(List.of(brokerId)).allDescriptions());
+    for (var logDir : requireNonNull(logDirs.get(brokerId)).values()) {
+      var replica = logDir.replicaInfos().get(new TopicPartition(topic, 0));
+      if (replica != null) {
+        return replica.size();
       }
     }
+    return 0;
   }
 
   /**
