@@ -163,6 +163,15 @@ public final class LocalNode {
     Files.write(file, JavaArguments.withClasspath(Files.readAllLines(file), classpath.validate()));
   }
 
+  /**
+   * Makes every later start wait before it runs Kafka, in place of the time that a broker needs to
+   * load its logs. The process runs meanwhile, but does not listen. The node's revision stays the
+   * same.
+   */
+  public void delayStarts(Duration delay) throws IOException {
+    Files.writeString(dir.startDelayFile(), delay.toString());
+  }
+
   private ProcessStatus send(SupervisorCommand command, Duration timeout) {
     return supervisor.send(command, id(), timeout);
   }

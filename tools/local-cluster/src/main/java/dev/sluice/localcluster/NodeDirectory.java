@@ -18,6 +18,8 @@ import java.util.stream.Stream;
 /** The on-disk layout of one node. */
 record NodeDirectory(int id, Path root) {
 
+  static final String START_DELAY_FILE = "start.delay";
+
   /** Long enough to distinguish the revisions of one node. */
   private static final int REVISION_BYTES = 6;
 
@@ -53,6 +55,11 @@ record NodeDirectory(int id, Path root) {
   /** Returns the file to which the agent writes its port once it is listening. */
   Path agentPortFile() {
     return root.resolve("agent.port");
+  }
+
+  /** Returns the optional file that says how long the JVM waits before it starts Kafka. */
+  Path startDelayFile() {
+    return root.resolve(START_DELAY_FILE);
   }
 
   void updateProperties(Map<String, String> changes) {

@@ -5,7 +5,9 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -33,6 +35,7 @@ final class NodeMain {
   public static void main(String[] args) throws Throwable {
     Thread.ofPlatform().daemon().name("supervisor-watch").start(NodeMain::haltWhenSupervisorExits);
     BrokerStateAgent.start(Path.of(args[0]).resolveSibling("agent.port"));
+    awaitStartDelay(Path.of(args[0]).resolveSibling(NodeDirectory.START_DELAY_FILE));
     int formatExitCode = format(formatOptions(args));
     if (formatExitCode != 0) {
       System.exit(formatExitCode);
@@ -40,6 +43,12 @@ final class NodeMain {
     MethodHandles.publicLookup()
         .findStatic(Class.forName("kafka.Kafka"), "main", MAIN)
         .invokeExact(new String[] {args[0]});
+  }
+
+  private static void awaitStartDelay(Path file) throws IOException, InterruptedException {
+    if (Files.exists(file)) {
+      Thread.sleep(Duration.parse(Files.readString(file)));
+    }
   }
 
   private static int format(String[] options) throws Throwable {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Times a healthy roll of secured brokers under writes, with {@code sluice roll run} and then with
- * the {@link RollScript}. It runs only when it is named, and asserts no duration.
+ * the {@link RollScript}. It runs only when it is named, and asserts no time limit.
  */
 @Isolated
 class RollTimeBenchmark {
@@ -37,6 +37,13 @@ class RollTimeBenchmark {
   private static final String APP = "app";
   private static final String ROLLER = "roller";
   private static final int RACKS = 3;
+
+  /** Stands in for loading real data, and comes on top of the start of an empty broker. */
+  private static final Duration SLOW_START_DELAY = Duration.ofMinutes(1);
+
+  private static final double SLOW_START_MAX_RATIO = 0.75;
+
+  private record Comparison(RollTimer.Result sluice, Duration script) {}
 
   @TempDir private Path dir;
 
@@ -49,29 +56,51 @@ class RollTimeBenchmark {
 
   @Test
   void shouldTimeThreeBrokers() throws Exception {
-    assertThat(compare(List.of(1, 2, 3), 1).batches()).hasSize(3);
+    var times = compare(List.of(1, 2, 3), 1, Duration.ZERO);
+
+    RollTimer.printComparison(times.sluice(), times.script());
+    assertThat(times.sluice().batches()).hasSize(3);
   }
 
   /** The first broker tries the change alone, which adds a batch to those of the racks. */
   @Test
   void shouldTimeSixBrokersInRacks() throws Exception {
-    assertThat(compare(List.of(1, 2, 3, 4, 5, 6), 2).batches()).hasSize(RACKS + 1);
+    var times = compare(List.of(1, 2, 3, 4, 5, 6), 2, Duration.ZERO);
+
+    RollTimer.printComparison(times.sluice(), times.script());
+    assertThat(times.sluice().batches()).hasSize(RACKS + 1);
   }
 
-  private RollTimer.Result compare(List<Integer> brokerIds, int maxParallel) throws Exception {
+  @Test
+  void shouldTimeNineBrokersThatStartSlowly() throws Exception {
+    var brokerIds = List.of(1, 2, 3, 4, 5, 6, 7, 8, 9);
+    var times = compare(brokerIds, 3, SLOW_START_DELAY);
+
+    RollTimer.printComparison(times.sluice(), times.script(), SLOW_START_MAX_RATIO);
+    assertThat(times.sluice().batches()).hasSize(RACKS + 1);
+    // The ratio means nothing unless both rolls had the delay.
+    assertThat(times.sluice().total()).isGreaterThan(SLOW_START_DELAY.multipliedBy(RACKS + 1));
+    assertThat(times.script()).isGreaterThan(SLOW_START_DELAY.multipliedBy(brokerIds.size()));
+  }
+
+  private Comparison compare(List<Integer> brokerIds, int maxParallel, Duration startDelay)
+      throws Exception {
     try (var cluster =
         SecuredCluster.start(
             dir, brokerIds, 1, _ -> KafkaVersion.V4_4, config -> configure(config, brokerIds))) {
       cluster.allow(APP, SecuredCluster.topic(SteadyWriter.TOPIC), AclOperation.WRITE);
       new SecuredRoller(cluster, dir, ROLLER).grantRunAcls();
+      for (int id : brokerIds) {
+        cluster.kafka().node(id).delayStarts(startDelay);
+      }
       try (var writer =
           new SteadyWriter(
               cluster.admin(), cluster.bootstrapServers(), cluster.clientConfig(APP))) {
         writer.awaitProgress();
         var sluice = rollWithSluice(cluster, brokerIds, maxParallel);
-        RollTimer.printComparison(sluice, rollWithScript(cluster, sluice.restartOrder()));
+        var script = rollWithScript(cluster, sluice.restartOrder());
         writer.awaitProgress();
-        return sluice;
+        return new Comparison(sluice, script);
       }
     }
   }
