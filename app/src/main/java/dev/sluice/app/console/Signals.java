@@ -19,22 +19,40 @@ public final class Signals {
 
   private static final int SIGNAL_EXIT_BASE = 128;
   private static final String HANG_UP = "HUP";
-  private static final Map<String, Integer> SIGNAL_NUMBERS =
-      Map.of(HANG_UP, 1, "INT", 2, "TERM", 15);
+  private static final Map<String, Integer> STOP_SIGNAL_NUMBERS = Map.of("INT", 2, "TERM", 15);
   private static final Logger LOG = LoggerFactory.getLogger(Signals.class);
 
   private Signals() {}
 
   /**
-   * Runs the callback on the first signal and halts the JVM on the second.
+   * Runs the callback on the first signal, and halts the JVM on the second SIGINT or SIGTERM.
+   *
+   * <p>SIGHUP does not count toward those two, because it is no request to hurry. A closing
+   * terminal often sends SIGHUP twice, and the end of a login session can add a SIGTERM.
    *
    * @param callback receives the signal's name, on a separate thread
    */
   public static void onTermination(Consumer<String> callback) {
-    var terminating = new AtomicBoolean();
-    SIGNAL_NUMBERS.forEach(
+    var notified = new AtomicBoolean();
+    Consumer<String> notifyOnce =
+        name -> {
+          if (!notified.getAndSet(true)) {
+            callback.accept("SIG" + name);
+          }
+        };
+    tryRegister(HANG_UP, () -> notifyOnce.accept(HANG_UP));
+
+    var stopRequested = new AtomicBoolean();
+    STOP_SIGNAL_NUMBERS.forEach(
         (name, number) ->
-            tryRegister(name, () -> handleTermination(name, number, terminating, callback)));
+            tryRegister(
+                name,
+                () -> {
+                  if (stopRequested.getAndSet(true)) {
+                    Runtime.getRuntime().halt(SIGNAL_EXIT_BASE + number);
+                  }
+                  notifyOnce.accept(name);
+                }));
   }
 
   /**
@@ -55,15 +73,6 @@ public final class Signals {
           .log(
               "Failed to install signal handler; this signal will terminate the process immediately");
       return false;
-    }
-  }
-
-  private static void handleTermination(
-      String name, int number, AtomicBoolean terminating, Consumer<String> callback) {
-    if (terminating.compareAndSet(false, true)) {
-      callback.accept("SIG" + name);
-    } else {
-      Runtime.getRuntime().halt(SIGNAL_EXIT_BASE + number);
     }
   }
 

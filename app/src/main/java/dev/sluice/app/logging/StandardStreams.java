@@ -9,7 +9,7 @@ import java.time.Duration;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a stalled reader of standard output or standard error from blocking a server.
+ * Keeps a stalled reader of standard output or standard error from blocking a server or a roll.
  *
  * <p>It replaces {@code System.out} and {@code System.err}, and so covers the log, filters that
  * print, and uncaught exceptions. Other commands write synchronously and lose nothing.
@@ -55,8 +55,13 @@ public final class StandardStreams {
     ERR.startQueueing();
   }
 
+  /** Like {@link #stopBlocking}, but keeps standard output complete for a slow reader. */
+  public static void stopBlockingOnErr() {
+    ERR.startQueueing();
+  }
+
   /** Waits for the queued output, unless its reader has stalled. */
-  private static void awaitWritten() {
+  public static void awaitWritten() {
     try {
       OUT.awaitWritten(EXIT_STALL_TIMEOUT);
       ERR.awaitWritten(EXIT_STALL_TIMEOUT);

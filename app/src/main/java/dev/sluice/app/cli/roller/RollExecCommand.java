@@ -172,7 +172,7 @@ final class RollExecCommand implements Callable<Integer> {
       listeners.add(new DownNodeAdvisor());
     }
     RollRunner.StartCallback stopOnSignal =
-        (_, _, loop) -> RollExecutionOptions.stopOnSignal(loop, terminal);
+        (_, _, loop) -> RollExecutionOptions.stopOnSignal(loop::stopAfterBatch, terminal);
     RollOutcome outcome =
         runner.run(
             options, new CompositeRollListener(listeners), terminal.err()::println, stopOnSignal);

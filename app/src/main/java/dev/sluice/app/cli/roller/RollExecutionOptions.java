@@ -5,10 +5,10 @@ import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Signals;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
+import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.model.UnverifiedChecks;
-import dev.sluice.roller.RollLoop;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollStatusTracker;
@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -88,8 +89,12 @@ final class RollExecutionOptions {
   /**
    * Makes the first signal stop the roll after its current batch. That can take minutes, so the
    * signal is acknowledged at once.
+   *
+   * <p>Also queues the progress lines from now on. A terminal whose connection has died accepts no
+   * more output, and a roll that waited for that terminal could leave a node stopped.
    */
-  static void stopOnSignal(RollLoop loop, Terminal terminal) {
+  static void stopOnSignal(Consumer<String> stopAfterBatch, Terminal terminal) {
+    StandardStreams.stopBlockingOnErr();
     Signals.onTermination(
         name -> {
           if (terminal.interactive()) {
@@ -97,7 +102,7 @@ final class RollExecutionOptions {
             terminal.err().println();
           }
           terminal.err().println(RollNotices.stopping(name));
-          loop.stopAfterBatch("received " + name);
+          stopAfterBatch.accept("received " + name);
         });
   }
 
@@ -121,13 +126,16 @@ final class RollExecutionOptions {
             UnverifiedChecks.skippedCheckWarnings(status.decision().nodes())));
     lines.addAll(CertificateSummary.format(status.certificates()));
     notice.ifPresent(lines::add);
+    List<String> result;
     if (table) {
       lines.addAll(RollTable.formatSummary(outcome, status.report()));
-      lines.forEach(terminal.out()::println);
+      result = lines;
     } else {
       lines.forEach(terminal.err()::println);
-      terminal.out().println(output.serialize(Json.toTree(RollJson.of(status))));
+      result = List.of(output.serialize(Json.toTree(RollJson.of(status))));
     }
+    StandardStreams.awaitWritten(); // The result must not overtake the queued progress lines.
+    result.forEach(terminal.out()::println);
     return switch (outcome) {
       case RollOutcome.Finished _ -> ExitStatus.SUCCESS;
       case RollOutcome.Halted _ -> ExitStatus.HALTED_FOR_SAFETY;

@@ -203,7 +203,7 @@ final class RollRunCommand implements Callable<Integer> {
   }
 
   private void onRollStarted(Optional<UnfinishedRoll> resumed, RollLoop loop) {
-    RollExecutionOptions.stopOnSignal(loop, terminal);
+    RollExecutionOptions.stopOnSignal(loop::stopAfterBatch, terminal);
     resumed.map(RollNotices::resuming).ifPresent(terminal.err()::println);
   }
 

@@ -22,10 +22,10 @@ public record CommandResult(int exitCode, String output) {
   private static final int MAX_MESSAGE_CHARS = 300;
 
   /**
-   * Runs a command to completion.
+   * Runs a command to completion, without a terminal. A missing program exits with status 127.
    *
    * @param timeout the time after which the process and its descendants are killed
-   * @throws IOException if the command cannot be started or times out
+   * @throws IOException if no process can be started, or the command times out
    */
   public static CommandResult run(List<String> command, Duration timeout)
       throws IOException, InterruptedException {
@@ -35,7 +35,8 @@ public record CommandResult(int exitCode, String output) {
   /** Runs a command with an input, which must be small enough for the buffer of a pipe. */
   static CommandResult run(List<String> command, String input, Duration timeout)
       throws IOException, InterruptedException {
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    Process process =
+        new ProcessBuilder(ProcessSessions.detach(command)).redirectErrorStream(true).start();
     try {
       writeInput(process, input);
       ByteArrayOutputStream output = new ByteArrayOutputStream();

@@ -28,12 +28,6 @@ final class DetachedCommand {
     echo $? >"$0"
     """;
 
-  /** A new session shields the command from Ctrl-C and makes it a process group. Not on macOS. */
-  private static final Optional<String> SETSID =
-      Stream.of("/usr/bin/setsid", "/bin/setsid")
-          .filter(file -> Files.isExecutable(Path.of(file)))
-          .findFirst();
-
   private static final boolean HAS_PROC = Files.exists(Path.of("/proc/self/stat"));
   private static final int STAT_START_TIME_INDEX = 19;
   private static final Duration KILL_TIMEOUT = Duration.ofSeconds(10);
@@ -67,11 +61,13 @@ final class DetachedCommand {
     for (Path file : List.of(runFile, exitFile, logFile)) {
       Files.deleteIfExists(file);
     }
-    List<String> arguments = new ArrayList<>(SETSID.stream().toList());
+    List<String> arguments = new ArrayList<>();
     arguments.addAll(List.of("/bin/sh", "-c", WRAPPER, exitFile.toString(), logFile.toString()));
     arguments.addAll(command);
     Process shell =
-        new ProcessBuilder(arguments).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        new ProcessBuilder(ProcessSessions.detach(arguments))
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
+            .start();
     try (var output = shell.inputReader(StandardCharsets.UTF_8);
         var input = shell.getOutputStream()) {
       String commandPid = output.readLine();
@@ -108,7 +104,7 @@ final class DetachedCommand {
             .distinct()
             .toList();
     writeRun(runId, tree.stream().map(ProcessHandle::pid));
-    if (SETSID.isPresent() && !tree.isEmpty()) {
+    if (ProcessSessions.createsProcessGroup() && !tree.isEmpty()) {
       // The group includes background processes whose parent has exited.
       CommandResult.run(
           List.of("/bin/sh", "-c", "kill -s KILL -- -" + tree.getFirst().pid()), KILL_TIMEOUT);
