@@ -143,24 +143,6 @@ class BaselineIdentityTest {
         .contains("the storage check of node 1", "emptied");
   }
 
-  @Test
-  void shouldNotCallStorageVerifiedIfOnlyCopyStartsLater() {
-    var log = new StorageReport.Log("single", "id", 0, 0, 100, true);
-    var cluster =
-        MockCluster.create()
-            .brokers(1)
-            .outdated(1)
-            .storage(1, MockCluster.storageReport("disk", log));
-    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
-
-    cluster.storage(1, MockCluster.storageReport("disk", log.withStartOffset(40)));
-
-    assertThat(UnverifiedChecks.skippedCheckWarnings(roll.finish().lastDecision().nodes()))
-        .singleElement()
-        .asString()
-        .contains("single-0 lacks offsets 0 to 39", "check that the restarted node has its data");
-  }
-
   private static QuorumStatus.Replica replica(int id, long directoryId, long caughtUpAtMs) {
     return new QuorumStatus.Replica(id, new UUID(0, directoryId), caughtUpAtMs);
   }

@@ -82,7 +82,6 @@ public record StorageReport(
    * @param endOffset before the change, the high watermark. After it, the offset up to which the
    *     node has that log, or {@link #UNKNOWN}.
    * @param onlyCopy whether no other replica was in sync
-   * @param startOffset the first offset of an only copy; otherwise, or if unknown, 0
    */
   public record Log(
       String topic,
@@ -90,27 +89,12 @@ public record StorageReport(
       int partition,
       int leaderEpoch,
       long endOffset,
-      boolean onlyCopy,
-      long startOffset) {
+      boolean onlyCopy) {
 
     public static final long UNKNOWN = -1;
 
-    public Log(
-        String topic,
-        String topicId,
-        int partition,
-        int leaderEpoch,
-        long endOffset,
-        boolean onlyCopy) {
-      this(topic, topicId, partition, leaderEpoch, endOffset, onlyCopy, 0);
-    }
-
     public Log withEndOffset(long offset) {
-      return new Log(topic, topicId, partition, leaderEpoch, offset, onlyCopy, startOffset);
-    }
-
-    public Log withStartOffset(long offset) {
-      return new Log(topic, topicId, partition, leaderEpoch, endOffset, onlyCopy, offset);
+      return new Log(topic, topicId, partition, leaderEpoch, offset, onlyCopy);
     }
 
     public String name() {

@@ -21,7 +21,8 @@ import java.util.Optional;
  * Compares a broker's or controller's storage with its baseline.
  *
  * <p>Directory IDs reveal replaced storage even after the node has caught up. End offsets need no
- * help from the platform, and tell which records are gone.
+ * help from the platform, and tell which records are gone. Start offsets are not compared, because
+ * a lost first segment looks the same as a segment that retention has deleted.
  */
 final class StorageCheck {
 
@@ -113,7 +114,7 @@ final class StorageCheck {
         unreadableLogs++;
       } else if (endOffset < log.endOffset()) {
         List<String> losses = log.onlyCopy() ? lostOnlyCopies : otherLosses;
-        losses.add(describeMissingOffsets(log, endOffset, log.endOffset()));
+        losses.add(describeMissingOffsets(log, endOffset));
       }
     }
     if (!lostOnlyCopies.isEmpty()) {
@@ -133,31 +134,8 @@ final class StorageCheck {
     if (ephemeral) {
       return new CheckResult.NotVerifiable(StorageReport.EPHEMERAL);
     }
-    Optional<String> doubt =
-        findMissingOldRecords(before, after).or(before::findGap).or(after::findGap);
+    Optional<String> doubt = before.findGap().or(after::findGap);
     return doubt.isPresent() ? new CheckResult.NotVerifiable(doubt.get()) : CheckResult.passed();
-  }
-
-  /**
-   * Describes the unreplicated logs whose start offset has advanced. That is no proof of a loss,
-   * because a lost segment looks the same as a segment that retention has deleted.
-   */
-  private static Optional<String> findMissingOldRecords(StorageReport before, StorageReport after) {
-    Map<String, Long> startOffsets = new HashMap<>();
-    after.logs().forEach(log -> startOffsets.merge(logId(log), log.startOffset(), Math::max));
-    List<String> missing = new ArrayList<>();
-    for (StorageReport.Log log : before.logs()) {
-      long startOffset = startOffsets.getOrDefault(logId(log), 0L);
-      if (log.onlyCopy() && startOffset > log.startOffset()) {
-        missing.add(describeMissingOffsets(log, log.startOffset(), startOffset));
-      }
-    }
-    if (missing.isEmpty()) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        "the oldest records that no other replica had are gone, which retention may or may not explain: "
-            + describe(missing));
   }
 
   /**
@@ -191,8 +169,8 @@ final class StorageCheck {
     return log.topicId() + log.name();
   }
 
-  private static String describeMissingOffsets(StorageReport.Log log, long from, long toExclusive) {
-    return "%s lacks offsets %d to %d".formatted(log.name(), from, toExclusive - 1);
+  private static String describeMissingOffsets(StorageReport.Log log, long from) {
+    return "%s lacks offsets %d to %d".formatted(log.name(), from, log.endOffset() - 1);
   }
 
   private static CheckResult lost(String detail) {

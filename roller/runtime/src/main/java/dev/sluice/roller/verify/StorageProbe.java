@@ -95,7 +95,7 @@ record StorageProbe(Brokers brokers, int brokerId) {
       onlyCopies.stream().limit(limit).forEach(selected::add);
       replicated.stream().limit(REPLICATED_LOGS_PER_DIRECTORY).forEach(selected::add);
     }
-    return new Sample(usedDirectories, withStartOffsets(readCommitted(selected)), omitted);
+    return new Sample(usedDirectories, readCommitted(selected), omitted);
   }
 
   /** Returns the ISR size of each online partition that has this broker in its ISR. */
@@ -200,7 +200,7 @@ record StorageProbe(Brokers brokers, int brokerId) {
       }
       logs.add(log.withEndOffset(end));
     }
-    return withStartOffsets(logs);
+    return logs;
   }
 
   /**
@@ -232,21 +232,6 @@ record StorageProbe(Brokers brokers, int brokerId) {
       }
     }
     return ends;
-  }
-
-  /**
-   * Sets the log start offset of each only copy, which shows whether retention has deleted records.
-   */
-  private List<Log> withStartOffsets(List<Log> logs) throws IOException {
-    List<TopicPartition> onlyCopies =
-        logs.stream().filter(Log::onlyCopy).map(StorageProbe::partitionOf).toList();
-    Map<TopicPartition, Long> starts =
-        onlyCopies.isEmpty()
-            ? Map.of()
-            : brokers.ask(brokerId, connection -> EndOffsets.logStarts(connection, onlyCopies));
-    return logs.stream()
-        .map(log -> log.withStartOffset(Math.max(0, starts.getOrDefault(partitionOf(log), 0L))))
-        .toList();
   }
 
   /** Asks the leader where the records up to each log's leader epoch end (KIP-101). */

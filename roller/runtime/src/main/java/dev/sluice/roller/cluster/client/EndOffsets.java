@@ -23,18 +23,10 @@ public final class EndOffsets {
   /** Returns the log end offsets of the broker's own replicas, whether it leads or follows. */
   public static Map<TopicPartition, Long> logEnds(
       NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
-    return fetch(connection, anyReplica(), ListOffsetsRequest.LATEST_TIMESTAMP, partitions);
-  }
-
-  /** Returns the log start offsets of the broker's own replicas. */
-  public static Map<TopicPartition, Long> logStarts(
-      NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
-    return fetch(connection, anyReplica(), ListOffsetsRequest.EARLIEST_TIMESTAMP, partitions);
-  }
-
-  private static ListOffsetsRequest.Builder anyReplica() {
-    return ListOffsetsRequest.Builder.forReplica(
-        ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID);
+    var anyReplica =
+        ListOffsetsRequest.Builder.forReplica(
+            ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID);
+    return fetch(connection, anyReplica, partitions);
   }
 
   /** Returns the high watermarks of partitions that the broker leads, or {@link #WITHHELD}. */
@@ -43,20 +35,18 @@ public final class EndOffsets {
     return fetch(
         connection,
         ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED),
-        ListOffsetsRequest.LATEST_TIMESTAMP,
         partitions);
   }
 
   private static Map<TopicPartition, Long> fetch(
       NodeConnection connection,
       ListOffsetsRequest.Builder request,
-      long timestamp,
       Collection<TopicPartition> partitions)
       throws IOException {
     Map<TopicPartition, ListOffsetsPartition> targets = new HashMap<>();
     for (TopicPartition partition : partitions) {
       var target = new ListOffsetsPartition().setPartitionIndex(partition.partition());
-      targets.put(partition, target.setTimestamp(timestamp));
+      targets.put(partition, target.setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
     }
     request.setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets));
     ListOffsetsResponse response = connection.send(request, ListOffsetsResponse.class);
