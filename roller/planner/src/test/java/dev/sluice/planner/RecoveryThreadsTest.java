@@ -42,6 +42,15 @@ class RecoveryThreadsTest {
   }
 
   @Test
+  void shouldNotMentionLogRecoveryDuringNormalStart() {
+    var roll = RollTestDriver.begin(cluster.outdated(1), RollPolicy.DEFAULT);
+    cluster.agentUnavailable(1).unresponsive(1).startedNow(1);
+    roll.step();
+
+    assertThat(roll.stateOf(1).message()).startsWith("starting").doesNotContain("recovery");
+  }
+
+  @Test
   void shouldPreferMetrics() {
     var roll = restartIntoRecovery();
     cluster.recovering(1, 2, 5);

@@ -231,7 +231,7 @@ class RollProgressPrinterTest {
 
   private void restartFirstNode() {
     startBatch(0, 1);
-    observe(4, 1, new NodeState.Starting(Instant.EPOCH, "", ""), Status.IN_PROGRESS);
+    observe(4, 1, new NodeState.Starting(Instant.EPOCH, ""), Status.IN_PROGRESS);
     observe(9, 1, catchingUp(Check.ISR, 5), Status.IN_PROGRESS);
     observe(10, 1, catchingUp(Check.LEADERSHIP, 2), Status.IN_PROGRESS);
     observe(20, 1, READY, Status.COMPLETED);

@@ -260,7 +260,7 @@ public final class NodeClassifier {
     if (platform.isStopped()) {
       return new NodeState.Stopping(/* exited= */ true, since);
     }
-    return new NodeState.Starting(since, platform.reason(), "");
+    return new NodeState.Starting(since, platform.reason());
   }
 
   private NodeState classifyRunning(NodeStatus node, PlatformStatus platform) {
@@ -318,10 +318,8 @@ public final class NodeClassifier {
   private NodeState classifyUnreadyOrUnresponsive(
       NodeStatus node, PlatformStatus platform, String reason) {
     Instant since = platform.localSince();
-    String probeFailure =
-        node.recovery() instanceof Missing<LogRecoveryStatus>(String failure) ? failure : "";
     if (!hasElapsed(since, startupTimeout(node))) {
-      return new NodeState.Starting(since, platform.reason(), probeFailure);
+      return new NodeState.Starting(since, platform.reason());
     }
     boolean probeRulesOutRecovery = node.recovery() instanceof Known<LogRecoveryStatus>;
     // Never restart a node that may be in log recovery. If the roll itself has broken the node, it
@@ -330,6 +328,8 @@ public final class NodeClassifier {
     if (probeRulesOutRecovery || (mayBeRepaired(node) && node.servesRequests())) {
       return new NodeState.NotReady(reason, since);
     }
+    String probeFailure =
+        node.recovery() instanceof Missing<LogRecoveryStatus>(String failure) ? failure : "";
     String problem = reason + ", and log recovery cannot be ruled out: " + probeFailure;
     if (mayBeRepaired(node)) {
       // The operator expects the roll to repair this node, so say what to do instead.

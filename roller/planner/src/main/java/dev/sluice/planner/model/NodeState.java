@@ -85,20 +85,15 @@ public sealed interface NodeState {
    * The node is starting and the startup timeout has not expired.
    *
    * @param platformReason what the platform reports, such as earlier crashes; may be empty
-   * @param recoveryProbeFailure why the progress of a log recovery cannot be shown; may be empty
    */
-  record Starting(Instant since, String platformReason, String recoveryProbeFailure)
-      implements NodeState {
+  record Starting(Instant since, String platformReason) implements NodeState {
 
     @Override
     public String message() {
       return "starting (since "
           + PlannerMessageFormat.time(since)
           + ")"
-          + (platformReason.isEmpty() ? "" : "; " + platformReason)
-          + (recoveryProbeFailure.isEmpty()
-              ? ""
-              : "; log recovery unknown: " + recoveryProbeFailure);
+          + (platformReason.isEmpty() ? "" : "; " + platformReason);
     }
   }
 
