@@ -83,7 +83,7 @@ final class RollCheckCommand implements Callable<Integer> {
     if (!rules.equals(lastBlockingRules)) {
       lastBlockingRules = rules;
       terminal.err().println("Waiting until it is safe to stop:");
-      result.blocked().forEach(node -> RollTable.format(node).forEach(terminal.err()::println));
+      RollTable.formatBlocked(result.blocked()).forEach(terminal.err()::println);
     }
   }
 }

@@ -78,7 +78,7 @@ public final class RollProgressPrinter implements RollListener {
   /** The kind of wait that was printed last. A wait of another kind is printed at once. */
   private String statusKey = "";
 
-  private String waitMessage = "";
+  private String lastReminder = "";
   private Instant statusPrintedAt = Instant.MIN;
   private boolean statusShown;
   private boolean printedLimits;
@@ -217,8 +217,12 @@ public final class RollProgressPrinter implements RollListener {
     if (node.hasPassed() || node.change().progress().hasReached(Check.OFFLINE_PARTITIONS)) {
       ends.putIfAbsent("sync", now);
     }
+    boolean leads = node.hasPassed() || node.change().progress().hasReached(Check.FOLLOWERS);
+    if (node.isBroker() && leads) {
+      ends.putIfAbsent("leadership", now);
+    }
     if (node.hasPassed() || node.isSoaking()) {
-      ends.putIfAbsent(node.isBroker() ? "leadership" : "watch", now);
+      ends.putIfAbsent("watch", now);
     }
     boolean soakJustEnded =
         node.change() instanceof NodeChange.Accepted && ends.containsKey("soak");
@@ -275,12 +279,25 @@ public final class RollProgressPrinter implements RollListener {
   /** Prints a new kind of wait at once, and new details of the same wait only from time to time. */
   private void printWaitReason(RollDecision.Wait wait) {
     String key = statusKeyOf(wait.reason());
-    boolean kindChanged = !key.equals(statusKey);
-    boolean detailsChanged = !wait.message().equals(waitMessage);
-    if (kindChanged || (detailsChanged && isStatusDue())) {
-      waitMessage = wait.message();
-      printStatus(key, waitMessage);
+    String reminder = formatReminder(wait);
+    if (!key.equals(statusKey)) {
+      lastReminder = reminder;
+      printStatus(key, wait.message());
+    } else if (!reminder.equals(lastReminder) && isStatusDue()) {
+      lastReminder = reminder;
+      printStatus(key, reminder);
     }
+  }
+
+  /** Describes a wait that was printed before, without listing its partitions again. */
+  private static String formatReminder(RollDecision.Wait wait) {
+    if (wait.reason() instanceof WaitReason.AllBlocked(var blockedNodes)) {
+      Optional<String> causes = BlockedNode.summarizeWithoutPartitions(blockedNodes);
+      if (causes.isPresent()) {
+        return "still waiting: " + causes.get();
+      }
+    }
+    return wait.message();
   }
 
   /** Identifies the kind of a wait, without the details that change between observations. */
@@ -383,7 +400,7 @@ public final class RollProgressPrinter implements RollListener {
     }
     printIfVerbose(batch.message());
     if (verbose) {
-      batch.blocked().forEach(node -> RollTable.format(node).forEach(this::printDetail));
+      RollTable.formatBlocked(batch.blocked()).forEach(this::printDetail);
     }
     for (NodeAssessment node : batch.nodes()) {
       RequiredAction action = batch.targets().get(node.nodeId());

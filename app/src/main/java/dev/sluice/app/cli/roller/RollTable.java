@@ -22,10 +22,13 @@ import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollReport;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -118,7 +121,7 @@ public final class RollTable {
         lines.add("  node " + node.nodeId() + " is " + node.state().message());
       }
     }
-    result.blocked().forEach(node -> lines.addAll(format(node)));
+    lines.addAll(formatBlocked(result.blocked()));
     result.exempted().forEach(node -> lines.add("  exempt: " + node.message()));
     result.outages().forEach(outage -> lines.add("  outage: " + outage.message()));
     if (result.isSafe() && !result.outages().isEmpty() && result.exempted().isEmpty()) {
@@ -130,35 +133,49 @@ public final class RollTable {
     return lines;
   }
 
-  /** Formats a blocked node, with each example partition on its own line. */
-  static List<String> format(BlockedNode node) {
-    var lines =
-        switch (node.reason()) {
-          case BlockReason.InsufficientIsr(var examples, int count) ->
-              formatPartitions(node, "is needed to maintain min ISR for", examples, count);
-          case BlockReason.EligibleLeaderReplica(var examples, int count) ->
-              formatPartitions(
-                  node,
-                  "is an eligible leader replica and may hold the only complete log of",
-                  examples,
-                  count);
-          default -> Stream.of("  blocked: " + node.message());
-        };
-    return lines.toList();
+  /**
+   * Formats blocked nodes, with each example partition on its own line. One missing replica blocks
+   * many brokers, so only the first of those brokers gets examples.
+   */
+  static List<String> formatBlocked(List<BlockedNode> nodes) {
+    var lines = new ArrayList<String>();
+    var explained = new ArrayList<BlockedNode>();
+    for (BlockedNode node : nodes) {
+      Optional<BlockedNode> sameCause =
+          explained.stream().filter(node::awaitsSameReplicasAs).findFirst();
+      if (sameCause.isEmpty()) {
+        explained.add(node);
+      }
+      switch (node.reason()) {
+        case BlockReason.InsufficientIsr(_, int count) ->
+            lines.addAll(
+                formatPartitions(node, "is needed to maintain min ISR for", count, sameCause));
+        case BlockReason.EligibleLeaderReplica(_, int count) ->
+            lines.addAll(
+                formatPartitions(
+                    node,
+                    "is an eligible leader replica and may hold the only complete log of",
+                    count,
+                    sameCause));
+        default -> lines.add("  blocked: " + node.message());
+      }
+    }
+    return lines;
   }
 
-  private static Stream<String> formatPartitions(
-      BlockedNode node, String reason, List<PartitionIsrStatus> examples, int count) {
-    var heading =
-        "  blocked: node %d %s %s%s:"
-            .formatted(
-                node.nodeId(),
-                reason,
-                PlannerMessageFormat.count(count, "partition"),
-                count > examples.size() ? ", including" : "");
-    return Stream.concat(
-        Stream.of(heading),
-        PartitionIsrStatus.describeAll(examples).stream().map(line -> "    " + line));
+  private static List<String> formatPartitions(
+      BlockedNode node, String reason, int count, Optional<BlockedNode> sameCause) {
+    String heading =
+        "  blocked: node %d %s %s"
+            .formatted(node.nodeId(), reason, PlannerMessageFormat.count(count, "partition"));
+    if (sameCause.isPresent()) {
+      return List.of(heading + ", for the same reason as node " + sameCause.get().nodeId());
+    }
+    List<PartitionIsrStatus> examples = node.reason().examples();
+    var lines = new ArrayList<String>();
+    lines.add(heading + (count > examples.size() ? ", including:" : ":"));
+    PartitionIsrStatus.describeAll(examples).forEach(line -> lines.add("    " + line));
+    return lines;
   }
 
   /** Formats the config changes and drift of all nodes, and says what was not compared. */
@@ -234,9 +251,9 @@ public final class RollTable {
       case RollDecision.Wait(_, _, WaitReason.AllBlocked(var blockedNow)) -> {
         lines.add("Next: wait, because all remaining actions are blocked");
         // The plan omits blocks that it expects to clear, so list those as well.
-        blockedNow.stream()
-            .filter(node -> !plan.blocked().contains(node))
-            .forEach(node -> lines.addAll(format(node)));
+        var temporary = new ArrayList<>(blockedNow);
+        temporary.removeAll(plan.blocked());
+        lines.addAll(formatBlocked(temporary));
       }
       default -> lines.add("Next: " + plan.nextDecision().message());
     }
@@ -252,12 +269,41 @@ public final class RollTable {
                   step.stage().description(),
                   RollNotices.describe(step.targets().keySet())));
       step.outages().forEach(outage -> lines.add("     outage: " + outage.message()));
-      step.conflicts().forEach(constraint -> lines.add("     " + constraint.message()));
+      for (RollPlan.BatchConflict conflict : relevantConflicts(step, clusterNodes)) {
+        lines.add("     " + conflict.message());
+      }
     }
-    plan.blocked().forEach(blocked -> lines.addAll(format(blocked)));
+    lines.addAll(formatBlocked(plan.blocked()));
 
     plan.parallelismHint().map(RollTable::formatHint).ifPresent(lines::add);
     return lines;
+  }
+
+  /**
+   * Returns the conflicts that moving a few partitions could remove. Brokers of different racks are
+   * meant to share partitions, so only the batch's racks count. Without racks, returns the broker
+   * with the fewest conflicting partitions.
+   */
+  private static List<RollPlan.BatchConflict> relevantConflicts(
+      RollPlan.Step step, List<RollNode> clusterNodes) {
+    Set<String> batchRacks = new HashSet<>();
+    for (RollNode node : clusterNodes) {
+      if (step.targets().containsKey(node.id())) {
+        node.rack().ifPresent(batchRacks::add);
+      }
+    }
+    if (batchRacks.isEmpty()) {
+      return step.conflicts().stream().limit(1).toList();
+    }
+    Set<Integer> sameRackIds = new HashSet<>();
+    for (RollNode node : clusterNodes) {
+      if (node.rack().isPresent() && batchRacks.contains(node.rack().get())) {
+        sameRackIds.add(node.id());
+      }
+    }
+    return step.conflicts().stream()
+        .filter(conflict -> sameRackIds.contains(conflict.nodeId()))
+        .toList();
   }
 
   static List<String> formatUnverified(List<String> clauses) {

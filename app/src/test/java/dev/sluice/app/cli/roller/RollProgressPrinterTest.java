@@ -20,6 +20,7 @@ import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.NodeState.CatchingUp;
+import dev.sluice.planner.model.PartitionIsrStatus;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollStage;
@@ -86,7 +87,7 @@ class RollProgressPrinterTest {
     assertThat(err.toString().lines())
         .containsExactly(
             "00:00:00 [1/3] node 1  " + RESTART.message(),
-            "00:00:20 [1/3] node 1  OK in 20s (stop 4s, start 5s, sync 1s, leadership 10s)");
+            "00:00:20 [1/3] node 1  OK in 20s (stop 4s, start 5s, sync 1s, leadership 2s, watch 8s)");
   }
 
   @Test
@@ -100,11 +101,11 @@ class RollProgressPrinterTest {
 
     assertThat(err.toString())
         .contains(ERASE_LINE + "[1/3] node 1  catching up: not yet in the ISR of 5 partitions")
-        .doesNotContainPattern("[^\r\n]{83}");
+        .doesNotContainPattern("[^\r\n]{83}\r");
     assertThat(err.toString().replaceAll("[^\n]*\r\u001b\\[K", ""))
         .as("what remains on the screen")
         .isEqualTo(
-            "00:00:20 [1/3] node 1  OK in 20s (stop 4s, start 5s, sync 1s, leadership 10s)\n");
+            "00:00:20 [1/3] node 1  OK in 20s (stop 4s, start 5s, sync 1s, leadership 2s, watch 8s)\n");
   }
 
   @Test
@@ -119,6 +120,22 @@ class RollProgressPrinterTest {
         .containsExactly(
             "00:00:30 [1/3] node 1  catching up: not yet in the ISR of 70 partitions",
             "00:01:00 [1/3] node 1  FAILED after 1m (stop 1s, start 0s)");
+  }
+
+  @Test
+  void shouldListPartitionsOnlyOnceWhileAnotherNodeRecovers() {
+    for (int second = 0; second <= 30; second++) {
+      var recovering = new TreeMap<>(Map.of(3, "recovering: " + (90 - second) + " logs left"));
+      var partition = new PartitionIsrStatus("a", 0, List.of(1, 3), List.of(1), 1, 0, recovering);
+      var blocked = new BlockedNode(1, new BlockReason.InsufficientIsr(List.of(partition), 1));
+      var reason = new WaitReason.AllBlocked(List.of(blocked));
+      printer.onDecision(
+          UNUSED, new RollDecision.Wait(Instant.ofEpochSecond(second), List.of(), reason));
+    }
+
+    assertThat(err.toString())
+        .containsOnlyOnce("a-0")
+        .endsWith("00:00:30 still waiting: node 3 is recovering: 60 logs left\n");
   }
 
   @Test
@@ -143,7 +160,7 @@ class RollProgressPrinterTest {
     assertThat(err.toString().lines().skip(1))
         .containsExactly(
             "00:00:30 [1/3] node 1  soaking for another 10m",
-            "00:10:30 [1/3] node 1  OK in 10m30s (stop 30s, start 0s, sync 0s, leadership 0s, soak 10m)");
+            "00:10:30 [1/3] node 1  OK in 10m30s (stop 30s, start 0s, sync 0s, leadership 0s, watch 0s, soak 10m)");
   }
 
   @Test
@@ -160,7 +177,7 @@ class RollProgressPrinterTest {
         .containsExactly(
             "00:00:00 node 1 failed verification: it has exited. Rolling it back.",
             "00:00:50 [1/3] node 1  " + rollback.message(),
-            "00:00:55 [1/3] node 1  OK in 5s (stop 5s, start 0s, sync 0s, leadership 0s)");
+            "00:00:55 [1/3] node 1  OK in 5s (stop 5s, start 0s, sync 0s, leadership 0s, watch 0s)");
   }
 
   @Test
@@ -234,6 +251,7 @@ class RollProgressPrinterTest {
     observe(4, 1, new NodeState.Starting(Instant.EPOCH, ""), Status.IN_PROGRESS);
     observe(9, 1, catchingUp(Check.ISR, 5), Status.IN_PROGRESS);
     observe(10, 1, catchingUp(Check.LEADERSHIP, 2), Status.IN_PROGRESS);
+    observe(12, 1, catchingUp(Check.READY_TIME, 8), Status.IN_PROGRESS);
     observe(20, 1, READY, Status.COMPLETED);
   }
 

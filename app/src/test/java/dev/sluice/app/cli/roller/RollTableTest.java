@@ -23,11 +23,13 @@ import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.roller.CanaryStats;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.status.RollReport;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -164,6 +166,66 @@ class RollTableTest {
               "  blocked: node 1 is needed to maintain min ISR for 9 partitions, including:",
               "    a-0 (ISR {1}, replicas {1, 2}, min ISR 1)");
     }
+  }
+
+  @Test
+  void shouldListPartitionsOnceForNodesThatWaitForSameReplica() {
+    var blocked = List.of(blockedBy(1, 8), blockedBy(2, 8), blockedBy(3, 9));
+    var wait = new RollDecision.Wait(Instant.EPOCH, List.of(), new WaitReason.AllBlocked(blocked));
+    var plan = new RollPlan(wait, List.of(), blocked, Optional.empty(), List.of());
+
+    assertThat(RollTable.format(plan, List.of()))
+        .endsWith(
+            "  blocked: node 1 is needed to maintain min ISR for 1 partition:",
+            "    a-1 (ISR {1}, replicas {1, 8}, min ISR 1)",
+            "    node 8 is recovering",
+            "  blocked: node 2 is needed to maintain min ISR for 1 partition, for the same reason as node 1",
+            "  blocked: node 3 is needed to maintain min ISR for 1 partition:",
+            "    a-3 (ISR {3}, replicas {3, 9}, min ISR 1)",
+            "    node 9 is recovering");
+  }
+
+  private static BlockedNode blockedBy(int nodeId, int recoveringId) {
+    var unavailable = new TreeMap<>(Map.of(recoveringId, "recovering"));
+    var partition =
+        new PartitionIsrStatus(
+            "a", nodeId, List.of(nodeId, recoveringId), List.of(nodeId), 1, 0, unavailable);
+    return new BlockedNode(nodeId, new BlockReason.InsufficientIsr(List.of(partition), 1));
+  }
+
+  @Test
+  void shouldExplainSmallBatchOnlyWithBrokersOfItsRack() {
+    var nodes = List.of(inRack(1, "a"), inRack(2, "b"), inRack(3, "a"), inRack(4, "a"));
+
+    assertThat(conflictsOfFirstNode(nodes))
+        .containsExactly(
+            "node 3 cannot join this batch because of 1 partition: a {3}",
+            "node 4 cannot join this batch because of 1 partition: a {4}");
+  }
+
+  @Test
+  void shouldExplainSmallBatchWithOneBrokerIfThereAreNoRacks() {
+    assertThat(conflictsOfFirstNode(List.of()))
+        .containsExactly("node 2 cannot join this batch because of 1 partition: a {2}");
+  }
+
+  private static List<String> conflictsOfFirstNode(List<RollNode> nodes) {
+    var conflicts = new ArrayList<RollPlan.BatchConflict>();
+    for (int id : List.of(2, 3, 4)) {
+      conflicts.add(new RollPlan.BatchConflict(id, new TreeMap<>(Map.of("a", List.of(id))), 1));
+    }
+    var targets = new TreeMap<Integer, RequiredAction>(Map.of(1, new RequiredAction.None()));
+    var step = new RollPlan.Step(RollStage.BROKER, targets, conflicts, List.of());
+    var done = new RollDecision.Done(Instant.EPOCH, List.of(), List.of(), List.of());
+    var plan = new RollPlan(done, List.of(step), List.of(), Optional.empty(), List.of());
+    return RollTable.format(plan, nodes).stream()
+        .filter(line -> line.contains("cannot join"))
+        .map(String::strip)
+        .toList();
+  }
+
+  private static RollNode inRack(int id, String rack) {
+    return new RollNode(id, Set.of(NodeRole.BROKER), Optional.empty()).withRack(Optional.of(rack));
   }
 
   @Test

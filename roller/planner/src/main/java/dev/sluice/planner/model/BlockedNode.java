@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
@@ -17,12 +18,27 @@ public record BlockedNode(int nodeId, BlockReason reason) {
 
   /** Gives each cause once, however many nodes and partitions it affects. */
   public static String summarize(List<BlockedNode> blockedNodes) {
+    return summarize(blockedNodes, blockedNodes);
+  }
+
+  /**
+   * Like {@link #summarize(List)}, but gives only the state of the nodes that the partitions are
+   * waiting for. Returns empty if that leaves nothing to say.
+   */
+  public static Optional<String> summarizeWithoutPartitions(List<BlockedNode> blockedNodes) {
+    List<BlockedNode> described =
+        blockedNodes.stream().filter(node -> node.reason.examples().isEmpty()).toList();
+    String summary = summarize(blockedNodes, described);
+    return summary.isEmpty() ? Optional.empty() : Optional.of(summary);
+  }
+
+  private static String summarize(List<BlockedNode> blockedNodes, List<BlockedNode> described) {
     Map<String, List<BlockedNode>> byCause = new LinkedHashMap<>();
-    List<PartitionIsrStatus> partitions = new ArrayList<>();
-    for (BlockedNode node : blockedNodes) {
+    for (BlockedNode node : described) {
       byCause.computeIfAbsent(node.cause(), _ -> new ArrayList<>()).add(node);
-      partitions.addAll(node.reason.examples());
     }
+    List<PartitionIsrStatus> partitions = new ArrayList<>();
+    blockedNodes.forEach(node -> partitions.addAll(node.reason.examples()));
     SortedMap<Integer, String> unavailable = PartitionIsrStatus.describeUnavailable(partitions);
     for (BlockedNode node : blockedNodes) {
       if (node.reason instanceof BlockReason.UnsafeState) {
@@ -33,6 +49,19 @@ public record BlockedNode(int nodeId, BlockReason reason) {
     byCause.values().forEach(group -> clauses.add(describeGroup(group)));
     clauses.addAll(unavailable.values());
     return String.join("; ", clauses);
+  }
+
+  /** Returns whether one rule blocks both nodes because their partitions lack the same replicas. */
+  public boolean awaitsSameReplicasAs(BlockedNode other) {
+    Set<Integer> missingIds = missingReplicaIds();
+    if (missingIds.isEmpty()) {
+      return false;
+    }
+    return reason.rule() == other.reason.rule() && missingIds.equals(other.missingReplicaIds());
+  }
+
+  private Set<Integer> missingReplicaIds() {
+    return PartitionIsrStatus.describeUnavailable(reason.examples()).keySet();
   }
 
   /** Brokers that one rule blocks for different partitions count as having the same cause. */

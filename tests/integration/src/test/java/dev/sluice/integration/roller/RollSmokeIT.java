@@ -39,7 +39,7 @@ class RollSmokeIT {
         assertThat(result.required("report").required("underMinIsr")).isEmpty();
         assertThat(roll.output())
             .containsPattern(
-                "\\d\\d:\\d\\d:\\d\\d \\[1/1] node 1  OK in \\w+ \\(stop \\w+, .*leadership \\w+\\)")
+                "\\d\\d:\\d\\d:\\d\\d \\[1/1] node 1  OK in \\w+ \\(stop \\w+, .*, watch \\w+\\)")
             .doesNotContain("NODE ");
       }
 
