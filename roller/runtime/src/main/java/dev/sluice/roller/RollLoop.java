@@ -1,7 +1,9 @@
 package dev.sluice.roller;
 
 import dev.sluice.planner.Planner;
+import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.JournalEntry;
@@ -191,7 +193,9 @@ public final class RollLoop {
       int nodeId = rollback.getKey();
       if (!before.direction().rollsBack(nodeId)) {
         listener.onRollbackStarted(nodeId, rollback.getValue());
-        rolledBackLogs.put(nodeId, executor.logTail(nodeId));
+        if (logMayExplainFailure(nodeId, after)) {
+          rolledBackLogs.put(nodeId, executor.logTail(nodeId));
+        }
       }
     }
   }
@@ -423,11 +427,21 @@ public final class RollLoop {
       // explain that failure too.
       Steps nodeSteps = history.forNode(nodeId).change().steps();
       boolean startFailed = nodeSteps.isFailed() && nodeSteps.current().isStartCommand();
-      if (nodeFailed || startFailed) {
+      if (startFailed || (nodeFailed && logMayExplainFailure(nodeId, history))) {
         logTails.put(nodeId, executor.logTail(nodeId));
       }
     }
     return logTails;
+  }
+
+  /** Kafka logs no error for weaker security or another version, because it runs as configured. */
+  private static boolean logMayExplainFailure(int nodeId, RollHistory history) {
+    Optional<Failure> failure = history.forNode(nodeId).change().pending().flatMap(Change::failure);
+    if (failure.isEmpty()) {
+      return true;
+    }
+    Check check = failure.get().check();
+    return check != Check.SECURITY && check != Check.VERSION;
   }
 
   private RollOutcome complete(RollOutcome outcome, Instant at) {

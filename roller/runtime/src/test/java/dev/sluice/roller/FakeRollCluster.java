@@ -6,7 +6,9 @@ import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.LogRecoveryStatus;
+import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed;
@@ -59,6 +61,9 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   /** If present, restarts have no effect and fail for this reason. */
   Optional<String> restartFailure = Optional.empty();
 
+  /** Whether a restart removes the node's authorizer. */
+  boolean losesAuthorizer;
+
   List<String> missingAcls = List.of();
   Runnable beforeExecute = () -> {};
   Runnable afterObserve = () -> {};
@@ -107,28 +112,50 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
 
   private NodeStatus nodeStatus(int id) {
     boolean up = isUp(id);
-    return new NodeStatus(
-        id,
-        EnumSet.allOf(NodeRole.class),
-        Observed.known(
-            new PlatformStatus(
-                ProcessState.RUNNING,
-                startTime(id).minus(clockLag),
-                up,
-                "",
-                "",
-                "",
-                List.of(new RestartRequest(RestartTrigger.ROLL, "a test", request.requestedAt())),
-                Optional.empty(),
-                reportsHostTime ? startTime(id) : startTime(id).minus(clockLag),
-                Optional.empty()),
-            now),
-        Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
-        Observed.known(up, now),
-        Observed.known(!up, now),
-        Observed.known(ConfigDiff.NONE, now),
-        new ServerInfo(Optional.empty(), Observed.known(List.of(), now)),
-        startupConfig);
+    var status =
+        new NodeStatus(
+            id,
+            EnumSet.allOf(NodeRole.class),
+            Observed.known(
+                new PlatformStatus(
+                    ProcessState.RUNNING,
+                    startTime(id).minus(clockLag),
+                    up,
+                    "",
+                    "",
+                    "",
+                    List.of(
+                        new RestartRequest(RestartTrigger.ROLL, "a test", request.requestedAt())),
+                    Optional.empty(),
+                    reportsHostTime ? startTime(id) : startTime(id).minus(clockLag),
+                    Optional.empty()),
+                now),
+            Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
+            Observed.known(up, now),
+            Observed.known(!up, now),
+            Observed.known(ConfigDiff.NONE, now),
+            new ServerInfo(Optional.empty(), Observed.known(List.of(), now)),
+            startupConfig);
+    return status.withChecks(checks(id));
+  }
+
+  private NodeChecks checks(int id) {
+    if (!losesAuthorizer) {
+      return NodeChecks.NONE;
+    }
+    String authorizer = actions.contains("restart " + id) ? "" : "StandardAuthorizer";
+    var security = Map.of("authorizer.class.name", authorizer);
+    var listeners =
+        new ListenerReport(List.of(), Optional.empty(), Optional.empty(), security, List.of());
+    return new NodeChecks(
+        Observed.known(listeners, now),
+        List.of(),
+        Optional.empty(),
+        NodeChecks.NONE.storage(),
+        Optional.empty(),
+        Optional.empty(),
+        Map.of(),
+        Observed.known(true, now));
   }
 
   private QuorumStatus quorum() {

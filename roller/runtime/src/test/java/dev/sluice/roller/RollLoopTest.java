@@ -242,6 +242,16 @@ class RollLoopTest {
   }
 
   @Test
+  void shouldHaltWithoutLogTailForWeakerSecurity() throws Exception {
+    cluster.losesAuthorizer = true;
+
+    var halted = (RollOutcome.Halted) roll();
+
+    assertThat(halted.message()).contains("may protect less than before");
+    assertThat(halted.logTails()).isEmpty();
+  }
+
+  @Test
   void shouldHaltWithCauseWhenRestartKeepsFailing() throws Exception {
     cluster.restartFailure = Optional.of(REJECTION);
 
