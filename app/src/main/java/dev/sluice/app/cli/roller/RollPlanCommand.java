@@ -10,6 +10,7 @@ import dev.sluice.app.roller.api.RollPlanJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollPlan;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.cluster.RollRunner;
 import dev.sluice.roller.session.RollSession;
@@ -104,8 +105,29 @@ final class RollPlanCommand implements Callable<Integer> {
               runner.nodes());
       terminal.out().println(output.serialize(Json.toTree(json)));
     }
-    runner.verifyPlatform(options);
+    int exitStatus = exitStatus(plan, () -> runner.verifyPlatform(options), terminal);
     printMetadataVersionNotice(runner, output, terminal);
-    return plan.isBlocked() ? ExitStatus.HALTED_FOR_SAFETY : ExitStatus.SUCCESS;
+    return exitStatus;
+  }
+
+  /** Tests the operator's access to the nodes, such as SSH and sudo. */
+  @FunctionalInterface
+  interface PlatformCheck {
+    void run() throws IOException, InterruptedException;
+  }
+
+  /** An unsafe restart decides the status, so that an SSH error cannot hide it from a script. */
+  static int exitStatus(RollPlan plan, PlatformCheck platformCheck, Terminal terminal)
+      throws IOException, InterruptedException {
+    if (!plan.isBlocked()) {
+      platformCheck.run();
+      return ExitStatus.SUCCESS;
+    }
+    try {
+      platformCheck.run();
+    } catch (IOException e) {
+      terminal.err().println(e.getMessage());
+    }
+    return ExitStatus.HALTED_FOR_SAFETY;
   }
 }
