@@ -16,6 +16,9 @@ final class CommandPreflightCheck {
   /** By default, sshd on a jump host drops connections beyond ten concurrent logins. */
   private static final int PARALLELISM = 8;
 
+  /** What OpenSSH prints if a host's key is unknown or has changed. */
+  private static final String UNTRUSTED_HOST_KEY = "Host key verification failed";
+
   private CommandPreflightCheck() {}
 
   /** Runs the status command of a node. */
@@ -46,12 +49,10 @@ final class CommandPreflightCheck {
           }
         } catch (ExecutionException e) {
           if (!skippedIds.contains(id)) {
+            String error = String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
             throw new IOException(
                 "Cannot read the process status of node %d: %s%n%s"
-                    .formatted(
-                        id,
-                        Objects.requireNonNullElse(e.getCause(), e).getMessage(),
-                        remedy(nodes.get(i))),
+                    .formatted(id, error, remedy(nodes.get(i), error)),
                 e);
           }
         }
@@ -62,7 +63,11 @@ final class CommandPreflightCheck {
     }
   }
 
-  private static String remedy(RollNode node) {
+  private static String remedy(RollNode node, String error) {
+    if (error.contains(UNTRUSTED_HOST_KEY)) {
+      return "SSH does not trust this host's key. Run 'ssh %s true' as the user who runs Sluice, and check the fingerprint before you accept the key."
+          .formatted(node.host().orElse("HOST"));
+    }
     return ("Check that the status command works without a prompt; for SSH, try 'ssh %2$s true'."
             + " To roll without node %1$d, add { id: %1$d, skip: true } under 'nodes', or select the other nodes with --node."
             + " If it has left the cluster for good, see 'sluice roll forget --help'.")

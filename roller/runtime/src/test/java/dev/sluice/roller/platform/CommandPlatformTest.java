@@ -114,6 +114,16 @@ class CommandPlatformTest {
   }
 
   @Test
+  void shouldSayHowToAcceptUnknownHostKey() {
+    var platform =
+        platform("true", "echo Host key verification failed.; exit 255", Optional.empty());
+
+    assertThatThrownBy(() -> platform.verify(List.of(NODE), Set.of()))
+        .hasMessageContaining("fingerprint")
+        .hasMessageNotContainingAny("skip", "forget");
+  }
+
+  @Test
   void shouldReportStartTimeAndRevisionsOfRunningNode() throws Exception {
     var status =
         platform(
