@@ -22,7 +22,9 @@ public final class Sluice {
   public static void run(Function<Terminal, CommandLine> commandLineFactory, String[] arguments) {
     StandardStreams.install();
     limitDnsCache();
-    System.exit(commandLineFactory.apply(Terminal.system()).execute(arguments));
+    Terminal terminal = Terminal.system();
+    CommandLine commandLine = commandLineFactory.apply(terminal);
+    System.exit(CommandLineFactory.withPlainRollLog(commandLine, terminal).execute(arguments));
   }
 
   /**

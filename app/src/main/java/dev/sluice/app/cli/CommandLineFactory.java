@@ -18,6 +18,7 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
+import dev.sluice.app.logging.ConsoleLogOutput;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -82,6 +83,21 @@ public final class CommandLineFactory {
             })
         .setParameterExceptionHandler((e, _) -> handleUsageError(e))
         .setExecutionExceptionHandler((e, _, _) -> handleFailure(e, root.debug(), terminal));
+  }
+
+  /**
+   * Makes the log of a roll command look like the command's other output. That changes the log of
+   * the whole process, so use it only if the process runs nothing else.
+   */
+  public static CommandLine withPlainRollLog(CommandLine commandLine, Terminal terminal) {
+    CommandLine.IExecutionStrategy strategy = commandLine.getExecutionStrategy();
+    return commandLine.setExecutionStrategy(
+        parsed -> {
+          if (RollCommand.printsPlainOutput(parsed)) {
+            ConsoleLogOutput.usePlainLines(terminal.interactive());
+          }
+          return strategy.execute(parsed);
+        });
   }
 
   /** Returns the source of configuration loaders that read this process's environment. */

@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -32,6 +33,26 @@ public final class ConsoleLogOutput {
     for (var console : consoleAppenders()) {
       var encoder = new JsonLogEncoder();
       encoder.setContext(console.getContext());
+      encoder.start();
+      console.setEncoder(encoder);
+    }
+  }
+
+  /**
+   * Makes log events look like a command's other output, unless the operator has asked for a debug
+   * log or supplied a Logback file. Call this before starting threads that log.
+   */
+  public static void usePlainLines(boolean interactive) {
+    if (rootLogger().isDebugEnabled() || System.getProperty("logback.configurationFile") != null) {
+      return;
+    }
+    for (var console : consoleAppenders()) {
+      var layout = new PlainLogLayout(interactive);
+      layout.setContext(console.getContext());
+      layout.start();
+      var encoder = new LayoutWrappingEncoder<ILoggingEvent>();
+      encoder.setContext(console.getContext());
+      encoder.setLayout(layout);
       encoder.start();
       console.setEncoder(encoder);
     }

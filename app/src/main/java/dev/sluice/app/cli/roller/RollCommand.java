@@ -1,10 +1,12 @@
 package dev.sluice.app.cli.roller;
 
 import dev.sluice.app.console.Terminal;
+import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /** Parent of the {@code sluice roll} subcommands. */
@@ -36,6 +38,14 @@ public final class RollCommand implements Runnable {
         .addSubcommand(new RollStatusCommand(terminal))
         .addSubcommand(new RollUnlockCommand(terminal))
         .addSubcommand(new RollForgetCommand(terminal));
+  }
+
+  /** Returns whether the arguments select a subcommand other than {@code serve}, which logs. */
+  public static boolean printsPlainOutput(ParseResult parsed) {
+    List<CommandLine> commands = parsed.asCommandLineList();
+    boolean isRoll =
+        commands.stream().anyMatch(command -> command.getCommand() instanceof RollCommand);
+    return isRoll && !(commands.getLast().getCommand() instanceof RollServeCommand);
   }
 
   @Override
