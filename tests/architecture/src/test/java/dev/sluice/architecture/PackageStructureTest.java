@@ -39,7 +39,7 @@ class PackageStructureTest {
 
       planner: . > act > plan > classify > verify > safety journal > policy > model > change > batching observe > config
 
-      roller: session > cluster platform recovery status store > cluster.partition verify > cluster.client > .
+      roller: session > cluster platform recovery store > cluster.partition status verify > cluster.client > .
 
       kubernetes: . > restart > observe coordination > client > model
 
