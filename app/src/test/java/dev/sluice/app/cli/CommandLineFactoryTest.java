@@ -164,6 +164,37 @@ class CommandLineFactoryTest {
     assertThat(out.toString()).contains("roll requested: second");
   }
 
+  @Test
+  void shouldShowProgressOfRollFromItsJournal() throws IOException {
+    writeJournal("c");
+    var journal = directory.resolve("c/journal.jsonl");
+    String[] status = {
+      "roll", "status", "--bootstrap-server=a:1", "--state-dir=" + directory, "--cluster-id=c"
+    };
+    Files.writeString(
+        journal,
+        """
+        {"type":"forecast","time":"1970-01-01T00:00:00Z","secondsLeft":240,\
+        "nodes":{"done":[1,3],"inProgress":[2],"failed":[],"remaining":[4,5]}}
+        """,
+        StandardOpenOption.APPEND);
+
+    assertThat(run(status)).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString().lines().skip(1))
+        .containsExactly(
+            "done: nodes 1, 3",
+            "in progress: node 2",
+            "remaining: nodes 4, 5",
+            "estimated time left: 4m");
+
+    var stopped = new JournalEntry.Outcome(Instant.EPOCH, "stopped", "stopped: a test");
+    Files.writeString(journal, JournalCodec.encode(stopped) + "\n", StandardOpenOption.APPEND);
+
+    assertThat(run(status)).isEqualTo(ExitStatus.FAILURE);
+    assertThat(out.toString().lines())
+        .endsWith("done: nodes 1, 3", "unfinished: node 2", "remaining: nodes 4, 5");
+  }
+
   @ParameterizedTest
   @CsvSource({"finished, 0", "stopped, 1", "halted, 3", "rolled_back, 3"})
   void shouldExitFromRollStatusAsTheRollDid(String result, int status) throws IOException {

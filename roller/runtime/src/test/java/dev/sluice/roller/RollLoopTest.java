@@ -18,9 +18,11 @@ import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollProgress;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.status.ForecastRecorder;
 import dev.sluice.roller.store.FileJournal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -461,6 +463,32 @@ class RollLoopTest {
 
     roll();
     assertThat(restarts()).hasSizeLessThanOrEqualTo(3).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void shouldJournalProgressAndEstimateAfterFirstBatch() throws Exception {
+    try (var journal = FileJournal.open(file())) {
+      journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
+      new RollLoop(cluster, cluster, journal, new ForecastRecorder(journal), FAST_POLLING)
+          .run(RollHistory.EMPTY, RollPolicy.DEFAULT);
+    }
+
+    List<JournalEntry.Forecast> forecasts = new ArrayList<>();
+    FileJournal.readEntries(
+        file(),
+        entry -> {
+          if (entry instanceof JournalEntry.Forecast forecast) {
+            forecasts.add(forecast);
+          }
+        });
+    assertThat(forecasts.getFirst().nodes().remaining()).containsExactly(1, 2, 3);
+    assertThat(forecasts.getFirst().secondsLeft()).isEmpty();
+    var secondBatch = new RollProgress(List.of(2), List.of(3), List.of(), List.of(1));
+    assertThat(forecasts)
+        .filteredOn(forecast -> forecast.nodes().equals(secondBatch))
+        .first()
+        .satisfies(forecast -> assertThat(forecast.secondsLeft().orElseThrow()).isPositive());
+    assertThat(forecasts.getLast().nodes().done()).containsExactly(1, 2, 3);
   }
 
   @Test

@@ -17,6 +17,7 @@ import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.model.RollProgress;
 import dev.sluice.roller.session.RollSession;
 import dev.sluice.roller.store.FileRollStore;
 import dev.sluice.roller.store.JournalCodec;
@@ -53,6 +54,7 @@ import picocli.CommandLine.Spec;
 final class RollStatusCommand implements Callable<Integer> {
 
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final String SECONDS_LEFT = "estimatedSecondsLeft";
 
   private final Terminal terminal;
   @Mixin private final RollClusterOptions clusterOptions = new RollClusterOptions();
@@ -136,7 +138,7 @@ final class RollStatusCommand implements Callable<Integer> {
     return readLastRoll();
   }
 
-  /** Returns the journal entries of the most recent roll. */
+  /** Returns the journal entries of the most recent roll, and its latest progress. */
   private ObjectNode readLastRoll() throws IOException, InterruptedException {
     var config = clusterOptions.loadConfig(terminal);
     var entries = new ArrayList<JournalEntry>();
@@ -155,7 +157,21 @@ final class RollStatusCommand implements Callable<Integer> {
           }
         });
     var node = JsonNodeFactory.instance.objectNode();
-    entries.stream().map(JournalCodec::toJson).forEach(node.putArray("journal")::add);
+    var journal = node.putArray("journal");
+    for (JournalEntry entry : entries) {
+      if (entry instanceof JournalEntry.Forecast forecast) {
+        node.set("progress", Json.toTree(forecast.nodes()));
+        node.remove(SECONDS_LEFT);
+        forecast.secondsLeft().ifPresent(seconds -> node.put(SECONDS_LEFT, seconds));
+      } else {
+        journal.add(JournalCodec.toJson(entry));
+      }
+      boolean runEnded = entry instanceof JournalEntry.Outcome;
+      node.put("runEnded", runEnded);
+      if (runEnded) {
+        node.remove(SECONDS_LEFT);
+      }
+    }
     if (locks.isPresent()) {
       var array = node.putArray("locks");
       for (var lock : locks.get().entrySet()) {
@@ -214,13 +230,11 @@ final class RollStatusCommand implements Callable<Integer> {
   private static List<String> formatRunningRoll(RollJson roll) {
     var lines = new ArrayList<String>();
     lines.add(withState(roll.state(), roll.message()));
-    var secondsLeft = roll.estimatedSecondsLeft();
-    if (secondsLeft != null) {
-      lines.add(
-          "estimated time left: " + PlannerMessageFormat.duration(Duration.ofSeconds(secondsLeft)));
-    } else if (roll.currentBatch() != null) {
-      lines.add("estimated time left: no estimate yet");
-    }
+    lines.addAll(
+        formatProgress(
+            roll.progress(),
+            roll.result() != null,
+            Optional.ofNullable(roll.estimatedSecondsLeft())));
     for (var node : roll.nodes()) {
       lines.add("node " + node.nodeId() + " is " + node.reason() + "; " + node.requiredAction());
     }
@@ -235,12 +249,39 @@ final class RollStatusCommand implements Callable<Integer> {
     for (var entry : status.path("journal")) {
       lines.add(formatTime(entry.path("time")) + " " + formatEntry(entry));
     }
+    if (status.has("progress")) {
+      var progress = Json.fromTree(status.path("progress"), RollProgress.class);
+      var secondsLeft = Optional.ofNullable(status.get(SECONDS_LEFT)).map(JsonNode::asLong);
+      lines.addAll(formatProgress(progress, status.path("runEnded").asBoolean(), secondsLeft));
+    }
     for (var lock : status.path("locks")) {
       lines.add(
           "%s holds the lock until %s, unless it renews it. If that roller was killed, run 'sluice roll unlock'."
               .formatted(lock.path("owner").asText(), formatTime(lock.path("expiresAt"))));
     }
     return lines;
+  }
+
+  private static List<String> formatProgress(
+      RollProgress progress, boolean runEnded, Optional<Long> secondsLeft) {
+    var lines = new ArrayList<String>();
+    addNodes(lines, "done", progress.done());
+    addNodes(lines, runEnded ? "unfinished" : "in progress", progress.inProgress());
+    addNodes(lines, "failed", progress.failed());
+    addNodes(lines, "remaining", progress.remaining());
+    boolean hasWorkLeft = !progress.inProgress().isEmpty() || !progress.remaining().isEmpty();
+    if (hasWorkLeft && !runEnded) {
+      Optional<String> estimate =
+          secondsLeft.map(Duration::ofSeconds).map(PlannerMessageFormat::duration);
+      lines.add("estimated time left: " + estimate.orElse("no estimate yet"));
+    }
+    return lines;
+  }
+
+  private static void addNodes(List<String> lines, String label, List<Integer> nodeIds) {
+    if (!nodeIds.isEmpty()) {
+      lines.add(label + ": " + PlannerMessageFormat.nodes(nodeIds));
+    }
   }
 
   private static String formatTime(JsonNode time) {

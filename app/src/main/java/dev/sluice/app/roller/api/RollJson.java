@@ -5,6 +5,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollProgress;
 import dev.sluice.planner.model.RollState;
 import dev.sluice.planner.model.UnverifiedChecks;
 import dev.sluice.planner.model.WaitReason;
@@ -41,6 +42,7 @@ public record RollJson(
     List<NodeJson> nodes,
     List<CertificateJson> certificates,
     Report report,
+    RollProgress progress,
     @Nullable Integer currentBatch,
     @Nullable Wait waitingFor,
     @Nullable Long estimatedSecondsLeft,
@@ -172,6 +174,7 @@ public record RollJson(
         decision.nodes().stream().map(node -> NodeJson.of(node, status.nodes())).toList(),
         status.certificates().stream().map(CertificateJson::of).toList(),
         Report.of(status.report()),
+        RollProgress.of(decision.nodes()),
         currentBatch,
         waitingFor,
         secondsLeft.orElse(null),

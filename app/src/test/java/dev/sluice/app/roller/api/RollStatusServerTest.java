@@ -150,7 +150,8 @@ class RollStatusServerTest {
                   "--token-file",
                   token.toString());
       assertThat(status).isZero();
-      assertThat(text.toString()).contains("estimated time left: no estimate yet");
+      assertThat(text.toString())
+          .contains("remaining: node", "estimated time left: no estimate yet");
     }
   }
 

@@ -168,6 +168,8 @@ public final class ConfigMapJournal implements RollJournal {
   public void append(JournalEntry entry) {
     if (entry instanceof JournalEntry.Request) {
       entries.clear();
+    } else if (entry instanceof JournalEntry.Forecast) {
+      entries.removeIf(JournalEntry.Forecast.class::isInstance); // Only the latest is shown.
     }
 
     entries.add(entry);

@@ -21,6 +21,7 @@ import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.PartitionSet;
+import dev.sluice.planner.model.RollProgress;
 import dev.sluice.planner.model.RollStage;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -136,6 +137,18 @@ class ConfigMapJournalTest {
     assertThat(open().unfinishedRoll().orElseThrow().halt()).hasValue("halted: disk");
     open().append(REQUEST);
     assertThat(open().unfinishedRoll().orElseThrow().halt()).isEmpty();
+  }
+
+  @Test
+  void shouldKeepOnlyLatestForecast() throws Exception {
+    var nodes = new RollProgress(List.of(), List.of(1), List.of(), List.of());
+    var latest = new JournalEntry.Forecast(NOW, nodes, Optional.of(60L));
+    var journal = open();
+    journal.append(REQUEST);
+    journal.append(new JournalEntry.Forecast(NOW, nodes, Optional.empty()));
+    journal.append(latest);
+
+    assertThat(open().entries()).containsExactly(REQUEST, latest);
   }
 
   @Test

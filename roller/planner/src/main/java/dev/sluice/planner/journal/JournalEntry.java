@@ -4,6 +4,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.model.RollProgress;
 import dev.sluice.planner.model.RollStage;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -67,6 +68,14 @@ public sealed interface JournalEntry {
 
   /** Something that happened to a node, for the operator to read: a step, or a rejected action. */
   record Event(Instant time, int nodeId, String message) implements JournalEntry {}
+
+  /**
+   * How far the roll has come, for {@code roll status}. No decision depends on it.
+   *
+   * @param secondsLeft the estimate at the time of the entry, if there is an estimate yet
+   */
+  record Forecast(Instant time, RollProgress nodes, Optional<Long> secondsLeft)
+      implements JournalEntry {}
 
   /**
    * The end of a run.

@@ -30,6 +30,7 @@ import dev.sluice.roller.RollNode;
 import dev.sluice.roller.RollOptions;
 import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.RollStore;
+import dev.sluice.roller.status.ForecastRecorder;
 import dev.sluice.roller.verify.CheckObserver;
 import java.io.IOException;
 import java.time.Clock;
@@ -379,6 +380,7 @@ public final class RollRunner {
             context.adminClients(), context.platform(), context.nodes(), ALTER_CONFIGS_TIMEOUT);
     List<RollListener> listeners = new ArrayList<>(platformListeners);
     listeners.add(listener);
+    listeners.add(new ForecastRecorder(journal));
     return new RollLoop(observer, executor, journal, new CompositeRollListener(listeners), config);
   }
 

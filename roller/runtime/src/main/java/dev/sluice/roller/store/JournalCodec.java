@@ -123,6 +123,7 @@ public final class JournalCodec {
     @JsonSubTypes.Type(value = JournalEntry.Request.class, name = "request"),
     @JsonSubTypes.Type(value = JournalEntry.Batch.class, name = "batch"),
     @JsonSubTypes.Type(value = JournalEntry.Event.class, name = "event"),
+    @JsonSubTypes.Type(value = JournalEntry.Forecast.class, name = "forecast"),
     @JsonSubTypes.Type(value = JournalEntry.Outcome.class, name = "outcome"),
     @JsonSubTypes.Type(value = JournalEntry.Checkpoint.class, name = "checkpoint")
   })

@@ -30,6 +30,7 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.PartitionSet;
+import dev.sluice.planner.model.RollProgress;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ListenerProperty;
@@ -326,6 +327,10 @@ class FileJournalTest {
                 List.of("min-isr"),
                 Map.of("ready", List.of(2, 3))),
             new JournalEntry.Event(NOW, 1, "two\nlines"),
+            new JournalEntry.Forecast(
+                NOW,
+                new RollProgress(List.of(1), List.of(2), List.of(3), List.of(4)),
+                Optional.of(60L)),
             new JournalEntry.Checkpoint(
                 NOW,
                 new TreeMap<>(Map.of(1, NODE, 2, NodeHistory.EMPTY)),

@@ -200,7 +200,9 @@ class RollFailureIT {
     harness.roll();
     assertThat(harness.startsSince(initialStarts)).isEqualTo(Map.of(1, 1, 2, 1));
     assertThat(lastJournalEntry(0).path("result").asText()).isEqualTo("finished");
-    assertThat(harness.status(0)).contains(" finished: ");
+    assertThat(harness.status(0))
+        .contains(" finished: ", "done: node")
+        .doesNotContain("remaining: ");
   }
 
   @Test
