@@ -308,7 +308,7 @@ class RollProgressPrinterTest {
           case NONE -> new NodeChange.Untouched();
           case IN_PROGRESS ->
               new NodeChange.Verifying(
-                  change, Progress.NONE.after(state.milestone(), 0, Instant.EPOCH));
+                  change, Progress.NONE.after(state.milestone(), List.of(), Instant.EPOCH));
           case FAILED ->
               new NodeChange.Failed(
                   change.withFailure(
