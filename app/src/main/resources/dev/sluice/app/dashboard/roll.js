@@ -428,6 +428,7 @@ function renderDetails({ nodes, batches, report }) {
     "div",
     { class: "roll-details panel" },
     section("Partitions seen below min.insync.replicas", ["partition"], report.underMinIsr.map((name) => [name])),
+    section("Not caused by this roll", ["trouble"], report.unrelatedTrouble.map((message) => [message])),
     section("Offline log directories", ["node", "directory"], nodes.flatMap(({ nodeId, offlineLogDirs }) => offlineLogDirs.map((path) => [String(nodeId), path]))),
     section(
       "Node details",

@@ -94,7 +94,7 @@ class NodeStateDocsTest {
     RESTART_SCENARIOS.put(
         "Restarted with an offline log directory", cluster -> cluster.offlineLogDirs(0, "/data/b"));
     RESTART_SCENARIOS.put(
-        "Restarted, and its partitions lost their followers", cluster -> cluster.isr("a", 0));
+        "Restarted, and its followers have just left the ISR", cluster -> cluster.isr("a", 0));
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
@@ -434,6 +435,12 @@ public final class RollProgressPrinter implements RollListener {
   @Override
   public void onActionFailed(int nodeId, String reason) {
     println("action on node " + nodeId + " failed: " + reason);
+  }
+
+  @Override
+  public void onUnrelatedTrouble(Incident trouble) {
+    now = trouble.time();
+    println("Warning: " + trouble.message());
   }
 
   @Override

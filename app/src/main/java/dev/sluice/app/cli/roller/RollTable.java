@@ -5,6 +5,7 @@ import dev.sluice.planner.config.ConfigChange;
 import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PartitionIsrStatus;
@@ -356,14 +357,23 @@ public final class RollTable {
     }
     String batches = formatBatchCount(report.batches().size());
     String duration = PlannerMessageFormat.duration(report.duration());
-    return List.of(
-        "%s in %s. %s".formatted(batches, duration, describeAvailability(report)), message);
+    List<String> lines = new ArrayList<>();
+    lines.add("%s in %s. %s".formatted(batches, duration, describeAvailability(report)));
+    for (Incident trouble : report.unrelatedTrouble()) {
+      lines.add("Not caused by this roll: " + trouble.message());
+    }
+    lines.add(message);
+    return lines;
   }
 
   private static String describeAvailability(RollReport report) {
     if (!report.underMinIsr().isEmpty()) {
       return "Partitions seen below min.insync.replicas: "
           + String.join(", ", report.underMinIsr());
+    }
+    if (report.unrelatedTrouble().stream()
+        .anyMatch(trouble -> trouble.type() != Incident.Type.NODE_DOWN)) {
+      return "The roll caused no outage that it had not announced.";
     }
     if (report.batches().stream().anyMatch(batch -> !batch.outages().isEmpty())) {
       return "No outage was seen other than those announced above.";

@@ -45,7 +45,7 @@ final class RollVerifyOptions {
       names = "--verify-command",
       paramLabel = "COMMAND",
       description =
-          "A shell command that must succeed for each changed node. It runs repeatedly on this machine; {id} and {host} are replaced.")
+          "A shell command that must succeed for each changed node. It runs repeatedly on this machine; {id} and {host} are replaced. Exit status 75 makes the roll wait.")
   private @Nullable String verifyCommand;
 
   @Option(

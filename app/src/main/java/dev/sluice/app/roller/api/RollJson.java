@@ -3,6 +3,7 @@ package dev.sluice.app.roller.api;
 import dev.sluice.app.http.Json;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollProgress;
@@ -93,6 +94,7 @@ public record RollJson(
       List<Batch> batches,
       Map<String, Long> waitedSeconds,
       List<String> underMinIsr,
+      List<String> unrelatedTrouble,
       double maxObservationSeconds,
       @Nullable Canary canaryBaseline) {
     static Report of(RollReport report) {
@@ -104,6 +106,7 @@ public record RollJson(
           report.batches().stream().map(Batch::of).toList(),
           waited,
           report.underMinIsr(),
+          report.unrelatedTrouble().stream().map(Incident::message).toList(),
           seconds(report.maxObservationTime()),
           report.canaryBaseline().map(Canary::of).orElse(null));
     }

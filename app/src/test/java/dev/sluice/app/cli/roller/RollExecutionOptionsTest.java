@@ -126,7 +126,8 @@ class RollExecutionOptionsTest {
             List.of(),
             Duration.ZERO,
             Optional.empty(),
-            Map.of());
+            Map.of(),
+            List.of());
     var plan =
         new RollPlan(DONE, List.of(), List.of(), Optional.empty(), List.of("no leader for logs-0"));
     return parse(arguments)

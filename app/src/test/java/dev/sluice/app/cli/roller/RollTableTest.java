@@ -10,6 +10,7 @@ import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.planner.model.BlockReason;
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PartitionIsrStatus;
@@ -24,6 +25,7 @@ import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.roller.CanaryStats;
 import dev.sluice.roller.RollNode;
+import dev.sluice.roller.RollOutcome;
 import dev.sluice.roller.status.RollReport;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -260,7 +262,25 @@ class RollTableTest {
     assertThat(RollTable.formatCanary(report(batch, Optional.empty()))).isEmpty();
   }
 
-  private static RollReport report(RollReport.Batch batch, Optional<CanaryStats> baseline) {
+  @Test
+  void shouldMentionUnrelatedOutageInSummary() {
+    var batch =
+        new RollReport.Batch(
+            Instant.EPOCH, RollStage.BROKER, List.of(), List.of(), Optional.empty());
+    var outage = new Incident(Incident.Type.OFFLINE, List.of(4), "a-0 went offline", Instant.EPOCH);
+    var done = new RollDecision.Done(Instant.EPOCH, List.of(), List.of(), List.of());
+
+    assertThat(
+            RollTable.formatSummary(
+                new RollOutcome.Finished(done), report(batch, Optional.empty(), outage)))
+        .containsExactly(
+            "1 batch in 0ms. The roll caused no outage that it had not announced.",
+            "Not caused by this roll: a-0 went offline",
+            "done");
+  }
+
+  private static RollReport report(
+      RollReport.Batch batch, Optional<CanaryStats> baseline, Incident... unrelatedTrouble) {
     return new RollReport(
         Instant.EPOCH,
         Instant.EPOCH,
@@ -269,7 +289,8 @@ class RollTableTest {
         List.of(),
         Duration.ZERO,
         baseline,
-        Map.of());
+        Map.of(),
+        List.of(unrelatedTrouble));
   }
 
   static NodeAssessment readyNode(int id) {

@@ -1,5 +1,6 @@
 package dev.sluice.roller.status;
 
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.Outage;
 import dev.sluice.planner.model.RollStage;
 import dev.sluice.planner.observe.ServedCertificate;
@@ -19,6 +20,7 @@ import java.util.Optional;
  * @param maxObservationTime the duration of the slowest observation
  * @param canaryBaseline what the canary experienced before the first batch, if there is a canary
  * @param certificatesBefore by node ID, what each node served before this run first changed it
+ * @param unrelatedTrouble the problems of the cluster in which the roll had no part
  */
 public record RollReport(
     Instant startedAt,
@@ -28,9 +30,11 @@ public record RollReport(
     List<String> underMinIsr,
     Duration maxObservationTime,
     Optional<CanaryStats> canaryBaseline,
-    Map<Integer, List<ServedCertificate>> certificatesBefore) {
+    Map<Integer, List<ServedCertificate>> certificatesBefore,
+    List<Incident> unrelatedTrouble) {
 
   public RollReport {
+    unrelatedTrouble = List.copyOf(unrelatedTrouble);
     batches = List.copyOf(batches);
     underMinIsr = List.copyOf(underMinIsr);
     certificatesBefore = Map.copyOf(certificatesBefore);

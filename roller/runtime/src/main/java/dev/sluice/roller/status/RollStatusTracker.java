@@ -1,7 +1,9 @@
 package dev.sluice.roller.status;
 
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.journal.RecentTrouble;
 import dev.sluice.planner.model.BlockedNode;
+import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
@@ -46,6 +48,7 @@ public final class RollStatusTracker implements RollListener {
   private final Map<String, Duration> waitTimes = new LinkedHashMap<>();
   private final Set<String> underMinIsr = new LinkedHashSet<>();
   private final Map<Integer, List<ServedCertificate>> certificatesBefore = new LinkedHashMap<>();
+  private final List<Incident> unrelatedTrouble = new ArrayList<>();
   private List<RollNode> clusterNodes = List.of();
   private @Nullable Instant startedAt;
   private @Nullable Instant lastDecisionAt;
@@ -196,6 +199,13 @@ public final class RollStatusTracker implements RollListener {
   }
 
   @Override
+  public void onUnrelatedTrouble(Incident trouble) {
+    if (unrelatedTrouble.size() < RecentTrouble.MAX_UNRELATED) {
+      unrelatedTrouble.add(trouble);
+    }
+  }
+
+  @Override
   public void onRollEnded(RollOutcome outcome) {
     Status last = status;
     if (last != null) {
@@ -211,6 +221,7 @@ public final class RollStatusTracker implements RollListener {
     waitTimes.clear();
     underMinIsr.clear();
     certificatesBefore.clear();
+    unrelatedTrouble.clear();
     canaryBaseline = Optional.empty();
   }
 
@@ -274,7 +285,8 @@ public final class RollStatusTracker implements RollListener {
             List.copyOf(underMinIsr),
             maxObservationTime,
             canaryBaseline,
-            certificatesBefore);
+            certificatesBefore,
+            unrelatedTrouble);
     status = new Status(decision, clusterNodes, report, outcome, planSupplier);
   }
 }

@@ -123,7 +123,15 @@ class RollForecastTest {
     return RollForecast.of(
         decision,
         new RollReport(
-            NOW, NOW, batches, Map.of(), List.of(), Duration.ZERO, Optional.empty(), Map.of()),
+            NOW,
+            NOW,
+            batches,
+            Map.of(),
+            List.of(),
+            Duration.ZERO,
+            Optional.empty(),
+            Map.of(),
+            List.of()),
         new RollPlan(decision, steps, blocked, Optional.empty(), List.of()));
   }
 

@@ -269,6 +269,7 @@ class RollGuaranteesIT {
     try (var roll =
         cluster
             .roller(dir)
+            .withPolicy("blockedTimeout", "8s")
             .start("run", "--reason=a test", "--verify-command=no-such-command {id}")) {
       cluster.assertExit(roll, 3, 0);
       assertThat(roll.stdout()).contains("the verify hook already fails", "no-such-command");
