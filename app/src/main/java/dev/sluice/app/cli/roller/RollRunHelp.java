@@ -20,7 +20,14 @@ final class RollRunHelp {
               "--controller-command-config",
               "--ssh-user",
               "--ssh-option"),
-          Group.of("Scope and pace", "--dry-run", "--yes", "--node", "--max-parallel", "--until"),
+          Group.of(
+              "Scope and pace",
+              "--dry-run",
+              "--yes",
+              "--node",
+              "--max-parallel",
+              "--min-ready-time",
+              "--until"),
           Group.of("Hooks", "--before-stop", "--while-stopped", "--after-ready"),
           Group.of(
               "Verification and rollback",

@@ -13,7 +13,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.Spec.Target;
 
-/** Options that override the {@code verify} section of a roll configuration. */
+/** Options that override how a roll verifies each changed node. */
 final class RollVerifyOptions {
 
   @Spec(Target.MIXEE)
@@ -32,6 +32,14 @@ final class RollVerifyOptions {
       description =
           "The canary's topic, which is created if it is missing. Default: sluice-canary.")
   private @Nullable String canaryTopic;
+
+  @Option(
+      names = "--min-ready-time",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description =
+          "Watch each changed node for this long before going on. Overrides policy.minReadyTime.")
+  private @Nullable Duration minReadyTime;
 
   @Option(
       names = "--soak",
@@ -85,9 +93,16 @@ final class RollVerifyOptions {
     if (verifyCommand != null) {
       verify.putObject("hook").putArray("command").add("sh").add("-c").add(verifyCommand);
     }
+    merge(root, "verify", verify);
+    if (minReadyTime != null) {
+      merge(root, "policy", root.objectNode().put("minReadyTime", minReadyTime.toMillis() + "ms"));
+    }
+  }
+
+  private static void merge(ObjectNode root, String section, ObjectNode overrides) {
     // A section of the wrong type is left for the validation to report.
-    if (root.putIfAbsent("verify", verify) instanceof ObjectNode configured) {
-      configured.setAll(verify);
+    if (root.putIfAbsent(section, overrides) instanceof ObjectNode configured) {
+      configured.setAll(overrides);
     }
   }
 }

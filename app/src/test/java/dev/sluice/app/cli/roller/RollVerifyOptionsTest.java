@@ -44,6 +44,7 @@ class RollVerifyOptionsTest {
             platform: { command: { status: [a], restart: [b], hooks: { rollback: { command: [old], timeout: 1h } } } }
             kafka: { bootstrapServers: "kafka:9092" }
             verify: { canaries: [old.properties], canaryTopic: probe, soak: 1s }
+            policy: { minReadyTime: 1s, maxParallel: 3 }
             """);
 
     var config =
@@ -52,6 +53,7 @@ class RollVerifyOptionsTest {
             "--canary=" + first,
             "--canary=" + second,
             "--soak=10m",
+            "--min-ready-time=5m",
             "--verify-command=check {id}",
             "--ignore-listener=old,Legacy",
             "--rollback-command=undo {id}");
@@ -64,6 +66,8 @@ class RollVerifyOptionsTest {
         .isEqualTo(new VerifyPolicy(Duration.ofMinutes(10), Set.of("OLD", "LEGACY"), false));
     assertThat(rollbackHook(config).template().arguments())
         .containsExactly("sh", "-c", "undo {id}");
+    assertThat(config.policy().timeouts().minReadyTime()).hasMinutes(5);
+    assertThat(config.policy().maxParallel()).isEqualTo(3);
     assertThat(rollbackHook(config).timeout()).hasHours(1);
     assertThat(config.toString() + output).doesNotContain("s3cret");
   }
@@ -95,6 +99,7 @@ class RollVerifyOptionsTest {
           --canary-topic=a/b          | must be a topic name
           --soak=10                   | is not a duration such as 90s
           --soak=-1s                  | verify.soak: must be a duration
+          --min-ready-time=-1s        | policy.minReadyTime: must be a duration
           --rollback-command=undo     | --rollback-command requires --ssh or platform.command
           """)
   void shouldExplainInvalidOption(String option, String message) {
