@@ -17,6 +17,7 @@ const STATES = {
   rolling: { tone: "active", label: "rolling" },
   waiting: { tone: "warning", label: "waiting" },
   out_of_window: { tone: "warning", label: "out of window" },
+  paused: { tone: "warning", label: "paused" },
   halted: { tone: "error", label: "halted" },
   rolled_back: { tone: "error", label: "rolled back" },
   stopped: { tone: "warning", label: "stopped" },
@@ -38,6 +39,7 @@ const WAIT_TITLES = {
   safety_check: "Blocked by a safety check",
   cluster_health: "Waiting for the cluster to be as healthy as before",
   maintenance_window: "Waiting for a maintenance window",
+  pause: "Waiting for the operator to resume the roll",
   concurrent_roll: "Waiting for another roll",
 };
 

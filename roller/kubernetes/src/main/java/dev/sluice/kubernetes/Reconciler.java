@@ -50,6 +50,7 @@ final class Reconciler {
   }
 
   void reconcile(ConfigMapJournal journal, Roller roller) throws IOException, InterruptedException {
+    journal.createIfAbsent();
     Optional<UnfinishedRoll> unfinished = journal.unfinishedRoll();
     Optional<String> haltMessage = unfinished.flatMap(UnfinishedRoll::halt);
     if (haltMessage.isEmpty()) {

@@ -135,6 +135,7 @@ final class PodRollHarness {
 
     @Override
     public void onDecision(Observation observation, RollDecision decision) {
+      eventPublisher.onDecision(observation, decision);
       stepListener.onStep(Step.DECIDED);
     }
 

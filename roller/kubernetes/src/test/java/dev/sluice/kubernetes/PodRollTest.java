@@ -5,11 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.kubernetes.SimKubelet.PodBehavior;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.PodNodeMapping;
 import dev.sluice.kubernetes.model.PodRollSettings;
 import dev.sluice.kubernetes.model.PodRollSettings.RestartMethod;
+import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.roller.RollOutcome;
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.time.Duration;
@@ -19,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,6 +72,45 @@ class PodRollTest {
     assertThat(eventMessages("RollRestart"))
         .as("one event on the pod and one on its owner per restart")
         .hasSize(6);
+  }
+
+  @Test
+  void shouldFinishBatchAndWaitUntilPauseIsRemoved() throws Exception {
+    kubelet.setUpdateRevision("kafka", "two");
+    var batches = new AtomicInteger();
+    var batchesDuringPause = new AtomicInteger();
+
+    var outcome =
+        PodRollHarness.runWithLease(
+            "a",
+            api(),
+            settings(),
+            step -> {
+              if (step == PodRollHarness.Step.BATCH_STARTED && batches.incrementAndGet() == 1) {
+                setJournalAnnotations(Map.of(Annotations.PAUSE, "true"));
+              } else if (step == PodRollHarness.Step.DECIDED
+                  && !eventMessages("RollPaused").isEmpty()
+                  && batchesDuringPause.compareAndSet(0, batches.get())) {
+                setJournalAnnotations(Map.of());
+              }
+            });
+
+    assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
+    assertThat(batchesDuringPause).hasValue(1);
+    assertThat(eventMessages("RollPaused"))
+        .singleElement()
+        .asString()
+        .contains(
+            "kubectl annotate configmap %s -n %s sluice.dev/pause-"
+                .formatted(ResourceNames.forCluster("c"), SimKubelet.NAMESPACE));
+    assertThat(eventMessages("RollResumed")).hasSize(1);
+  }
+
+  private void setJournalAnnotations(Map<String, String> annotations) {
+    var configMaps = client.configMaps().inNamespace(SimKubelet.NAMESPACE);
+    ConfigMap journal = configMaps.withName(ResourceNames.forCluster("c")).get();
+    journal.getMetadata().setAnnotations(annotations);
+    configMaps.resource(journal).update();
   }
 
   @Test

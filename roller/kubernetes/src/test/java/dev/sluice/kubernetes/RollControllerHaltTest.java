@@ -28,6 +28,7 @@ import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.Pause;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.observe.QuorumStatus;
@@ -240,6 +241,16 @@ class RollControllerHaltTest {
     assertThat(restartedIds).containsExactly(0, 1, 2);
     assertThat(openJournal().entries().getLast().toString())
         .contains("waiver: node 0 lost its storage");
+  }
+
+  @Test
+  void shouldLetOperatorPauseBeforeFirstRoll() throws Exception {
+    desiredRevision = "a";
+    reconcileRepeatedly();
+
+    annotateJournal(Annotations.PAUSE, "true");
+
+    assertThat(openJournal().readPause()).isInstanceOf(Pause.Requested.class);
   }
 
   private String haltMessage() throws Exception {

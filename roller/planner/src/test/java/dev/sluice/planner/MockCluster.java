@@ -22,6 +22,7 @@ import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.Pause;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.PlatformStatus.RestartRequest;
 import dev.sluice.planner.observe.PlatformStatus.RestartTrigger;
@@ -452,6 +453,11 @@ public final class MockCluster {
 
   MockCluster concurrentRoll(String owner) {
     obstacles = obstacles.withConcurrentRoll(Optional.of(owner));
+    return this;
+  }
+
+  MockCluster pause(Pause pause) {
+    obstacles = obstacles.withPause(pause);
     return this;
   }
 

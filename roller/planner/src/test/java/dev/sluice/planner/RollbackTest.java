@@ -22,6 +22,7 @@ import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Pause;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.VerifyPolicy;
@@ -250,6 +251,14 @@ class RollbackTest {
     rolledBack();
 
     assertThat(cluster.now).isBefore(MockCluster.START.plus(Duration.ofHours(1)));
+  }
+
+  @Test
+  void shouldIgnorePauseDuringRollback() {
+    breakUntilRollback(
+        cluster -> cluster.brokenListeners(1, "CLIENT").pause(new Pause.Requested("")));
+
+    assertThat(rolledBack().causes()).containsOnlyKeys(1);
   }
 
   @Test

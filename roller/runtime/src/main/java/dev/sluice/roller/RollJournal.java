@@ -5,6 +5,7 @@ import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
+import dev.sluice.planner.observe.Pause;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.Optional;
@@ -30,6 +31,14 @@ public interface RollJournal extends Closeable {
 
   /** Atomically replaces the result of {@link #managedConfigs}. */
   void saveManagedConfigs(ManagedConfigs configs);
+
+  /**
+   * Reads whether the operator has paused the roll. The request is stored with the journal, so that
+   * it outlives the roller. Only a journal on Kubernetes can hold such a request.
+   */
+  default Pause readPause() {
+    return Pause.NONE;
+  }
 
   void append(JournalEntry entry);
 

@@ -217,7 +217,7 @@ public final class RollLoop {
     listener.onDecision(observation, decision);
   }
 
-  /** Observes the cluster, and notes in the snapshot if someone else is restarting nodes. */
+  /** Observes the cluster, and adds the operator's pause and any restart by someone else. */
   private Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
     long startNanos = System.nanoTime();
     Observation observation = observer.observe(history, policy);
@@ -226,7 +226,7 @@ public final class RollLoop {
     Duration cooldown = policy.timeouts().externalRestartCooldown();
     ClusterSnapshot snapshot =
         externalRestartDetector.detect(observation.snapshot(), history, cooldown);
-    return observation.withSnapshot(snapshot);
+    return observation.withSnapshot(snapshot.withPause(journal.readPause()));
   }
 
   /** Adds an observation to the history, and reports new trouble in which the roll has no part. */

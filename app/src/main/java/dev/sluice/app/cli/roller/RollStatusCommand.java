@@ -315,6 +315,7 @@ final class RollStatusCommand implements Callable<Integer> {
   private static String withState(String state, String message) {
     return switch (state) {
       case "waiting",
+          "paused",
           JournalEntry.Outcome.HALTED,
           JournalEntry.Outcome.ROLLED_BACK,
           JournalEntry.Outcome.STOPPED ->

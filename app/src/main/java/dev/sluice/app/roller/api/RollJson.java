@@ -63,6 +63,7 @@ public record RollJson(
             case WaitReason.AllBlocked _ -> "safety_check";
             case WaitReason.ClusterDegraded _ -> "cluster_health";
             case WaitReason.OutOfWindow _ -> "maintenance_window";
+            case WaitReason.Paused _ -> "pause";
             case WaitReason.ConcurrentRoll _ -> "concurrent_roll";
           };
       return new Wait(

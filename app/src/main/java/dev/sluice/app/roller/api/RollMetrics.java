@@ -29,7 +29,7 @@ public final class RollMetrics implements RollListener {
           Label.of(
               "state",
               "roll state",
-              Stream.of("idle", "rolling", "waiting", "halted", "out_of_window")));
+              Stream.of("idle", "rolling", "waiting", "halted", "out_of_window", "paused")));
   private static final MetricDefinition OUTCOME =
       MetricDefinition.gauge(
           "sluice.roll.outcome",

@@ -13,6 +13,7 @@ import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.Resolution;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
+import dev.sluice.planner.observe.Pause;
 import dev.sluice.roller.RollJournal;
 import dev.sluice.roller.store.JournalCodec;
 import dev.sluice.roller.store.JournalReader;
@@ -26,16 +27,21 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores the journal of the latest roll in a ConfigMap, so that the next lease holder can resume
  * it.
  *
  * <p>Writes are conditional on the resource version. If two rollers both assume that they hold the
- * lease, one of them fails here before it acts.
+ * lease, one of them fails here before it acts. An operator who pauses the roll also changes the
+ * resource version, so a write is repeated if the ConfigMap's data is unchanged.
  *
  * <p>Not thread-safe; use only while holding the lease.
  */
@@ -48,6 +54,7 @@ public final class ConfigMapJournal implements RollJournal {
   static final int MAX_ENTRIES = 300;
 
   private static final String JOURNAL_KEY = "journal.jsonl";
+  private static final Logger LOG = LoggerFactory.getLogger(ConfigMapJournal.class);
 
   private final JournalReplay replay = new JournalReplay();
   private final List<JournalEntry> entries = new ArrayList<>();
@@ -55,11 +62,13 @@ public final class ConfigMapJournal implements RollJournal {
   private final String name;
   private @Nullable ConfigMap configMap;
   private ManagedConfigs managedConfigs;
+  private Pause lastPause;
 
   private ConfigMapJournal(NamespacedApi api, String clusterId) throws IOException {
     this.api = api;
     this.name = ResourceNames.forCluster(clusterId);
     this.configMap = api.get(ConfigMap.class, name).orElse(null);
+    this.lastPause = pauseOf(configMap);
     Map<String, String> data =
         configMap == null || configMap.getData() == null ? Map.of() : configMap.getData();
     String configs = data.get(JournalCodec.MANAGED_CONFIGS_FILE);
@@ -118,6 +127,10 @@ public final class ConfigMapJournal implements RollJournal {
    * annotations, so that each answers one halt.
    */
   public Resolution resolution() {
+    return resolutionOf(configMap);
+  }
+
+  private static Resolution resolutionOf(@Nullable ConfigMap configMap) {
     Map<String, String> annotations =
         configMap == null ? Map.of() : configMap.getMetadata().getAnnotations();
     Set<String> waivers = new HashSet<>();
@@ -129,6 +142,40 @@ public final class ConfigMapJournal implements RollJournal {
     boolean retry =
         annotations.containsKey(Annotations.RETRY) || annotations.containsKey(Annotations.WAIVE);
     return new Resolution(retry, waivers);
+  }
+
+  /** Creates the ConfigMap, so that the operator can annotate it before the first roll. */
+  public void createIfAbsent() throws IOException {
+    if (configMap == null) {
+      configMap = write(JOURNAL_KEY, "");
+    }
+  }
+
+  @Override
+  public Pause readPause() {
+    try {
+      lastPause = pauseOf(api.get(ConfigMap.class, name).orElse(null));
+    } catch (KubernetesApiException e) {
+      LOG.debug("Cannot read whether the roll is paused: {}", e.getMessage());
+      if (lastPause instanceof Pause.None) {
+        return new Pause.Unknown();
+      }
+    }
+    return lastPause;
+  }
+
+  /** Every value but "false" pauses, so that a typo such as "ture" does not let the roll go on. */
+  private Pause pauseOf(@Nullable ConfigMap current) {
+    if (current == null) {
+      return Pause.NONE;
+    }
+    String value = current.getMetadata().getAnnotations().get(Annotations.PAUSE);
+    if (value == null || value.equals("false")) {
+      return Pause.NONE;
+    }
+    return new Pause.Requested(
+        "To resume it, run 'kubectl annotate configmap %s -n %s %s-'."
+            .formatted(name, api.namespace(), Annotations.PAUSE));
   }
 
   /**
@@ -213,8 +260,30 @@ public final class ConfigMapJournal implements RollJournal {
               .build();
       return api.create(initial);
     }
+    ConfigMap known = requireNonNull(configMap);
+    try {
+      return update(known, key, text);
+    } catch (KubernetesApiException e) {
+      if (e.statusCode() != KubernetesApiException.CONFLICT) {
+        throw e;
+      }
+      Optional<ConfigMap> current = api.get(ConfigMap.class, name);
+      if (current.isEmpty() || !hasSameContents(known, current.get())) {
+        throw e;
+      }
+      return update(current.get(), key, text);
+    }
+  }
+
+  /** A new retry or waiver counts as a difference, because a write would remove it unread. */
+  private static boolean hasSameContents(ConfigMap known, ConfigMap current) {
+    return Objects.equals(known.getData(), current.getData())
+        && resolutionOf(known).equals(resolutionOf(current));
+  }
+
+  private ConfigMap update(ConfigMap base, String key, String text) throws KubernetesApiException {
     ConfigMap updated =
-        new ConfigMapBuilder(requireNonNull(configMap))
+        new ConfigMapBuilder(base)
             .addToData(key, text)
             .editMetadata()
             .removeFromAnnotations(Annotations.RETRY)

@@ -15,6 +15,9 @@ public final class Annotations {
   /** Like {@link #RETRY}, and also accepts the failures whose IDs it lists, separated by commas. */
   public static final String WAIVE = "sluice.dev/waive";
 
+  /** On the ConfigMap of the journal, pauses the roll unless its value is {@code false}. */
+  public static final String PAUSE = "sluice.dev/pause";
+
   /** {@code true} on a pod makes the eviction webhook allow its eviction without any check. */
   public static final String ALLOW_EVICTION = "sluice.dev/allow-eviction";
 

@@ -11,6 +11,9 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.UnverifiedChecks;
+import dev.sluice.planner.model.WaitReason;
+import dev.sluice.planner.observe.Pause;
+import dev.sluice.roller.Observation;
 import dev.sluice.roller.RollListener;
 import dev.sluice.roller.RollOutcome;
 import io.fabric8.kubernetes.api.model.Event;
@@ -50,12 +53,25 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("roll-events").factory());
   private final AtomicLong sequence = new AtomicLong();
   private String lastHalt = "";
+  private boolean paused;
 
   public RollEventPublisher(NamespacedApi api, PodSnapshotReader reader, Clock clock) {
     this.api = api;
     this.reader = reader;
     this.annotationCleaner = new RestartAnnotationCleaner(api, reader);
     this.clock = clock;
+  }
+
+  @Override
+  public void onDecision(Observation observation, RollDecision decision) {
+    if (!paused
+        && decision instanceof RollDecision.Wait(_, _, WaitReason.Paused(var howToResume))) {
+      paused = true;
+      publishOnOwners("Normal", "RollPaused", "The roll is paused. " + howToResume);
+    } else if (paused && observation.snapshot().obstacles().pause() instanceof Pause.None) {
+      paused = false;
+      publishOnOwners("Normal", "RollResumed", "The roll is no longer paused.");
+    }
   }
 
   @Override
@@ -128,12 +144,16 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
   }
 
   private void warnOwners(String reason, String message) {
+    publishOnOwners("Warning", reason, message);
+  }
+
+  private void publishOnOwners(String type, String reason, String message) {
     try {
       PodSetSnapshot snapshot = reader.read();
       snapshot.pods().stream()
           .flatMap(pod -> snapshot.ownerOf(pod).stream())
           .distinct()
-          .forEach(owner -> publish(newEvent("Warning", reason, message, reference(owner))));
+          .forEach(owner -> publish(newEvent(type, reason, message, reference(owner))));
     } catch (IOException e) {
       logFailure("events", e);
     } catch (InterruptedException _) {

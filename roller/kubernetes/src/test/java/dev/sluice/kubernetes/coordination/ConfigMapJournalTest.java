@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.kubernetes.SimApiServer;
 import dev.sluice.kubernetes.SimKubelet;
 import dev.sluice.kubernetes.client.NamespacedApi;
+import dev.sluice.kubernetes.model.Annotations;
 import dev.sluice.kubernetes.model.ResourceNames;
 import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.NodeEvent;
@@ -23,6 +24,7 @@ import dev.sluice.planner.journal.RollRequest;
 import dev.sluice.planner.model.PartitionSet;
 import dev.sluice.planner.model.RollProgress;
 import dev.sluice.planner.model.RollStage;
+import dev.sluice.planner.observe.Pause;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.UncheckedIOException;
@@ -35,6 +37,8 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("integration")
 class ConfigMapJournalTest {
@@ -126,6 +130,60 @@ class ConfigMapJournalTest {
     assertThatThrownBy(() -> second.append(BATCH))
         .isInstanceOf(UncheckedIOException.class)
         .hasMessageContaining("the roll cannot continue without it");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"true", "ture", "yes", ""})
+  void shouldPauseForEveryValueButFalse(String value) throws Exception {
+    var journal = open();
+    journal.createIfAbsent();
+
+    annotate(Annotations.PAUSE, value);
+    assertThat(journal.readPause()).isInstanceOf(Pause.Requested.class);
+
+    annotate(Annotations.PAUSE, "false");
+    assertThat(journal.readPause()).isEqualTo(Pause.NONE);
+  }
+
+  @Test
+  void shouldWriteAfterPauseAndKeepPauseForNextRoller() throws Exception {
+    var journal = open();
+    journal.append(REQUEST);
+
+    annotate(Annotations.PAUSE, "true");
+    journal.append(BATCH);
+
+    assertThat(open().entries()).containsExactly(REQUEST, BATCH);
+    assertThat(open().readPause()).isInstanceOf(Pause.Requested.class);
+  }
+
+  @Test
+  void shouldNotRemoveWaiverThatItHasNotRead() throws Exception {
+    var journal = open();
+    journal.append(REQUEST);
+
+    annotate(Annotations.WAIVE, "storage-1");
+
+    assertThatThrownBy(() -> journal.append(BATCH)).isInstanceOf(UncheckedIOException.class);
+    assertThat(open().resolution().waivers()).containsExactly("storage-1");
+  }
+
+  @Test
+  void shouldNeverReportUnreadablePauseAsAbsent() throws Exception {
+    var beforePause = open();
+    beforePause.append(REQUEST);
+    annotate(Annotations.PAUSE, "true");
+    var afterPause = open();
+
+    apiServer.close();
+
+    assertThat(beforePause.readPause()).isInstanceOf(Pause.Unknown.class);
+    assertThat(afterPause.readPause()).isInstanceOf(Pause.Requested.class);
+  }
+
+  private void annotate(String key, String value) throws Exception {
+    var journal = api.get(ConfigMap.class, ResourceNames.forCluster("c")).orElseThrow();
+    api.update(journal.edit().editMetadata().addToAnnotations(key, value).endMetadata().build());
   }
 
   @Test

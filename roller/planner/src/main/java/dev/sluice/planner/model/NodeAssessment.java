@@ -148,6 +148,11 @@ public record NodeAssessment(
     return needsRepair() || failed || (changed && isConfirmedDown());
   }
 
+  /** Returns whether the roll has broken the node, and has an action left that may repair it. */
+  public boolean isDueForRepair() {
+    return isBrokenByRoll() && selected && !isUpToDate();
+  }
+
   /** Returns whether the node serves clients or votes. */
   public boolean isActive() {
     return state.isServing() && !fenced;

@@ -127,7 +127,7 @@ public sealed interface RollDecision {
       boolean repairDue = false;
       for (NodeAssessment node : nodes) {
         if (node.isBrokenByRoll()) {
-          repairDue |= node.selected() && !node.isUpToDate();
+          repairDue |= node.isDueForRepair();
         } else if (targets.containsKey(node.nodeId()) && !node.isConfirmedDown()) {
           return false;
         }

@@ -24,6 +24,9 @@ public sealed interface RollState {
   /** No maintenance window is open. */
   record OutOfWindow(WaitReason reason) implements RollState {}
 
+  /** An action is required, but the operator has paused the roll. */
+  record Paused() implements RollState {}
+
   /** Returns the state that a decision implies. */
   static RollState of(RollDecision decision) {
     return switch (decision) {
@@ -35,6 +38,7 @@ public sealed interface RollState {
       case RollDecision.Wait(_, _, WaitReason.MaintenanceInProgress(var steps, _)) ->
           new Rolling(List.copyOf(steps.keySet()));
       case RollDecision.Wait(_, _, WaitReason.OutOfWindow reason) -> new OutOfWindow(reason);
+      case RollDecision.Wait(_, _, WaitReason.Paused _) -> new Paused();
       case RollDecision.Wait(_, _, WaitReason reason) -> new Waiting(reason);
     };
   }
@@ -47,6 +51,7 @@ public sealed interface RollState {
       case Waiting _ -> "waiting";
       case Halted _ -> "halted";
       case OutOfWindow _ -> "out_of_window";
+      case Paused _ -> "paused";
     };
   }
 }

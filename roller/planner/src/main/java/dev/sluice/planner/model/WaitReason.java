@@ -88,6 +88,14 @@ public sealed interface WaitReason {
     }
   }
 
+  /** The operator has paused the roll. */
+  record Paused(String howToResume) implements WaitReason {
+    @Override
+    public String message() {
+      return "the roll is paused. " + howToResume;
+    }
+  }
+
   /** Another tool or operator is restarting nodes of this cluster. */
   record ConcurrentRoll(String owner) implements WaitReason {
     @Override

@@ -68,6 +68,10 @@ public record ClusterSnapshot(
     return new ClusterSnapshot(now, nodes, quorum, newPartitions, reassignments, obstacles);
   }
 
+  public ClusterSnapshot withPause(Pause pause) {
+    return withObstacles(obstacles.withPause(pause));
+  }
+
   public ClusterSnapshot withObstacles(Obstacles newObstacles) {
     return new ClusterSnapshot(now, nodes, quorum, partitions, reassignments, newObstacles);
   }

@@ -15,15 +15,17 @@ import java.util.stream.Stream;
  * @param missingAcls missing cluster ACLs that make requests fail, so that retrying is futile
  * @param permanentErrors authentication, authorization and version errors that have persisted
  * @param unmanagedNodes by node ID, why a member of the cluster is not among the nodes
+ * @param pause whether the operator has paused the roll
  */
 public record Obstacles(
     Optional<String> concurrentRoll,
     Optional<String> lockFailure,
     List<String> missingAcls,
     List<String> permanentErrors,
-    Map<Integer, String> unmanagedNodes) {
+    Map<Integer, String> unmanagedNodes,
+    Pause pause) {
   public static final Obstacles NONE =
-      new Obstacles(Optional.empty(), Optional.empty(), List.of(), List.of(), Map.of());
+      new Obstacles(Optional.empty(), Optional.empty(), List.of(), List.of(), Map.of(), Pause.NONE);
 
   public Obstacles {
     missingAcls = List.copyOf(missingAcls);
@@ -32,16 +34,22 @@ public record Obstacles(
   }
 
   public Obstacles withConcurrentRoll(Optional<String> description) {
-    return new Obstacles(description, lockFailure, missingAcls, permanentErrors, unmanagedNodes);
+    return new Obstacles(
+        description, lockFailure, missingAcls, permanentErrors, unmanagedNodes, pause);
   }
 
   public Obstacles withLockFailure(String reason) {
     return new Obstacles(
-        concurrentRoll, Optional.of(reason), missingAcls, permanentErrors, unmanagedNodes);
+        concurrentRoll, Optional.of(reason), missingAcls, permanentErrors, unmanagedNodes, pause);
   }
 
   public Obstacles withUnmanagedNodes(Map<Integer, String> reasons) {
-    return new Obstacles(concurrentRoll, lockFailure, missingAcls, permanentErrors, reasons);
+    return new Obstacles(concurrentRoll, lockFailure, missingAcls, permanentErrors, reasons, pause);
+  }
+
+  public Obstacles withPause(Pause newPause) {
+    return new Obstacles(
+        concurrentRoll, lockFailure, missingAcls, permanentErrors, unmanagedNodes, newPause);
   }
 
   /** Returns a copy that also has the given missing ACLs and permanent errors. */
@@ -51,6 +59,7 @@ public record Obstacles(
         lockFailure,
         Stream.concat(missingAcls.stream(), acls.stream()).toList(),
         Stream.concat(permanentErrors.stream(), errors.stream()).toList(),
-        unmanagedNodes);
+        unmanagedNodes,
+        pause);
   }
 }

@@ -23,6 +23,7 @@ import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.observe.PartitionTable;
+import dev.sluice.planner.observe.Pause;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.safety.PartitionSafety;
@@ -159,6 +160,7 @@ public final class NextStepPlanner {
         .or(this::repairOrHaltAfterIncident)
         .or(this::haltOnRejectedConfig)
         .or(this::finishIfNoActionRemains)
+        .or(this::waitWhilePaused)
         .or(this::waitForConcurrentRoll)
         .or(this::haltIfRollCannotFinish)
         .orElseGet(this::startNextBatchOrWait);
@@ -242,6 +244,23 @@ public final class NextStepPlanner {
       return Optional.of(waitOrHaltWhileDegraded(regressions));
     }
     return Optional.of(history.direction().isForward() ? done() : rolledBack());
+  }
+
+  /**
+   * Waits without a timeout while the roll is paused. If a repair is due, the later rules decide,
+   * so that a repair that stays blocked still halts the roll and alerts the operator.
+   */
+  private Optional<RollDecision> waitWhilePaused() {
+    boolean repairDue = nodes.stream().anyMatch(NodeAssessment::isDueForRepair);
+    if (!repairDue && pause() instanceof Pause.Requested(String howToResume)) {
+      return Optional.of(waitFor(new WaitReason.Paused(howToResume)));
+    }
+    return Optional.empty();
+  }
+
+  /** A rollback ignores a pause, because waiting would leave the bad change in place. */
+  private Pause pause() {
+    return history.direction().isForward() ? obstacles.pause() : Pause.NONE;
   }
 
   /** Waits while another tool or an operator appears to be restarting nodes. */
@@ -344,8 +363,11 @@ public final class NextStepPlanner {
     return warnings;
   }
 
-  /** Starts the batch if a maintenance window is open. A repair needs no window. */
+  /** Starts the batch unless the roll is paused or out of its window. A repair starts anyway. */
   private RollDecision startOrWaitForWindow(RollDecision.Execute batch) {
+    if (!batch.isRepair() && pause() instanceof Pause.Requested(String howToResume)) {
+      return waitFor(new WaitReason.Paused(howToResume));
+    }
     List<MaintenanceWindow> windows = policy.maintenanceWindows();
     Instant now = snapshot.now();
     if (batch.isRepair() || MaintenanceWindow.permits(windows, now)) {
@@ -360,7 +382,8 @@ public final class NextStepPlanner {
     RollStage stage = decision.stage();
     List<NodeAssessment> batch = new ArrayList<>(stages.candidatesFor(stage));
     batch.removeIf(node -> !stillNeedsPlannedAction(node, decision));
-    if (mustWaitOrHaltBefore(batch)) {
+    boolean mayBePaused = !(pause() instanceof Pause.None) && !decision.isRepair();
+    if (mayBePaused || mustWaitOrHaltBefore(batch)) {
       return blockAsStale(decision.targets().keySet(), stage);
     }
     Set<Integer> changedIds = new TreeSet<>(decision.targets().keySet());

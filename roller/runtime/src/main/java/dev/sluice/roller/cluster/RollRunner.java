@@ -486,11 +486,11 @@ public final class RollRunner {
         observation = cluster.observeWhileIdle(history, basePolicy);
       }
     }
-    ClusterSnapshot snapshot = observation.snapshot();
+    ClusterSnapshot snapshot = observation.snapshot().withPause(journal.readPause());
     RollHistory tracked = Planner.track(snapshot, history, basePolicy);
     RollDecision decision = Planner.decide(snapshot, tracked, basePolicy);
     listener.onPlan(() -> Planner.plan(snapshot, tracked, basePolicy));
-    listener.onDecision(observation, decision);
+    listener.onDecision(observation.withSnapshot(snapshot), decision);
     return decision;
   }
 

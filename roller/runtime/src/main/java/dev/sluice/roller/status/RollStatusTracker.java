@@ -270,6 +270,7 @@ public final class RollStatusTracker implements RollListener {
       case WaitReason.MaintenanceInProgress _ -> reason.message();
       case WaitReason.ClusterDegraded _ -> "the cluster is less healthy than before the roll";
       case WaitReason.OutOfWindow _ -> "no maintenance window is open";
+      case WaitReason.Paused _ -> "the roll is paused";
       case WaitReason.ConcurrentRoll(String description) -> description;
     };
   }

@@ -31,6 +31,7 @@ import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.PartitionVisibility;
+import dev.sluice.planner.observe.Pause;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.PlatformStatus.RestartRequest;
 import dev.sluice.planner.observe.PlatformStatus.RestartTrigger;
@@ -135,6 +136,10 @@ final class PlannerMutants {
             "ignores the lock",
             Set.of(RollInvariant.LOCK_IS_HELD),
             () -> mutateObstacles(PlannerMutants::withoutLockFailure)),
+        new Mutant<>(
+            "ignores a pause",
+            Set.of(RollInvariant.PAUSE_ALLOWS_ONLY_REPAIRS),
+            () -> mutateObstacles(obstacles -> obstacles.withPause(Pause.NONE))),
         new Mutant<>(
             "needs the lock to start a node",
             Set.of(RollInvariant.ROLL_CONVERGES),
@@ -1050,7 +1055,8 @@ final class PlannerMutants {
         obstacles.lockFailure(),
         obstacles.missingAcls(),
         List.of(),
-        obstacles.unmanagedNodes());
+        obstacles.unmanagedNodes(),
+        obstacles.pause());
   }
 
   private static Obstacles withoutLockFailure(Obstacles obstacles) {
@@ -1059,6 +1065,7 @@ final class PlannerMutants {
         Optional.empty(),
         obstacles.missingAcls(),
         obstacles.permanentErrors(),
-        obstacles.unmanagedNodes());
+        obstacles.unmanagedNodes(),
+        obstacles.pause());
   }
 }

@@ -17,9 +17,10 @@ class PlannerMutantsTest {
   @ParameterizedTest
   @MethodSource("dev.sluice.simulation.roll.PlannerMutants#all")
   void shouldDetectMutantWithExpectedInvariant(Mutant<Supplier<PlannerUnderTest>> mutant) {
+    boolean needsPauses = mutant.caughtBy().contains(RollInvariant.PAUSE_ALLOWS_ONLY_REPAIRS);
+    var command = needsPauses ? RollSimulation.Command.SERVE : RollSimulation.Command.RUN;
     mutant.assertDetected(
-        SEED_COUNT,
-        seed -> new RollSimulation(seed, RollSimulation.Command.RUN, mutant.logic().get()).run());
+        SEED_COUNT, seed -> new RollSimulation(seed, command, mutant.logic().get()).run());
   }
 
   @Test

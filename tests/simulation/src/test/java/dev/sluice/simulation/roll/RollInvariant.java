@@ -25,6 +25,8 @@ public enum RollInvariant {
   DESIRED_VOTERS_KEEP_MAJORITY,
   /** No action changes a serving node while the roller lacks the lock. */
   LOCK_IS_HELD,
+  /** While the operator has paused the roll, only a repair begins. */
+  PAUSE_ALLOWS_ONLY_REPAIRS,
   /** If outages are forbidden, only an exempt action stops a partition without a spare replica. */
   FORBIDDEN_OUTAGES_ARE_AVOIDED,
   /** At most one running controller is restarted at a time. */

@@ -100,6 +100,8 @@ final class RollInvariantChecker {
         decision instanceof RollDecision.Wait wait
             && !(wait.reason() instanceof WaitReason.ConcurrentRoll)
             && !(wait.reason() instanceof WaitReason.MaintenanceInProgress)
+            // The operator has asked for this wait, and sees the errors on resuming.
+            && !(wait.reason() instanceof WaitReason.Paused)
             // The errors may come from a node that is failing, which ends the wait within
             // checkTimeout.
             && decision.nodes().stream()

@@ -42,6 +42,9 @@ public final class RollSimulation implements Simulation {
   /** One in this many seeds may have a late fault in every file, and no other. */
   private static final int LATENT_FAULT_SEED_INTERVAL = 2 * CALM_SEED_INTERVAL;
 
+  /** In one of this many seeds, the operator pauses {@code roll serve}. */
+  private static final int PAUSE_SEED_INTERVAL = 3;
+
   /** Each condition that needs an operator occurs in one of this many seeds. */
   private static final int HALT_SEED_INTERVAL = 50;
 
@@ -94,6 +97,10 @@ public final class RollSimulation implements Simulation {
       cluster.nodes.forEach(node -> node.hasBadFile = node.broker);
       roller.soakFor(SimClients.LATENT_FAULT_DELAY.multipliedBy(2));
       roller.repeatOnly();
+    }
+    if (serves && seed % PAUSE_SEED_INTERVAL == 1) {
+      // With a generator of their own, pauses do not change the faults that a seed selects.
+      roller.pauseAtTimes(new SeededRandom(~seed));
     }
     switch (Math.floorMod(seed, HALT_SEED_INTERVAL)) {
       case 24 -> cluster.hasUnmanagedNode = true;

@@ -15,6 +15,7 @@ import dev.sluice.planner.observe.Observed;
 import dev.sluice.planner.observe.Obstacles;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.PartitionVisibility;
+import dev.sluice.planner.observe.Pause;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.PlatformStatus.RestartRequest;
 import dev.sluice.planner.observe.ProcessState;
@@ -201,7 +202,8 @@ final class SimObserver {
               cluster.rejectsCredentials ? List.of("cannot authenticate") : List.of(),
               cluster.hasUnmanagedNode
                   ? Map.of(cluster.nodes.size(), "its host is unknown")
-                  : Map.of()));
+                  : Map.of(),
+              Pause.NONE));
     }
   }
 

@@ -76,6 +76,7 @@ final class SimRoller {
 
   private final SimOperator operator;
   private final BlameChecker blameChecker;
+  private final SimPauses pauses;
   private boolean onlyRepeats;
   private boolean unattended;
   private String revisionAtHalt = "";
@@ -96,6 +97,7 @@ final class SimRoller {
     this.serves = serves;
     this.operator = new SimOperator(cluster);
     this.blameChecker = new BlameChecker(cluster);
+    this.pauses = new SimPauses(cluster);
     this.onlyRepeats = cluster.random.oneIn(3);
     this.cluster = cluster;
     this.commands = commands;
@@ -114,6 +116,10 @@ final class SimRoller {
 
   void soakFor(Duration duration) {
     policy = SimRecords.withVerify(policy, new VerifyPolicy(duration, Set.of(), false));
+  }
+
+  void pauseAtTimes(SeededRandom pauseRandom) {
+    pauses.start(pauseRandom);
   }
 
   void repeatOnly() {
@@ -351,7 +357,7 @@ final class SimRoller {
             if (!heldLock || !cluster.isLockAvailable()) {
               obstacles = obstacles.withLockFailure("the lock is unavailable");
             }
-            snapshot = snapshot.withObstacles(obstacles);
+            snapshot = snapshot.withObstacles(obstacles).withPause(pauses.read());
             SimRollImpact impact = SimRollImpact.of(cluster, history);
             outcomeChecker.afterObservation(observation, impact, policy);
             blameChecker.afterObservation(impact);
@@ -476,6 +482,7 @@ final class SimRoller {
       boolean rollingBack = !history.direction().isForward();
       checker.beforeAction(batch, policy.forbidOutages(), rollingBack);
       if (!rollingBack) {
+        pauses.beforeAction(batch);
         cluster.configs.ifPresent(model -> model.onAction(batch, policy));
       }
       batch
@@ -559,7 +566,11 @@ final class SimRoller {
   private void pollWhileHalted(int polls) {
     RollHistory history = journaled().withManagedConfigs(managedConfigs).withSteps(commands.steps);
     ClusterSnapshot snapshot =
-        new SimObserver(cluster, requests).withoutCanary().start(history, policy).complete();
+        new SimObserver(cluster, requests)
+            .withoutCanary()
+            .start(history, policy)
+            .complete()
+            .withPause(pauses.read());
     var tracked = planner.track(new Input(snapshot, history, policy));
     RollDecision preview = planner.decide(new Input(snapshot, tracked, policy));
     checker.checkCorrection(preview, tracked);
