@@ -27,7 +27,8 @@ import java.util.stream.Collectors;
  *
  * <p>A batch is expected to take the mean time of the completed ones. Brokers and dedicated
  * controllers are measured separately, because a controller has no partitions to catch up on and
- * says little about a broker. Waits, such as for a blocked node or a hook, are not predicted.
+ * says little about a broker. So are config updates, which take at least {@code minReadyTime}.
+ * Waits, such as for a blocked node or a hook, are not predicted.
  *
  * @param batchInProgress whether the last batch of the report is still running
  * @param steps the batches that have not started
@@ -89,16 +90,13 @@ public record RollForecast(
       List<BlockedNode> blocked,
       Instant now) {
     List<Optional<Duration>> estimates = new ArrayList<>();
-    if (current.isPresent() && current.get().stage() != RollStage.RECONFIGURE) {
+    if (current.isPresent()) {
       Duration elapsed = Duration.between(current.get().startedAt(), now);
-      estimates.add(times.perBatch(nodeIds(current.get())).map(mean -> remainder(mean, elapsed)));
+      Optional<Duration> expected = times.perBatch(current.get().stage(), nodeIds(current.get()));
+      estimates.add(expected.map(mean -> remainder(mean, elapsed)));
     }
     for (RollPlan.Step step : steps) {
-      if (step.stage() == RollStage.RECONFIGURE) {
-        estimates.add(Optional.of(Duration.ZERO));
-      } else {
-        estimates.add(times.perBatch(step.targets().keySet()));
-      }
+      estimates.add(times.perBatch(step.stage(), step.targets().keySet()));
     }
     Set<Integer> waitingIds = new HashSet<>();
     for (BlockedNode node : blocked) {
@@ -143,11 +141,12 @@ public record RollForecast(
     return parts.stream().flatMap(Optional::stream).reduce(Duration::plus);
   }
 
-  /** The durations of the completed restart batches. */
+  /** The durations of the completed batches. */
   private static final class BatchTimes {
 
     private final Set<Integer> controllerIds;
-    private final List<Batch> completed;
+    private final List<Batch> restarts = new ArrayList<>();
+    private final List<Batch> updates = new ArrayList<>();
 
     BatchTimes(List<NodeAssessment> nodes, List<Batch> batches) {
       controllerIds =
@@ -155,15 +154,20 @@ public record RollForecast(
               .filter(node -> !node.isBroker())
               .map(NodeAssessment::nodeId)
               .collect(Collectors.toSet());
-      completed =
-          batches.stream()
-              .filter(
-                  batch -> batch.stage() != RollStage.RECONFIGURE && batch.duration().isPresent())
-              .toList();
+      for (Batch batch : batches) {
+        if (batch.duration().isEmpty()) {
+          continue;
+        }
+        if (batch.stage() == RollStage.RECONFIGURE) {
+          updates.add(batch);
+        } else {
+          restarts.add(batch);
+        }
+      }
     }
 
-    Optional<Duration> perBatch(Collection<Integer> nodeIds) {
-      var samples = comparableTo(nodeIds);
+    Optional<Duration> perBatch(RollStage stage, Collection<Integer> nodeIds) {
+      var samples = stage == RollStage.RECONFIGURE ? updates : comparableTo(nodeIds);
       return total(samples).map(total -> total.dividedBy(samples.size()));
     }
 
@@ -176,7 +180,7 @@ public record RollForecast(
 
     private List<Batch> comparableTo(Collection<Integer> nodeIds) {
       boolean controllers = controllerIds.containsAll(nodeIds);
-      return completed.stream()
+      return restarts.stream()
           .filter(batch -> controllerIds.containsAll(nodeIds(batch)) == controllers)
           .toList();
     }

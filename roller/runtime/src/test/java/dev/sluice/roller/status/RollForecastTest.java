@@ -111,6 +111,19 @@ class RollForecastTest {
   }
 
   @Test
+  void shouldMeasureConfigUpdatesSeparately() {
+    var update = new NodeAction(1, "update", Optional.of(Duration.ofMinutes(5)), Optional.empty());
+    batches.add(
+        new Batch(NOW, RollStage.RECONFIGURE, List.of(update), List.of(), Optional.empty()));
+    completed(Map.of(2, 60));
+    started(0, 3);
+    var targets = new TreeMap<Integer, RequiredAction>(Map.of(4, new RequiredAction.None()));
+    steps.add(new RollPlan.Step(RollStage.RECONFIGURE, targets, List.of(), List.of()));
+
+    assertThat(forecast(restarting(3)).timeLeft()).hasValue(Duration.ofMinutes(1 + 5));
+  }
+
+  @Test
   void shouldHaveNoEstimateAfterHalt() {
     completed(Map.of(1, 60));
     planned(2);
