@@ -4,6 +4,7 @@ import dev.sluice.planner.Planner;
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.JournalEntry;
@@ -12,6 +13,7 @@ import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
@@ -51,6 +53,11 @@ public final class RollLoop {
    * local, so it can be frequent.
    */
   private static final Duration STEP_POLL_INTERVAL = Duration.ofMillis(100);
+
+  /**
+   * A request to stop the roll waits for a node's {@code minReadyTime} only if this much is left.
+   */
+  private static final Duration MAX_WATCH_BEFORE_STOP = Duration.ofMinutes(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(RollLoop.class);
 
@@ -139,6 +146,9 @@ public final class RollLoop {
           history = history.after(wait);
           save(history, now);
           if (canStopDuring(wait) && shouldStop(now, followsSchedule(wait, history))) {
+            return complete(stopped(history), now);
+          }
+          if (stopRequested && isLongWatch(wait)) {
             return complete(stopped(history), now);
           }
           pause(scheduler.nextPause(wait, elapsedSince(startNanos)), history);
@@ -306,6 +316,11 @@ public final class RollLoop {
     for (Incident incident : history.health().incidents()) {
       clauses.add(incident.message());
     }
+    for (var node : history.nodes().entrySet()) {
+      if (node.getValue().change() instanceof NodeChange.Verifying) {
+        clauses.add("node " + node.getKey() + " will be watched again when the roll resumes");
+      }
+    }
     for (int nodeId : history.inMaintenance().keySet()) {
       clauses.add("the maintenance of node " + nodeId + " is unfinished");
     }
@@ -370,6 +385,28 @@ public final class RollLoop {
       return nodes.stream().allMatch(NodeAssessment::isSoaking);
     }
     return !(wait.reason() instanceof WaitReason.MaintenanceInProgress);
+  }
+
+  /**
+   * Returns whether the roll only watches healthy nodes, and will for a long time yet. The watch
+   * may then be cut short like a soak, unless an afterReady hook must still return a node to
+   * service.
+   */
+  private static boolean isLongWatch(RollDecision.Wait wait) {
+    if (!(wait.reason() instanceof WaitReason.RestartInProgress(var nodes))) {
+      return false;
+    }
+    boolean endsLate = false;
+    for (NodeAssessment node : nodes) {
+      boolean onlyWatched = node.awaits(Check.READY_TIME) || node.isSoaking();
+      if (!onlyWatched || !node.change().owedSteps().isEmpty()) {
+        return false;
+      }
+      if (node.state() instanceof NodeState.CatchingUp(_, _, long secondsLeft)) {
+        endsLate |= secondsLeft > MAX_WATCH_BEFORE_STOP.toSeconds();
+      }
+    }
+    return endsLate;
   }
 
   /**

@@ -22,6 +22,7 @@ import dev.sluice.planner.model.RollProgress;
 import dev.sluice.planner.model.WaitReason;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.roller.status.ForecastRecorder;
 import dev.sluice.roller.store.FileJournal;
 import java.io.IOException;
@@ -340,6 +341,22 @@ class RollLoopTest {
   }
 
   @Test
+  void shouldStopDuringLongWatchAndLeaveNodeToNextRun() throws Exception {
+    try (var journal = FileJournal.open(file())) {
+      journal.append(JournalEntry.Request.of(cluster.request, RollHistory.EMPTY));
+      var loop = loop(journal);
+      cluster.beforeExecute = () -> loop.stopAfterBatch("a test");
+
+      var outcome = loop.run(RollHistory.EMPTY, withMinReadyTime(Duration.ofMinutes(5)));
+
+      assertThat(outcome).isInstanceOf(RollOutcome.Stopped.class);
+      assertThat(outcome.message()).contains("node 2 will be watched again");
+      assertThat(journal.unfinishedRoll().orElseThrow().history().forNode(2).change())
+          .isInstanceOf(NodeChange.Verifying.class);
+    }
+  }
+
+  @Test
   void shouldNotStartBatchWhenStoppedDuringRecheck() throws Exception {
     try (var journal = FileJournal.open(file())) {
       var loop = loop(journal);
@@ -537,6 +554,30 @@ class RollLoopTest {
           .isInstanceOf(UncheckedIOException.class);
     }
     assertThat(cluster.actions).isEmpty();
+  }
+
+  private static RollPolicy withMinReadyTime(Duration minReadyTime) {
+    RollPolicy policy = RollPolicy.DEFAULT;
+    RollTimeouts defaults = policy.timeouts();
+    var timeouts =
+        new RollTimeouts(
+            defaults.observationTimeout(),
+            defaults.startupTimeout(),
+            minReadyTime,
+            defaults.restartProgressTimeout(),
+            defaults.blockedTimeout());
+    return new RollPolicy(
+        timeouts,
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.continueWithNodesDown(),
+        policy.forbidOutages(),
+        policy.skippedNodes(),
+        policy.exemptions(),
+        policy.maintenanceWindows(),
+        policy.configApprovals(),
+        policy.expectedVersion(),
+        policy.verify());
   }
 
   private static RollPolicy withMaintenanceWindows(
