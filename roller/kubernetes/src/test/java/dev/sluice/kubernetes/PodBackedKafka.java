@@ -15,6 +15,7 @@ import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.planner.observe.QuorumStatus;
 import dev.sluice.planner.observe.QuorumStatus.Replica;
 import dev.sluice.planner.observe.Reassignments;
+import dev.sluice.planner.observe.ReplicationStatus;
 import dev.sluice.planner.observe.ServerInfo;
 import dev.sluice.planner.observe.StartupConfig;
 import dev.sluice.planner.policy.RollPolicy;
@@ -117,7 +118,10 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
             .filter(entry -> entry.getValue().ready())
             .mapToInt(Map.Entry::getKey)
             .toArray();
-    return PartitionTable.builder()
+    var builder = PartitionTable.builder();
+    // Without writes, a roll would watch each leader for 50 seconds.
+    statuses.keySet().forEach(id -> builder.replication(id, ReplicationStatus.ADVANCING));
+    return builder
         .topic("t", replicas.length - 1)
         .partition(0, isr.length == 0 ? -1 : isr[0], replicas, isr, new int[0])
         .build();

@@ -121,7 +121,7 @@ class ChangeVerifierTest {
 
     assertNextStopAfter(
         roll,
-        replication == ReplicationStatus.IDLE ? TIMEOUTS.idleReadyTime() : TIMEOUTS.minReadyTime());
+        replication == ReplicationStatus.IDLE ? Duration.ofSeconds(50) : TIMEOUTS.minReadyTime());
   }
 
   @Test
@@ -229,7 +229,7 @@ class ChangeVerifierTest {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.replicationEndpoint(1, endpoint);
 
-    assertNextStopAfter(roll, waits ? TIMEOUTS.idleReadyTime() : TIMEOUTS.minReadyTime());
+    assertNextStopAfter(roll, waits ? Duration.ofSeconds(50) : TIMEOUTS.minReadyTime());
   }
 
   @Test

@@ -128,6 +128,7 @@ public final class MockCluster {
   private final SortedMap<String, Reassignment> reassignments = new TreeMap<>();
   private int activeController = -1;
   private boolean quorumUnavailable;
+  private Optional<Duration> replicaLagTime = Optional.empty();
   private Obstacles obstacles = Obstacles.NONE;
   private StartupConfig startupConfig = StartupConfig.UNCHANGED;
   private Optional<QuorumStatus> quorum = Optional.empty();
@@ -461,6 +462,11 @@ public final class MockCluster {
     return this;
   }
 
+  MockCluster replicaLagTime(Duration time) {
+    replicaLagTime = Optional.of(time);
+    return this;
+  }
+
   MockCluster lockLost() {
     obstacles = obstacles.withLockFailure("the lock has expired");
     return this;
@@ -750,7 +756,12 @@ public final class MockCluster {
             ? Observed.missing("DescribeConfigs timed out")
             : Observed.known(
                 new ListenerReport(
-                    checks, Optional.empty(), node.replicationEndpoint, node.security, List.of()),
+                    checks,
+                    Optional.empty(),
+                    node.replicationEndpoint,
+                    node.security,
+                    List.of(),
+                    replicaLagTime),
                 checkedAt),
         hasCanary && node.roles.contains(NodeRole.BROKER) ? List.of(canary) : List.of(),
         Optional.of(Observed.known(node.hookResult, checkedAt)).filter(_ -> hasVerifyHook),

@@ -254,6 +254,18 @@ class RollbackTest {
   }
 
   @Test
+  void shouldNotPaceRollback() {
+    Duration minReadyTime = Duration.ofMinutes(15);
+    policy =
+        TestPolicies.withTimeouts(policy, TestPolicies.timeouts(minReadyTime, Duration.ofHours(1)));
+    breakUntilRollback(cluster -> cluster.brokenListeners(1, "CLIENT"));
+
+    rolledBack();
+
+    assertThat(cluster.now).isBefore(MockCluster.START.plus(minReadyTime));
+  }
+
+  @Test
   void shouldIgnorePauseDuringRollback() {
     breakUntilRollback(
         cluster -> cluster.brokenListeners(1, "CLIENT").pause(new Pause.Requested("")));

@@ -4,7 +4,9 @@ import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.policy.Exemption;
 import dev.sluice.planner.policy.MaintenanceWindow;
 import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.planner.policy.RollTimeouts;
 import dev.sluice.planner.policy.VerifyPolicy;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -28,6 +30,32 @@ final class TestPolicies {
         policy.configApprovals(),
         policy.expectedVersion(),
         policy.verify());
+  }
+
+  static RollPolicy withTimeouts(RollPolicy policy, RollTimeouts timeouts) {
+    return new RollPolicy(
+        timeouts,
+        policy.maxParallel(),
+        policy.minIsrMargin(),
+        policy.continueWithNodesDown(),
+        policy.forbidOutages(),
+        policy.skippedNodes(),
+        policy.exemptions(),
+        policy.maintenanceWindows(),
+        policy.configApprovals(),
+        policy.expectedVersion(),
+        policy.verify());
+  }
+
+  /** Returns the default timeouts with another {@code minReadyTime} and {@code blockedTimeout}. */
+  static RollTimeouts timeouts(Duration minReadyTime, Duration blockedTimeout) {
+    RollTimeouts defaults = RollTimeouts.DEFAULT;
+    return new RollTimeouts(
+        defaults.observationTimeout(),
+        defaults.startupTimeout(),
+        minReadyTime,
+        defaults.restartProgressTimeout(),
+        blockedTimeout);
   }
 
   static RollPolicy withContinueWithNodesDown(RollPolicy policy) {

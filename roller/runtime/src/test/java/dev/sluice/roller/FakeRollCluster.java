@@ -146,7 +146,8 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
     String authorizer = actions.contains("restart " + id) ? "" : "StandardAuthorizer";
     var security = Map.of("authorizer.class.name", authorizer);
     var listeners =
-        new ListenerReport(List.of(), Optional.empty(), Optional.empty(), security, List.of());
+        new ListenerReport(
+            List.of(), Optional.empty(), Optional.empty(), security, List.of(), Optional.empty());
     return new NodeChecks(
         Observed.known(listeners, now),
         List.of(),

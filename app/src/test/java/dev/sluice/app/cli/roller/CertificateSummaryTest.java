@@ -70,7 +70,12 @@ class CertificateSummaryTest {
   private static NodeAssessment node(int id, ServedCertificate... certificates) {
     var report =
         new ListenerReport(
-            List.of(), Optional.empty(), Optional.empty(), Map.of(), List.of(certificates));
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            Map.of(),
+            List.of(certificates),
+            Optional.empty());
     var checks =
         new NodeChecks(
             Observed.known(report, NOW),

@@ -349,8 +349,11 @@ public final class NodeClassifier {
       String detail = platform.reason().isBlank() ? "" : ": " + platform.reason();
       return new NodeState.CatchingUp(Check.REGISTRATION, "still fenced" + detail, 0);
     }
-    if (!hasElapsed(platform.localSince(), timeouts.minReadyTime())) {
-      return new NodeState.CatchingUp(Check.READY_TIME, "healthy, but not yet for minReadyTime", 0);
+    Duration timeLeft = Duration.between(now, platform.localSince().plus(timeouts.minReadyTime()));
+    if (timeLeft.isPositive()) {
+      // The falling number of seconds counts as progress, so this wait causes no blockedTimeout.
+      return new NodeState.CatchingUp(
+          Check.READY_TIME, "healthy, but not yet for minReadyTime", timeLeft.toSeconds());
     }
     return new NodeState.Ready();
   }

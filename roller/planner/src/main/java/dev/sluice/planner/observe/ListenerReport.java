@@ -1,5 +1,6 @@
 package dev.sluice.planner.observe;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -16,13 +17,15 @@ import java.util.TreeMap;
  *     through it, and followers need no certificate, login or ACL that Sluice could not test
  * @param security the settings that {@link SecurityConfigs} compares; empty if they cannot be read
  * @param certificates what each TLS listener presented, if Sluice could reach it
+ * @param replicaLagTime the node's {@code replica.lag.time.max.ms}; empty if it cannot be read
  */
 public record ListenerReport(
     List<Check> checks,
     Optional<String> obstacle,
     Optional<String> replicationEndpoint,
     Map<String, String> security,
-    List<ServedCertificate> certificates) {
+    List<ServedCertificate> certificates,
+    Optional<Duration> replicaLagTime) {
 
   public static final ListenerReport EMPTY =
       new ListenerReport(List.of(), Optional.empty(), Optional.empty());
@@ -33,10 +36,10 @@ public record ListenerReport(
     security = Collections.unmodifiableMap(new TreeMap<>(security));
   }
 
-  /** Creates a report without security settings or certificates. */
+  /** Creates a report without any of the node's settings or certificates. */
   public ListenerReport(
       List<Check> checks, Optional<String> obstacle, Optional<String> replicationEndpoint) {
-    this(checks, obstacle, replicationEndpoint, Map.of(), List.of());
+    this(checks, obstacle, replicationEndpoint, Map.of(), List.of(), Optional.empty());
   }
 
   public static ListenerReport unlisted(String obstacle) {

@@ -141,10 +141,13 @@ public record RollPolicy(
         verify);
   }
 
-  /** Returns a copy without maintenance windows and soak, that continues while nodes are down. */
+  /**
+   * Returns a copy without maintenance windows, soak and pacing, that continues while nodes are
+   * down.
+   */
   public RollPolicy forRollback() {
     return new RollPolicy(
-        timeouts,
+        timeouts.forRollback(),
         maxParallel,
         minIsrMargin,
         true,

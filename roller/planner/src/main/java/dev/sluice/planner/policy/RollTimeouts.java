@@ -3,6 +3,7 @@ package dev.sluice.planner.policy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The timeouts of a roll. The operator sets these five, and the others follow from them.
@@ -28,6 +29,9 @@ public record RollTimeouts(
           Duration.ofSeconds(10),
           Duration.ofMinutes(10),
           Duration.ofMinutes(30));
+
+  private static final Duration DEFAULT_REPLICA_LAG_TIME = Duration.ofSeconds(30);
+  private static final Duration MIN_EXTERNAL_RESTART_COOLDOWN = Duration.ofSeconds(50);
 
   public RollTimeouts {
     if (minReadyTime.isNegative()
@@ -64,14 +68,27 @@ public record RollTimeouts(
 
   /** Returns how long a roll pauses after someone else has restarted a node. Never zero. */
   public Duration externalRestartCooldown() {
-    return Collections.max(List.of(idleReadyTime(), checkTimeout()));
+    return Collections.max(List.of(MIN_EXTERNAL_RESTART_COOLDOWN, checkTimeout()));
   }
 
   /**
-   * Returns how long a broker must lead if no writes prove that its followers can fetch. The
-   * default outlasts the 45 seconds that Kafka can take to remove such a follower from the ISR.
+   * Returns how long a broker must lead if no writes prove that its followers can fetch. Kafka
+   * takes up to 1.5 times {@code replica.lag.time.max.ms} to remove a follower that cannot fetch
+   * from the ISR, and the roller gets five more seconds to see that. The default is thus 50
+   * seconds.
+   *
+   * @param replicaLagTime the broker's {@code replica.lag.time.max.ms}; empty to assume the default
    */
-  public Duration idleReadyTime() {
-    return minReadyTime.multipliedBy(5);
+  public Duration idleReadyTime(Optional<Duration> replicaLagTime) {
+    Duration lagTime = replicaLagTime.orElse(DEFAULT_REPLICA_LAG_TIME);
+    Duration isrShrinkTime = lagTime.multipliedBy(3).dividedBy(2).plusSeconds(5);
+    return Collections.max(List.of(minReadyTime, isrShrinkTime));
+  }
+
+  /** Returns a copy without a long {@code minReadyTime}, which would delay undoing a bad change. */
+  RollTimeouts forRollback() {
+    Duration readyTime = Collections.min(List.of(minReadyTime, DEFAULT.minReadyTime));
+    return new RollTimeouts(
+        observationTimeout, startupTimeout, readyTime, restartProgressTimeout, blockedTimeout);
   }
 }

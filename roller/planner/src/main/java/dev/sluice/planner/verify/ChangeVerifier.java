@@ -16,6 +16,7 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RecoveryEvidence;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
@@ -561,7 +562,10 @@ public final class ChangeVerifier {
     // A leader that gets no writes is watched for longer, because followers that cannot fetch stay
     // in its ISR for a while. Writes often arrive within minReadyTime, so report this wait only
     // afterward.
-    long idleSecondsLeft = secondsUntil(healthySince().plus(policy.timeouts().idleReadyTime()));
+    Optional<Duration> lagTime =
+        node.checks().listeners().toOptional().flatMap(ListenerReport::replicaLagTime);
+    long idleSecondsLeft =
+        secondsUntil(healthySince().plus(policy.timeouts().idleReadyTime(lagTime)));
     if (idleSecondsLeft > 0 && replication.isIdleLeader()) {
       return countdown(
           "healthy, but no write has shown yet that its followers can fetch (--canary would); it passes after a write or another ",

@@ -208,7 +208,8 @@ final class ListenerMonitor implements AutoCloseable {
         result.report().obstacle(),
         result.report().replicationEndpoint(),
         result.report().security(),
-        result.report().certificates());
+        result.report().certificates(),
+        result.report().replicaLagTime());
   }
 
   private Optional<String> findAddressConflict(int nodeId, @Nullable String endpoint) {
@@ -270,7 +271,13 @@ final class ListenerMonitor implements AutoCloseable {
       Optional<String> replication = replicationEndpoint(config, checks);
       Map<String, String> security = securityOf(configEntries);
       var report =
-          new ListenerReport(checks, Optional.empty(), replication, security, certificates);
+          new ListenerReport(
+              checks,
+              Optional.empty(),
+              replication,
+              security,
+              certificates,
+              replicaLagTime(config));
       Map<String, String> endpoints = new HashMap<>();
       listeners.forEach(listener -> endpoints.put(listener.name(), endpoint(listener)));
       return new Result(report, endpoints);
@@ -310,6 +317,14 @@ final class ListenerMonitor implements AutoCloseable {
     }
     return Optional.of(
         name + "://" + reachedNode.get().address() + " of " + config.get("listeners"));
+  }
+
+  private static Optional<Duration> replicaLagTime(Map<String, String> config) {
+    String millis = config.get("replica.lag.time.max.ms");
+    if (millis == null) {
+      return Optional.empty();
+    }
+    return Optional.of(Duration.ofMillis(Long.parseLong(millis)));
   }
 
   private static Optional<Check> findPassed(List<Check> checks, ListenerProperty property) {

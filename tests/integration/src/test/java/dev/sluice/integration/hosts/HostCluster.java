@@ -239,6 +239,7 @@ final class HostCluster implements AutoCloseable {
         offsets.topic.num.partitions=3
         log.cleaner.dedupe.buffer.size=8388608
         broker.session.timeout.ms=8000
+        replica.lag.time.max.ms=8000
         broker.heartbeat.interval.ms=500
         controller.quorum.fetch.timeout.ms=4000
         initial.broker.registration.timeout.ms=300000

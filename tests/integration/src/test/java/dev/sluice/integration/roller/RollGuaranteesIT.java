@@ -361,7 +361,7 @@ class RollGuaranteesIT {
               listeners.replaceFirst(INTER_BROKER_LISTENER + "://[^,]+", wrongListener)));
     }
 
-    // Without acknowledged writes a node leads for five times this long, and the ISR shrinks first.
+    // Without acknowledged writes a node leads for twice this long, and the ISR shrinks first.
     var minReadyTime = MAX_REPLICA_LAG.toSeconds() + "s";
     var roller = cluster.roller(dir).withPolicy("minReadyTime", minReadyTime);
     try (var isrMonitor = new MinIsrMonitor(cluster.kafka());

@@ -246,7 +246,8 @@ final class SimClients {
                       Optional.empty(),
                       Map.of(
                           AUTHORIZER, has(node, Symptom.NO_AUTHORIZER) ? "" : "StandardAuthorizer"),
-                      List.of()),
+                      List.of(),
+                      Optional.of(SimKafkaCluster.REPLICA_LAG_TIME)),
                   cluster.time.now())
               : Observed.missing("the node is not serving"),
           hasCanary && node.broker ? List.of(canary(node)) : List.of(),

@@ -22,6 +22,8 @@ final class SimKafkaCluster {
   /** {@code replica.lag.time.max.ms}, in the same ratio to {@code minReadyTime} as the defaults. */
   static final int REPLICA_LAG_TIME_MS = 9_000;
 
+  static final Duration REPLICA_LAG_TIME = Duration.ofMillis(REPLICA_LAG_TIME_MS);
+
   static final String VERSION = "4.4";
   static final int ALL_NODES = -1;
 

@@ -8,6 +8,7 @@ import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.planner.observe.LogRecoveryStatus;
 import dev.sluice.planner.observe.NodeChecks;
 import dev.sluice.planner.observe.NodeStatus;
@@ -56,6 +57,15 @@ final class SimObserver {
 
   /** How much earlier than Kafka a slow observation may have read the platform. */
   static final Duration MAX_TORN_DURATION = Duration.ofSeconds(10);
+
+  private static final ListenerReport NO_LISTENERS =
+      new ListenerReport(
+          List.of(),
+          Optional.empty(),
+          Optional.empty(),
+          Map.of(),
+          List.of(),
+          Optional.of(SimKafkaCluster.REPLICA_LAG_TIME));
 
   private static final long RECORDS = 100;
 
@@ -307,7 +317,7 @@ final class SimObserver {
             List.of(),
             cluster.configs.map(model -> model.digest(node)).orElse(cluster.desiredUpdate)),
         new NodeChecks(
-            clientChecks.listeners(),
+            clients.isPresent() ? clientChecks.listeners() : Observed.known(NO_LISTENERS, now),
             runsCanary
                 ? clientChecks.canaries()
                 : clientChecks.canaries().stream().map(SimObserver::notRun).toList(),

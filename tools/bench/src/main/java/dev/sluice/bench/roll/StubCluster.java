@@ -384,7 +384,7 @@ final class StubCluster implements AutoCloseable {
   private static ApiMessage describeConfigs(DescribeConfigsRequestData request) {
     var configs =
         IntStream.range(0, CONFIGS_PER_TOPIC)
-            .mapToObj(i -> i == 0 ? "min.insync.replicas" : "other.topic.config." + i)
+            .mapToObj(StubCluster::configName)
             .map(name -> new DescribeConfigsResourceResult().setName(name).setValue("2"))
             .map(config -> config.setConfigSource(DEFAULT_CONFIG_SOURCE))
             .toList();
@@ -394,6 +394,15 @@ final class StubCluster implements AutoCloseable {
       response.results().add(result.setResourceType(resource.resourceType()).setConfigs(configs));
     }
     return response;
+  }
+
+  private static String configName(int index) {
+    return switch (index) {
+      case 0 -> "min.insync.replicas";
+      // A tiny value shortens the watch of a restarted broker, which gets no writes.
+      case 1 -> "replica.lag.time.max.ms";
+      default -> "other.topic.config." + index;
+    };
   }
 
   private ApiMessage describeQuorum() {

@@ -12,10 +12,7 @@ public final class PlaygroundRollConfigWriter {
 
   private PlaygroundRollConfigWriter() {}
 
-  /**
-   * Writes the file to the cluster's directory and returns its path. With the default {@code
-   * minReadyTime}, the roll would hold each idle broker for almost a minute.
-   */
+  /** Writes the file to the cluster's directory and returns its path. */
   public static Path write(LocalCluster kafka) {
     try {
       return Files.writeString(

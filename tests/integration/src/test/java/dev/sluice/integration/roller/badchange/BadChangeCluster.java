@@ -100,6 +100,8 @@ final class BadChangeCluster implements AutoCloseable {
             "listener.name.client.scram-sha-512.sasl.jaas.config",
             "org.apache.kafka.common.security.scram.ScramLoginModule required;")
         .withProperty(ALLOW_WITHOUT_ACL, "true")
+        // The published results are for Kafka's default, which the fixtures shorten.
+        .withProperty("replica.lag.time.max.ms", "30000")
         .withProperty("auto.leader.rebalance.enable", "false");
   }
 
