@@ -85,6 +85,7 @@ nav:
           - Change the configuration: roller/config-changes.md
           - Patch or reboot hosts: roller/maintenance.md
           - Upgrade Kafka: roller/upgrades.md
+          - Roll a large cluster: roller/large-clusters.md
           - Ansible and scripts: roller/scripts.md
           - Missing and stopped nodes: roller/node-discovery.md
           - Troubleshoot: roller/troubleshooting.md
