@@ -90,9 +90,7 @@ class BlameTest {
     var roll = begin(cluster);
     cluster.isr("stuck", 1);
 
-    roll.runFor(Duration.ofMinutes(2));
-
-    assertThat(roll.history.forNode(1).change().pending()).isEmpty();
+    assertDoneAfterOneRestart(roll);
   }
 
   @Test

@@ -3,6 +3,8 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.model.HaltReason;
+import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.observe.ReplicationStatus;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.policy.RollTimeouts;
@@ -57,6 +59,18 @@ class MinReadyTimeTest {
 
     assertThat(roll.finish().isDone()).isTrue();
     assertThat(roll.restartOrder()).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void shouldHaltIfWatchIsInterruptedAgainAndAgain() {
+    var roll = RollTestDriver.begin(cluster, policy(LONG_WATCH));
+
+    for (int i = 0; i < 300 && !(roll.lastDecision() instanceof RollDecision.Halt); i++) {
+      roll.runFor(Duration.ofMinutes(1));
+      missOneObservation(roll);
+    }
+
+    assertThat(roll.haltReason()).isInstanceOf(HaltReason.RestartFailed.class);
   }
 
   @Test

@@ -37,8 +37,13 @@ class RepairTest {
     RollHistory halted = haltWith(() -> cluster.isr("a", 1));
     var roll = nextRun(sameRoll ? halted : halted.forNextRoll());
 
-    roll.runFor(CHECK_TIMEOUT); // The earlier verdict is not enough to take a partition offline.
-    var repair = (RollDecision.Execute) roll.step();
+    assertThat(roll.runFor(CHECK_TIMEOUT).actions)
+        .as("the earlier verdict is not enough to take a partition offline")
+        .isEmpty();
+    while (roll.actions.isEmpty()) {
+      roll.runFor(RollTestDriver.POLL_INTERVAL);
+    }
+    var repair = roll.actions.getFirst();
 
     assertThat(repair.targets())
         .isEqualTo(Map.of(1, new RequiredAction.Restart(List.of(new RestartReason.Repair()))));
