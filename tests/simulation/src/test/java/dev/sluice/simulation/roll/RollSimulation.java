@@ -81,6 +81,9 @@ public final class RollSimulation implements Simulation {
     cluster.hasOnlyBackgroundTrouble = onlyTrouble;
     if (seed % CONFIG_SEED_INTERVAL == 0) {
       cluster.configs = Optional.of(new SimConfigs(cluster));
+      if (seed % (2 * CONFIG_SEED_INTERVAL) == 0) {
+        cluster.configs.get().editEveryFile();
+      }
     }
     var outcomeChecker = new RollOutcomeChecker(cluster);
     checker = new RollInvariantChecker(cluster, outcomeChecker);

@@ -18,6 +18,7 @@ import dev.sluice.simulation.SeededRandom;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,9 +50,11 @@ final class SimConfigs {
     Map<String, Long> loaded = Map.of();
   }
 
-  /** A dynamic config before the roll changed it. The owner is a node, or -1 for the cluster. */
-  private record Original(
-      int owner, Map<String, Long> level, String key, Optional<Long> value, long operatorChanges) {}
+  /** A dynamic config. The owner is a node, or -1 for the cluster. */
+  private record Setting(int owner, String key) {}
+
+  /** A dynamic config before the roll changed it. */
+  private record Original(Setting setting, Map<String, Long> level, Optional<Long> value) {}
 
   private final List<Original> originals = new ArrayList<>();
   private final SimKafkaCluster cluster;
@@ -61,10 +64,18 @@ final class SimConfigs {
   private Instant changedAt = Instant.MIN;
   private long operatorChanges;
 
+  /** The dynamic configs that the operator has changed too, so a rollback need not restore them. */
+  private final Set<Setting> contested = new HashSet<>();
+
   SimConfigs(SimKafkaCluster cluster) {
     this.cluster = cluster;
     this.random = cluster.random;
     cluster.nodes.forEach(_ -> nodeConfigs.add(new NodeConfig()));
+  }
+
+  /** Makes the roll begin with dynamic updates, which a rollback of its restarts must undo. */
+  void editEveryFile() {
+    nodeConfigs.forEach(nodeConfig -> nodeConfig.file.put(BACKOFF, HOUR_MS));
   }
 
   RollPolicy randomApprovals(RollPolicy policy) {
@@ -103,14 +114,19 @@ final class SimConfigs {
       case 3 -> nodeConfig.file.remove(random.oneOf(List.of(key, HOURS)));
       case 4 -> nodeConfigs.forEach(config -> config.file.put(MIN_ISR, minIsr));
       case 5 -> nodeConfig.file.put(MIN_ISR, minIsr);
-      case 6 -> clusterDefaults.put(key, unique);
+      case 6 -> {
+        clusterDefaults.put(key, unique);
+        contested.add(new Setting(-1, key));
+      }
       case 7 -> {
         nodeConfig.dynamic.put(key, unique);
         nodeConfig.setByRoller.remove(key);
+        contested.add(new Setting(node.id, key));
       }
       default -> {
         nodeConfig.dynamic.clear();
         nodeConfig.setByRoller.clear();
+        SETTINGS.forEach(cleared -> contested.add(new Setting(node.id, cleared)));
       }
     }
   }
@@ -171,8 +187,9 @@ final class SimConfigs {
   void checkRestored() {
     for (Original original : originals) {
       RollInvariant.ROLLBACK_RESTORES_CONFIGS.require(
-          original.operatorChanges() != operatorChanges
-              || Optional.ofNullable(original.level().get(original.key())).equals(original.value()),
+          contested.contains(original.setting())
+              || Optional.ofNullable(original.level().get(original.setting().key()))
+                  .equals(original.value()),
           original::toString);
     }
   }
@@ -236,14 +253,12 @@ final class SimConfigs {
     int owner = operation.scope() == ConfigUpdateMode.CLUSTER_WIDE ? -1 : nodeId;
     var level = owner < 0 ? clusterDefaults : nodeConfigs.get(nodeId).dynamic;
     String key = operation.key();
-    if (originals.stream().noneMatch(known -> known.owner() == owner && known.key().equals(key))) {
-      originals.add(
-          new Original(
-              owner,
-              level,
-              key,
-              Optional.ofNullable(level.get(key)),
-              changedRecently() ? -1 : operatorChanges));
+    var setting = new Setting(owner, key);
+    if (originals.stream().noneMatch(known -> known.setting().equals(setting))) {
+      originals.add(new Original(setting, level, Optional.ofNullable(level.get(key))));
+      if (!changedRecently()) {
+        contested.remove(setting);
+      }
     }
   }
 
