@@ -82,6 +82,10 @@ final class SimRoller {
   private String revisionAtHalt = "";
   private Optional<KnownHalt> knownHalt = Optional.empty();
   private boolean finalRoll;
+
+  /** Whether the final run answers a halt, and so is the one retry that trouble may cost. */
+  private boolean finalRollIsRetry;
+
   private boolean done;
   private int droppedDecisions;
   private String lastTraceMessage = "";
@@ -150,6 +154,8 @@ final class SimRoller {
   void startFinalRoll() {
     boolean resumes = !done && policy.skippedNodes().isEmpty() && (serves || random.oneIn(2));
     finalRoll = true;
+    finalRollIsRetry =
+        !serves && journal.unfinishedRoll().flatMap(UnfinishedRoll::halt).isPresent();
     done = false;
     epoch++;
     policy = policy.withSkippedNodes(Set.of());
@@ -390,8 +396,7 @@ final class SimRoller {
     private void decide(Input input) {
       RollDecision decision = planner.decide(input);
       checker.afterDecision(decision);
-      // The final 'roll run' is itself the one retry, whereas 'serve' must halt to ask for it.
-      blameChecker.afterDecision(decision, serves ? 1 : 0);
+      blameChecker.afterDecision(decision, finalRollIsRetry ? 0 : 1);
       checker.checkCorrection(decision, history);
       outcomeChecker.afterDecision(decision, policy);
       electPreferredLeaders(cluster, decision);
