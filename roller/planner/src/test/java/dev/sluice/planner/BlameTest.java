@@ -54,6 +54,17 @@ class BlameTest {
   }
 
   @Test
+  void shouldNotPassLeaderInNextRollWhileItsOnlyFollowerIsStillDown() {
+    var roll = begin(cluster.topic("pair", 1, replicas(1, 2), 1, 2));
+    cluster.unresponsive(2).fenced(true, 2).isr("pair", 1).agentUnavailable(2);
+    RollHistory inherited = roll.finish().history.afterRetry().forNextRoll();
+
+    var next = new RollTestDriver(cluster, RollPolicy.DEFAULT, inherited);
+
+    assertThat(next.runFor(Duration.ofMinutes(5)).history.forNode(1).hasPendingRestart()).isTrue();
+  }
+
+  @Test
   void shouldRestartUnconfirmedNodeOnceOnRetry() {
     var roll = begin(cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3));
     cluster.isr("a", 1, 2);

@@ -150,11 +150,7 @@ public final class HealthTracker {
    */
   private ClusterHealth updatedBaseline(PartitionTable table) {
     if (!hasActed()) {
-      Predicate<PartitionCursor> tolerated = partition -> !mayBeHarmedByPendingRestart(partition);
-      return health(
-          table,
-          tolerated,
-          ClusterHealth.findOutOfSync(table, reassignments, activeIds(), tolerated));
+      return firstBaseline(table);
     }
     ClusterHealth before = history.health().tolerated();
     PartitionSet offline = newUnrelatedOutages(table, PartitionCursor::isOffline, before.offline());
@@ -165,6 +161,22 @@ public final class HealthTracker {
       before = before.withoutRecovered(table, reassignments);
     }
     return before.with(nodesThatShouldServe(before), offline, underMinIsr);
+  }
+
+  private ClusterHealth firstBaseline(PartitionTable table) {
+    // An earlier roll may have left a leader unverified. That leader must not pass just because its
+    // followers are down when this roll begins, so expect those followers to serve.
+    Set<Integer> expectedIds = new HashSet<>(activeIds());
+    table.forEach(
+        partition -> {
+          if (partition.isrSize() <= 1 && partition.hasReplica(this::restartInterruptedService)) {
+            expectedIds.addAll(involvement.missingReplicas(partition));
+          }
+        });
+    Predicate<PartitionCursor> tolerated = partition -> !mayBeHarmedByPendingRestart(partition);
+    var outOfSync = ClusterHealth.findOutOfSync(table, reassignments, expectedIds, tolerated);
+    return health(table, tolerated, outOfSync)
+        .with(expectedIds, PartitionSet.EMPTY, PartitionSet.EMPTY);
   }
 
   private boolean hasActed() {
