@@ -3,6 +3,7 @@ package dev.sluice.planner;
 import static dev.sluice.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
@@ -60,6 +61,19 @@ class RepairTest {
     cluster.isr("a", 1, 2, 3);
     assertThat(roll.finish().isDone()).isTrue();
     assertThat(roll.restartOrder()).containsExactly(1, 2);
+  }
+
+  @Test
+  void shouldNotAdviseKillingRepairWhoseOutageWasAnnounced() {
+    RollHistory halted = haltWith(() -> cluster.isr("a", 1));
+    RollHistory history =
+        nextRun(halted).runFor(CHECK_TIMEOUT).history.withSteps(List.of(MaintenanceStep.RESTART));
+    history = history.after(Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT));
+
+    cluster.advanceTime(Duration.ofSeconds(1));
+
+    assertThat(Planner.decide(cluster.snapshot(), history, RollPolicy.DEFAULT).message())
+        .isEqualTo("waiting: restart command of node 1");
   }
 
   @Test

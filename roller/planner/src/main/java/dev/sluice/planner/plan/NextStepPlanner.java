@@ -4,6 +4,7 @@ import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.classify.NodeClassifier;
 import dev.sluice.planner.journal.NodeHistory;
@@ -464,7 +465,8 @@ public final class NextStepPlanner {
     List<NodeAssessment> stopping = new ArrayList<>();
     for (NodeAssessment node : nodes) {
       Steps steps = node.change().steps();
-      if (node.state().isServing() && steps.isRunning() && steps.current().stopsNode()) {
+      boolean isStopping = steps.isRunning() && steps.current().stopsNode();
+      if (node.state().isServing() && isStopping && !isRepairWithAnnouncedOutage(node)) {
         stopping.add(node);
       }
     }
@@ -481,6 +483,12 @@ public final class NextStepPlanner {
       }
     }
     return unsafe;
+  }
+
+  /** Such a repair was known to break min ISR, and killing it would leave the node broken. */
+  private boolean isRepairWithAnnouncedOutage(NodeAssessment node) {
+    Optional<Restart> restart = history.forNode(node.nodeId()).pendingRestart();
+    return restart.isPresent() && restart.get().isRepair() && restart.get().causesOutage();
   }
 
   /** If the quorum may be down, returns the unhealthy controllers whose restart is blocked. */
