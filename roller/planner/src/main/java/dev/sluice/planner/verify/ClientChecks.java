@@ -240,7 +240,7 @@ public final class ClientChecks {
     Optional<String> failure = run.get().failure();
     if (failure.isPresent() && run.get().temporary()) {
       return new CheckResult.Inconclusive(
-          "the verify hook says not yet: " + failure.get(), 0, List.of());
+          "the verify hook has not passed yet: " + failure.get(), 0, List.of());
     }
     if (failure.isPresent()) {
       return new CheckResult.Failing("its verify hook fails: " + failure.get());

@@ -14,6 +14,14 @@ import org.junit.jupiter.api.Test;
 class CommandVerifyHookTest {
 
   @Test
+  void shouldNotBlameNodeForMistypedCommand() throws Exception {
+    HookResult result = run("./no-such-check");
+
+    assertThat(result.temporary()).isTrue();
+    assertThat(result.failure().orElseThrow()).contains("no-such-check");
+  }
+
+  @Test
   void shouldGiveLastLineAsReasonForNotYet() throws Exception {
     assertThat(run("echo asking; echo 'lag is 1200'; echo; exit 75"))
         .isEqualTo(HookResult.notYet("lag is 1200"));
