@@ -14,12 +14,12 @@ public final class RollCancellation {
   /** Registers the current loop and stops it if the roll is already cancelled. */
   public synchronized void register(RollLoop newLoop) {
     loop = Optional.of(newLoop);
-    cancelReason.ifPresent(newLoop::stopAfterBatch);
+    cancelReason.ifPresent(newLoop::cancel);
   }
 
   /** Stops the current loop after its batch, as well as any loop registered later. */
   public synchronized void cancel(String reason) {
     cancelReason = Optional.of(reason);
-    loop.ifPresent(current -> current.stopAfterBatch(reason));
+    loop.ifPresent(current -> current.cancel(reason));
   }
 }

@@ -79,6 +79,7 @@ public final class RollLoop {
 
   private volatile String stopReason = "";
   private volatile boolean stopRequested;
+  private volatile boolean cancelled;
 
   public RollLoop(
       ClusterStateSource observer,
@@ -95,10 +96,20 @@ public final class RollLoop {
     this.steps = new StepRunner(stepExecutor, journal, listener);
   }
 
-  /** Stops the roll once the current batch has completed. */
+  /**
+   * Stops the roll once the current batch has completed. If a node of that batch is rolled back,
+   * the rollback goes on for as long as it is not blocked, because the node would otherwise keep
+   * serving with the bad change.
+   */
   public void stopAfterBatch(String reason) {
     stopReason = reason;
     stopRequested = true;
+  }
+
+  /** Like {@link #stopAfterBatch}, but also ends a rollback, as the loss of the lock requires. */
+  void cancel(String reason) {
+    cancelled = true;
+    stopAfterBatch(reason);
   }
 
   /**
@@ -158,7 +169,7 @@ public final class RollLoop {
           // the roll stops here, or if the next observation shows that the batch is unsafe.
           history = history.afterObservation(batch.nodes(), now);
           save(history, now);
-          if (shouldStop(now, followsSchedule(batch, history))) {
+          if (shouldStopBefore(batch, history, now)) {
             decisionLog.onBatchDropped(batch, stopReason);
             return complete(stopped(history), now);
           }
@@ -272,7 +283,7 @@ public final class RollLoop {
       listener.onBatchDropped(batch, blockedNodes);
       return false;
     }
-    if (shouldStop(fresh.now(), scheduled)) {
+    if (shouldStopBefore(batch, history, fresh.now())) {
       decisionLog.onBatchDropped(batch, stopReason);
       return false;
     }
@@ -320,6 +331,9 @@ public final class RollLoop {
       if (node.getValue().change() instanceof NodeChange.Verifying) {
         clauses.add("node " + node.getKey() + " will be watched again when the roll resumes");
       }
+    }
+    if (!history.direction().isForward()) {
+      clauses.add("the rollback is unfinished, so the bad change may still be in effect");
     }
     for (int nodeId : history.inMaintenance().keySet()) {
       clauses.add("the maintenance of node " + nodeId + " is unfinished");
@@ -416,6 +430,11 @@ public final class RollLoop {
   private static boolean followsSchedule(RollDecision decision, RollHistory history) {
     boolean repair = decision instanceof RollDecision.Execute batch && batch.isRepair();
     return history.direction().isForward() && !repair;
+  }
+
+  private boolean shouldStopBefore(RollDecision.Execute batch, RollHistory history, Instant now) {
+    boolean mayStop = history.direction().isForward() || cancelled;
+    return mayStop && shouldStop(now, followsSchedule(batch, history));
   }
 
   /** Returns whether a stop was requested or the deadline has passed, and notes the reason. */

@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -353,6 +354,54 @@ class RollLoopTest {
       assertThat(outcome.message()).contains("node 2 will be watched again");
       assertThat(journal.unfinishedRoll().orElseThrow().history().forNode(2).change())
           .isInstanceOf(NodeChange.Verifying.class);
+    }
+  }
+
+  @Test
+  void shouldFinishRollbackAfterRequestToStop() throws Exception {
+    RollOutcome outcome = rollBadChange(loop -> loop.stopAfterBatch("a test"));
+
+    assertThat(outcome).isInstanceOf(RollOutcome.Halted.class);
+    assertThat(cluster.actions)
+        .filteredOn(action -> action.startsWith("restart"))
+        .containsExactly("restart 2", "restart 2");
+  }
+
+  @Test
+  void shouldNotRestartNodeForRollbackAfterLockIsLost() throws Exception {
+    RollOutcome outcome = rollBadChange(loop -> loop.cancel("the lock is lost"));
+
+    assertThat(outcome.message()).contains("the lock is lost", "the rollback is unfinished");
+    assertThat(cluster.actions).containsOnlyOnce("restart 2");
+  }
+
+  /** Rolls a change that fails its first node, with a rollback hook that does nothing. */
+  private RollOutcome rollBadChange(Consumer<RollLoop> duringRestart) throws Exception {
+    cluster.losesAuthorizer = true;
+    StepExecutor restarts = cluster.stepExecutor;
+    cluster.stepExecutor =
+        new StepExecutor() {
+          @Override
+          public List<MaintenanceStep> steps() {
+            return List.of(MaintenanceStep.ROLLBACK, MaintenanceStep.RESTART);
+          }
+
+          @Override
+          public void start(int nodeId, NodeChange state) throws IOException {
+            if (state.steps().current() == MaintenanceStep.RESTART) {
+              restarts.start(nodeId, state);
+            }
+          }
+
+          @Override
+          public Optional<StepResult> poll(int nodeId, Steps steps) {
+            return Optional.of(new StepResult.Succeeded());
+          }
+        };
+    try (var journal = FileJournal.open(file())) {
+      var loop = loop(journal);
+      cluster.beforeExecute = () -> duringRestart.accept(loop);
+      return loop.run(RollHistory.EMPTY, RollPolicy.DEFAULT);
     }
   }
 
