@@ -197,6 +197,25 @@ class BlameTest {
   }
 
   @Test
+  void shouldNotExcuseCanaryErrorsWithOutageFromBeforeRoll() {
+    cluster.topic("b", 2, replicas(2, 3), 2).withCanary().advanceTime(Duration.ofMinutes(1));
+    var roll = begin(cluster);
+    cluster.canaryErrorsPerSecond(2, 1);
+
+    assertFailure(roll, Failure.Type.DEFECT, "round trips with the canary");
+  }
+
+  @Test
+  void shouldNotChangeNodeWhileEarlierCanaryErrorsWouldHideBadChange() {
+    cluster.withCanary().canaryErrorsPerSecond(4, 1).advanceTime(Duration.ofMinutes(1));
+    cluster.canaryErrorsPerSecond(0, 1);
+    var roll = idleRoll().runFor(Duration.ofSeconds(30));
+    assertThat(roll.lastMessage()).contains("too many to notice a bad change");
+
+    assertDoneAfterOneRestart(roll);
+  }
+
+  @Test
   void shouldOnlyReportOutageOfUnchangedBrokersOnce() {
     var roll = begin(cluster.topic("b", 2, replicas(2, 3, 4), 2, 3, 4));
     cluster.fenced(true, 3, 4).isr("b", 2);

@@ -412,7 +412,8 @@ class ClientChecksTest {
   }
 
   @Test
-  void shouldAcceptErrorRateThatNodeHadBefore() {
+  void shouldAcceptErrorRateCloseToWhatNodeHadBefore() {
+    cluster.advanceTime(Duration.ofSeconds(30));
     cluster.canaryErrorsPerSecond(1, 1).advanceTime(Duration.ofMinutes(1));
 
     assertThat(RollTestDriver.run(cluster).isDone()).isTrue();

@@ -12,8 +12,7 @@ import java.util.Optional;
  * journaled, because a later run cannot know what happened while no roller was watching.
  *
  * @param followerStalls at most one for each pair of a changed leader and a follower
- * @param disturbedAt by broker ID, when the broker was last in a state that makes clients of other
- *     brokers fail or retry
+ * @param disturbances the latest disturbance of each broker, by broker ID
  * @param quorumDownAt when the metadata quorum was last down because of voters that the roll was
  *     not changing
  * @param unrelated the problems in which the roll had no part, for the operator to read; at most
@@ -21,7 +20,7 @@ import java.util.Optional;
  */
 public record RecentTrouble(
     List<FollowerStall> followerStalls,
-    Map<Integer, Instant> disturbedAt,
+    Map<Integer, Disturbance> disturbances,
     Optional<Instant> quorumDownAt,
     List<Incident> unrelated) {
 
@@ -40,19 +39,27 @@ public record RecentTrouble(
   public record FollowerStall(
       int leaderId, int followerId, Instant since, PartitionSet partitions) {}
 
+  /** A period in which a broker could make the clients of other brokers fail or retry. */
+  public record Disturbance(Instant beganAt, Instant lastSeenAt) {}
+
   public RecentTrouble {
     followerStalls = List.copyOf(followerStalls);
-    disturbedAt = Map.copyOf(disturbedAt);
+    disturbances = Map.copyOf(disturbances);
     unrelated = List.copyOf(unrelated);
   }
 
   /** Returns the IDs of the brokers that may have made clients fail after a time, in order. */
   public List<Integer> brokersDisturbedAfter(Instant time) {
-    return disturbedAt.entrySet().stream()
-        .filter(broker -> broker.getValue().isAfter(time))
+    return disturbances.entrySet().stream()
+        .filter(broker -> broker.getValue().lastSeenAt().isAfter(time))
         .map(Map.Entry::getKey)
         .sorted()
         .toList();
+  }
+
+  public boolean hasDisturbanceBegunAfter(int brokerId, Instant time) {
+    Disturbance disturbance = disturbances.get(brokerId);
+    return disturbance != null && disturbance.beganAt().isAfter(time);
   }
 
   public boolean wasQuorumDownAfter(Instant time) {

@@ -166,7 +166,9 @@ final class ActionChecks {
     if (node.checks().storage() instanceof Observed.Missing<?>(String reason)) {
       return Optional.of(new BlockReason.Unverifiable("its storage cannot be read: " + reason));
     }
-    Optional<String> canaryFailure = ClientChecks.findCanaryFailure(snapshot);
+    Optional<String> canaryFailure =
+        ClientChecks.findCanaryFailure(snapshot)
+            .or(() -> ClientChecks.findNoisyCanary(node.checks()));
     if (canaryFailure.isPresent()) {
       return Optional.of(new BlockReason.Unverifiable(canaryFailure.get()));
     }

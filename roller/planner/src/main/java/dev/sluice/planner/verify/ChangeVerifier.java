@@ -9,6 +9,7 @@ import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.journal.RecentTrouble;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.Incident;
 import dev.sluice.planner.model.NodeState;
@@ -27,6 +28,7 @@ import dev.sluice.planner.observe.ShutdownReport;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -545,12 +547,19 @@ public final class ChangeVerifier {
     return clients.canary(canaryStart()).isFailure() && !disturbedOtherBrokers().isEmpty();
   }
 
-  /** Looks back for the check timeout, because clients take a while to recover. */
+  /**
+   * Looks back for the check timeout, because clients take a while to recover. Trouble from before
+   * the change explains nothing, because the canary worked in spite of it.
+   */
   private List<Integer> disturbedOtherBrokers() {
-    Instant from =
-        Collections.max(List.of(change.since(), now.minus(policy.timeouts().checkTimeout())));
-    List<Integer> disturbedIds = history.health().recent().brokersDisturbedAfter(from);
-    return disturbedIds.stream().filter(id -> id != node.id()).toList();
+    RecentTrouble recent = history.health().recent();
+    List<Integer> disturbedIds = new ArrayList<>();
+    for (int id : recent.brokersDisturbedAfter(now.minus(policy.timeouts().checkTimeout()))) {
+      if (id != node.id() && recent.hasDisturbanceBegunAfter(id, change.since())) {
+        disturbedIds.add(id);
+      }
+    }
+    return disturbedIds;
   }
 
   /** Checks that the node has been healthy for long enough to show a fault. */

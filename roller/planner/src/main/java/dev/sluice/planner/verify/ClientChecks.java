@@ -45,6 +45,9 @@ public final class ClientChecks {
   private static final double CANARY_RATE_FACTOR = 2;
   private static final double CANARY_RATE_MARGIN = 0.05;
 
+  /** With a higher error rate before a change, a node could fail half its round trips and pass. */
+  private static final double MAX_CANARY_RATE_BEFORE_CHANGE = 0.2;
+
   /**
    * The result for a node that was down before its change. Other nodes may still be down, so a
    * client's errors cannot be blamed on this node.
@@ -276,6 +279,19 @@ public final class ClientChecks {
   /** Describes a canary whose latest round trip has failed, on any broker's partition. */
   public static Optional<String> findCanaryFailure(ClusterSnapshot snapshot) {
     return findCanary(snapshot, canary -> canary.error().isPresent());
+  }
+
+  /** Describes a canary whose errors so far would hide those that a change of the node causes. */
+  public static Optional<String> findNoisyCanary(NodeChecks checks) {
+    for (CanaryStatus canary : checks.canaries()) {
+      CanaryStatus.Counts counts = canary.counts();
+      if (counts.errorRate() > MAX_CANARY_RATE_BEFORE_CHANGE) {
+        return Optional.of(
+            "%d of its %d round trips with the canary %s have failed or needed a retry, which is too many to notice a bad change"
+                .formatted(counts.disturbed(), counts.total(), canary.name()));
+      }
+    }
+    return Optional.empty();
   }
 
   /** Describes a canary that has failed for the given time, and has never worked in this run. */

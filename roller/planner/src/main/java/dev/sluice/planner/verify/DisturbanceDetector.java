@@ -1,13 +1,16 @@
 package dev.sluice.planner.verify;
 
 import dev.sluice.planner.journal.ClusterHealth;
+import dev.sluice.planner.journal.RecentTrouble.Disturbance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PartitionTable;
 import dev.sluice.planner.observe.QuorumStatus;
-import java.util.HashSet;
+import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -17,16 +20,18 @@ final class DisturbanceDetector {
   private DisturbanceDetector() {}
 
   /**
-   * Returns the brokers that can make the clients of other brokers fail or retry now.
+   * Returns the latest disturbance of each broker, including those that this snapshot shows.
    *
    * @param activeIds the nodes that serve now
    */
-  static Set<Integer> findDisturbedBrokers(
+  static Map<Integer, Disturbance> trackDisturbances(
       ClusterSnapshot snapshot,
       RollHistory history,
       Set<Integer> activeIds,
       RollInvolvement involvement) {
-    Set<Integer> brokerIds = new HashSet<>();
+    Instant now = snapshot.now();
+    Map<Integer, Disturbance> disturbances =
+        new HashMap<>(history.health().recent().disturbances());
     Optional<ClusterHealth> previous = history.health().latest();
     for (NodeStatus node : snapshot.nodes().values()) {
       // A frozen follower holds up every write with acks=all, until Kafka fences it.
@@ -36,17 +41,24 @@ final class DisturbanceDetector {
           previous.isPresent()
               && previous.get().activeNodes().contains(node.id()) != activeIds.contains(node.id());
       if (node.isBroker() && (holdsUpWrites || leftOrReturned)) {
-        brokerIds.add(node.id());
+        disturbances.put(node.id(), new Disturbance(now, now));
       }
     }
     PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
     table.forEach(
         partition -> {
-          if (partition.isUnderMinIsr()) {
-            brokerIds.addAll(involvement.missingReplicas(partition));
+          if (!partition.isUnderMinIsr()) {
+            return;
+          }
+          boolean continues =
+              previous.isPresent() && previous.get().underMinIsr().contains(partition);
+          for (int brokerId : involvement.missingReplicas(partition)) {
+            Disturbance earlier = disturbances.get(brokerId);
+            Instant beganAt = continues && earlier != null ? earlier.beganAt() : now;
+            disturbances.put(brokerId, new Disturbance(beganAt, now));
           }
         });
-    return brokerIds;
+    return disturbances;
   }
 
   /**

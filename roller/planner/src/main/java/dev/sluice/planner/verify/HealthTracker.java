@@ -30,7 +30,6 @@ import dev.sluice.planner.verify.RollInvolvement.Part;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -95,11 +94,8 @@ public final class HealthTracker {
   }
 
   private RecentTrouble trackTrouble(RecentTrouble before) {
-    Map<Integer, Instant> disturbedAt = new HashMap<>(before.disturbedAt());
-    for (int brokerId :
-        DisturbanceDetector.findDisturbedBrokers(snapshot, history, activeIds(), involvement)) {
-      disturbedAt.put(brokerId, snapshot.now());
-    }
+    var disturbances =
+        DisturbanceDetector.trackDisturbances(snapshot, history, activeIds(), involvement);
     Optional<Instant> quorumDownAt = before.quorumDownAt();
     if (DisturbanceDetector.isQuorumDownWithoutRoll(snapshot, history)) {
       quorumDownAt = Optional.of(snapshot.now());
@@ -108,7 +104,7 @@ public final class HealthTracker {
         withNew(before.unrelated(), findUnrelatedTrouble()).stream()
             .limit(RecentTrouble.MAX_UNRELATED)
             .toList();
-    return new RecentTrouble(followers.trackStalls(), disturbedAt, quorumDownAt, unrelated);
+    return new RecentTrouble(followers.trackStalls(), disturbances, quorumDownAt, unrelated);
   }
 
   private static List<Incident> withNew(List<Incident> known, List<Incident> found) {
