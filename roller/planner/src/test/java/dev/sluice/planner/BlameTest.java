@@ -15,6 +15,8 @@ import dev.sluice.planner.policy.RollTimeouts;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests whom a roll of broker 1 blames while other brokers are in trouble. */
 class BlameTest {
@@ -285,6 +287,35 @@ class BlameTest {
     assertThat(roll.lastMessage()).contains("lag is 1200");
 
     assertFailure(roll, Failure.Type.UNCONFIRMED, "lag is 1200");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20, 600})
+  void shouldLoadUndoIfHookStillSaysNotYetOnRetry(int progressTimeoutSeconds) {
+    var timeouts =
+        new RollTimeouts(
+            TIMEOUTS.observationTimeout(),
+            TIMEOUTS.startupTimeout(),
+            TIMEOUTS.minReadyTime(),
+            Duration.ofSeconds(progressTimeoutSeconds),
+            TIMEOUTS.blockedTimeout());
+    var roll =
+        RollTestDriver.begin(
+            cluster.withVerifyHook(), TestPolicies.withTimeouts(RollPolicy.DEFAULT, timeouts));
+    cluster.hookResult(HookResult.notYet("lag is 1200"), 1);
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "lag is 1200");
+
+    assertThat(roll.resume().finish().restartOrder()).containsExactly(1);
+  }
+
+  @Test
+  void shouldNotBlameNodeForStateThatBeginsJustBeforeWaitTimesOut() {
+    var roll = begin(cluster.topic("a", 1, replicas(2, 1, 3), 1, 2, 3).withVerifyHook());
+    cluster.hookResult(HookResult.notYet("lag is 1200"), 1);
+    roll.runFor(TIMEOUTS.restartProgressTimeout().minusSeconds(12));
+    cluster.isr("a", 2, 3);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "not yet in the ISR");
   }
 
   @Test

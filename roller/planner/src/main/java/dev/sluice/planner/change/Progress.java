@@ -5,6 +5,8 @@ import dev.sluice.planner.observe.ReplicaLag;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -16,21 +18,33 @@ import java.util.Optional;
  *     crash loop times out.
  * @param progressAt when the node last passed its furthest milestone or fetched records; {@link
  *     Instant#MAX} before the first observation
+ * @param healthyTime how long the node was healthy after {@code progressAt}, in periods that have
+ *     ended
  * @param failingSince since when a check has failed without interruption
+ * @param inconclusiveAt when the node last waited for something that another node may have caused
  * @param watch empty until the node first serves with the change
  * @param starts empty until the first new process is seen
  */
 public record Progress(
     Milestone furthest,
     Instant progressAt,
+    Duration healthyTime,
     Optional<Instant> failingSince,
+    Optional<Instant> inconclusiveAt,
     Optional<Watch> watch,
     Optional<Starts> starts) {
 
   public static final Progress NONE = since(Instant.MAX);
 
   public static Progress since(Instant time) {
-    return new Progress(Milestone.NONE, time, Optional.empty(), Optional.empty(), Optional.empty());
+    return new Progress(
+        Milestone.NONE,
+        time,
+        Duration.ZERO,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty());
   }
 
   /**
@@ -92,23 +106,40 @@ public record Progress(
     boolean ahead = current.isAheadOf(furthest);
     boolean fetched = awaited.stream().anyMatch(lag -> lag.hasFetchedAfter(progressAt));
     boolean timerNotStarted = now.isBefore(progressAt);
-    Milestone newFurthest = ahead ? current : furthest;
-    Instant newProgressAt = ahead || fetched || timerNotStarted ? now : progressAt;
-    return new Progress(newFurthest, newProgressAt, failingSince, watch, starts);
+    if (!ahead && !fetched && !timerNotStarted) {
+      return this;
+    }
+    return new Progress(
+        ahead ? current : furthest,
+        now,
+        Duration.ZERO,
+        failingSince,
+        inconclusiveAt,
+        watch,
+        starts);
   }
 
-  /** Takes a period in which the node was healthy out of its time without progress. */
-  public Progress withoutHealthyPeriod(Instant healthySince, Instant now) {
-    Instant shifted = now;
-    if (progressAt.isBefore(healthySince)) {
-      shifted = progressAt.plus(Duration.between(healthySince, now));
-    }
-    return new Progress(furthest, shifted, failingSince, watch, starts);
+  /** Records that a period in which the node was healthy has ended. */
+  public Progress afterHealthyPeriod(Instant healthySince, Instant now) {
+    Instant from = Collections.max(List.of(healthySince, progressAt));
+    Duration total = healthyTime.plus(Duration.between(from, now));
+    return new Progress(furthest, progressAt, total, failingSince, inconclusiveAt, watch, starts);
+  }
+
+  public Progress afterInconclusiveCheck(Instant now) {
+    return new Progress(
+        furthest, progressAt, healthyTime, failingSince, Optional.of(now), watch, starts);
+  }
+
+  /** Returns how long the node has made no progress, apart from the time that it was healthy. */
+  public Duration stalledFor(Instant now) {
+    return Duration.between(progressAt, now).minus(healthyTime);
   }
 
   public Progress with(
       Optional<Instant> newFailingSince, Optional<Watch> newWatch, Optional<Starts> newStarts) {
-    return new Progress(furthest, progressAt, newFailingSince, newWatch, newStarts);
+    return new Progress(
+        furthest, progressAt, healthyTime, newFailingSince, inconclusiveAt, newWatch, newStarts);
   }
 
   /** Returns whether the node has passed all checks before the given one. */

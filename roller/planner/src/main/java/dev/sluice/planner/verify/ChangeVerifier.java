@@ -144,7 +144,7 @@ public final class ChangeVerifier {
       pending = pending.withSince(now);
     }
     this.change = pending.withShutdown(findShutdown(node, observed, previous));
-    this.repair = new RepairRules(history, node.id(), change, now);
+    this.repair = new RepairRules(history, node.id(), change, now, policy.timeouts());
   }
 
   /**
@@ -260,13 +260,13 @@ public final class ChangeVerifier {
       }
       return new NodeEvent.CheckFailed(change, unconfirmedIfQuorumWasDown(failure.get()));
     }
-    if (findings.hasReached(Check.READY_TIME)) {
-      return keepWaiting(progress); // The node is healthy and only being watched, so no timeout.
-    }
     if (repair.isDueWithoutVerdict(state, progress, !cannotObserveProgress(findings))) {
       return new NodeEvent.RepairDue(change, progress);
     }
-    if (hasElapsed(progress.progressAt(), policy.timeouts().restartProgressTimeout())) {
+    if (findings.hasReached(Check.READY_TIME)) {
+      return keepWaiting(progress); // The node is healthy and only being watched, so no timeout.
+    }
+    if (progress.stalledFor(now).compareTo(policy.timeouts().restartProgressTimeout()) >= 0) {
       Failure timeout = timeoutFailure(findings, state, progress);
       return new NodeEvent.CheckFailed(change, unconfirmedIfQuorumWasDown(timeout));
     }
@@ -337,7 +337,7 @@ public final class ChangeVerifier {
   /** Describes a node that has made no progress for {@code restartProgressTimeout}. */
   private Failure timeoutFailure(Findings findings, NodeState state, Progress progress) {
     String action = change.isUpdate() ? "update" : "restart";
-    String stalledFor = PlannerMessageFormat.duration(Duration.between(progress.progressAt(), now));
+    String stalledFor = PlannerMessageFormat.duration(progress.stalledFor(now));
     String cause =
         "did not become ready after its %s (no progress for %s); it is %s"
             .formatted(action, stalledFor, state.message());
@@ -357,6 +357,14 @@ public final class ChangeVerifier {
         cause += "; the cause may be this node or " + PlannerMessageFormat.nodes(suspectIds);
       }
       return newFailure(Failure.Type.UNCONFIRMED, findings, cause, Optional.of(stalledAt));
+    }
+    // If the node was waiting for others until a moment ago, its current state is too new to have
+    // caused the timeout.
+    Optional<Instant> inconclusiveAt = progress.inconclusiveAt();
+    if (inconclusiveAt.isPresent()
+        && !hasElapsed(inconclusiveAt.get(), policy.timeouts().checkTimeout())) {
+      return newFailure(
+          Failure.Type.UNCONFIRMED, findings, cause, Optional.of(progress.furthest()));
     }
     if (findings.check() == Check.ISR) {
       cause += "; check that it can reach the leaders of those partitions and log in to them";
@@ -755,10 +763,14 @@ public final class ChangeVerifier {
   /** Returns the node's milestones and timers after this observation. */
   private Progress trackProgress(Findings findings, NodeState state) {
     Progress earlier = previous.progress();
-    // Otherwise, a brief hiccup at the end of a long minReadyTime would time the node out at once.
+    // Time in which the node was healthy does not count toward restartProgressTimeout. If it did,
+    // one failed observation at the end of a long minReadyTime would time the node out at once.
     boolean wasHealthy = watch().flatMap(Progress.Watch::healthySince).isPresent();
     if (wasHealthy && !findings.hasReached(Check.READY_TIME)) {
-      earlier = earlier.withoutHealthyPeriod(healthySince(), now);
+      earlier = earlier.afterHealthyPeriod(healthySince(), now);
+    }
+    if (findings.result() instanceof CheckResult.Inconclusive) {
+      earlier = earlier.afterInconclusiveCheck(now);
     }
     // Ignore the old process. If its milestones counted, the new process would seem to make no
     // progress until it had overtaken them.

@@ -1,6 +1,7 @@
 package dev.sluice.planner.verify;
 
 import dev.sluice.planner.change.Change;
+import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
@@ -9,8 +10,11 @@ import dev.sluice.planner.change.Target;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.observe.NodeStatus;
+import dev.sluice.planner.policy.RollTimeouts;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * Decides whether a node that has not passed its change may restart again. {@link ChangeVerifier}
@@ -28,12 +32,15 @@ public final class RepairRules {
   private final boolean rollsForward;
   private final boolean wasAlreadyDue;
   private final Instant now;
+  private final Duration delay;
 
-  RepairRules(RollHistory history, int nodeId, Change change, Instant now) {
+  RepairRules(RollHistory history, int nodeId, Change change, Instant now, RollTimeouts timeouts) {
     this.change = change;
     this.rollsForward = history.direction().isForward();
     this.wasAlreadyDue = history.forNode(nodeId).change() instanceof NodeChange.AwaitingRepair;
     this.now = now;
+    // With a longer delay than the timeout, every retry would halt before its repair.
+    this.delay = Collections.min(List.of(REPAIR_DELAY, timeouts.restartProgressTimeout()));
   }
 
   /**
@@ -73,6 +80,15 @@ public final class RepairRules {
     if (!isAllowed()) {
       return false;
     }
+    // A healthy node that is only being watched needs no repair. But a repair that is due stays due
+    // until the node gets further than before. Otherwise, a node that looks healthy at every other
+    // observation would never be repaired.
+    boolean onlyWatched =
+        state instanceof NodeState.CatchingUp(Check check, _, _)
+            && check.compareTo(Check.READY_TIME) >= 0;
+    if (onlyWatched && !wasAlreadyDue) {
+      return false;
+    }
     // If the node's progress cannot be observed, keep the previous decision. The node may be
     // catching up, so missing data alone must not cause a restart. The exception is a process that
     // started with a change that has since been corrected. That change may be why the node cannot
@@ -82,7 +98,7 @@ public final class RepairRules {
       return false;
     }
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
-    boolean stalled = Duration.between(progress.progressAt(), now).compareTo(REPAIR_DELAY) >= 0;
+    boolean stalled = progress.stalledFor(now).compareTo(delay) >= 0;
     return down || stalled;
   }
 }
