@@ -402,9 +402,9 @@ public final class RollLoop {
   }
 
   /**
-   * Returns whether the roll only watches healthy nodes, and will for a long time yet. The watch
-   * may then be cut short like a soak, unless an afterReady hook must still return a node to
-   * service.
+   * Returns whether a request to stop the roll, such as Ctrl-C, may end this wait early. That is so
+   * if the changed nodes are healthy and have more than {@link #MAX_WATCH_BEFORE_STOP} of their
+   * minReadyTime left, unless an afterReady hook must still return a node to service.
    */
   private static boolean isLongWatch(RollDecision.Wait wait) {
     if (!(wait.reason() instanceof WaitReason.RestartInProgress(var nodes))) {

@@ -281,9 +281,10 @@ public final class RollTable {
   }
 
   /**
-   * Returns the conflicts that moving a few partitions could remove. Brokers of different racks are
-   * meant to share partitions, so only the batch's racks count. Without racks, returns the broker
-   * with the fewest conflicting partitions.
+   * Selects which conflicts to print. A conflict is a broker that cannot join a batch, because it
+   * shares partitions with the batch's brokers. Brokers in different racks are meant to share
+   * partitions, so only a conflict within a rack is worth fixing. Without racks, selects the
+   * conflict with the fewest partitions.
    */
   private static List<RollPlan.BatchConflict> relevantConflicts(
       RollPlan.Step step, List<RollNode> clusterNodes) {
@@ -373,7 +374,7 @@ public final class RollTable {
     }
     if (report.unrelatedTrouble().stream()
         .anyMatch(trouble -> trouble.type() != Incident.Type.NODE_DOWN)) {
-      return "The roll caused no outage that it had not announced.";
+      return "The cluster had trouble that this roll did not cause.";
     }
     if (report.batches().stream().anyMatch(batch -> !batch.outages().isEmpty())) {
       return "No outage was seen other than those announced above.";

@@ -274,7 +274,7 @@ class RollTableTest {
             RollTable.formatSummary(
                 new RollOutcome.Finished(done), report(batch, Optional.empty(), outage)))
         .containsExactly(
-            "1 batch in 0ms. The roll caused no outage that it had not announced.",
+            "1 batch in 0ms. The cluster had trouble that this roll did not cause.",
             "Not caused by this roll: a-0 went offline",
             "done");
   }

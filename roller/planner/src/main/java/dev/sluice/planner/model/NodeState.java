@@ -141,7 +141,8 @@ public sealed interface NodeState {
   record CatchingUp(Check check, String condition, long remaining) implements NodeState {
     @Override
     public String message() {
-      return check.compareTo(Check.READY_TIME) >= 0 ? condition : "catching up: " + condition;
+      boolean hasCaughtUp = check == Check.FOLLOWERS || check.compareTo(Check.READY_TIME) >= 0;
+      return hasCaughtUp ? condition : "catching up: " + condition;
     }
   }
 

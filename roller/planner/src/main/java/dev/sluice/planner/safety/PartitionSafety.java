@@ -338,9 +338,10 @@ public final class PartitionSafety {
   }
 
   /**
-   * Returns whether the followers cannot rejoin the ISR until their broken leader restarts. That
-   * takes evidence from this very observation, because the restart may take the partition offline.
-   * An earlier verdict, or a defect of another kind, does not show that waiting is useless.
+   * Returns whether the followers cannot rejoin the ISR until their leader restarts, because the
+   * roll's change has cut them off from that leader. The restart may take the partition offline, so
+   * the current observation must show that no follower fetches. It is not enough that the leader
+   * has failed a check earlier, or has failed some other check.
    */
   private boolean awaitsLeaderRepair(PartitionCursor partition) {
     if (partition.isOffline()) {

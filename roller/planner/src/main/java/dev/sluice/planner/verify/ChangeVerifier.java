@@ -544,7 +544,7 @@ public final class ChangeVerifier {
     if (othersMayCauseCanaryErrors(clients)) {
       List<Integer> otherIds = disturbedOtherBrokers();
       String condition =
-          "the canary has errors, but trouble on %s may explain them"
+          "the canary client has errors, which a recent pause, restart or lag of %s may have caused"
               .formatted(PlannerMessageFormat.nodes(otherIds));
       return new CheckResult.Inconclusive(condition, 0, otherIds);
     }

@@ -169,8 +169,8 @@ public final class FollowerTracker {
     if (stall.isEmpty() || stall.get().since().plus(checkTimeout).isAfter(snapshot.now())) {
       return Evidence.UNDECIDED;
     }
-    // A partition without writes never advances. But Kafka keeps a follower in its ISR only for as
-    // long as the follower sends fetch requests.
+    // End offsets do not grow on a partition without writes. A follower that is still in the ISR of
+    // such a partition is fetching nevertheless, because Kafka would otherwise have removed it.
     return isStillInSomeIsr(stall.get()) ? Evidence.FETCHES : Evidence.STALLED;
   }
 

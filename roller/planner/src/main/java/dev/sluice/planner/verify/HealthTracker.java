@@ -152,7 +152,7 @@ public final class HealthTracker {
     PartitionSet offline = newUnrelatedOutages(table, PartitionCursor::isOffline, before.offline());
     PartitionSet underMinIsr =
         newUnrelatedOutages(table, PartitionCursor::isUnderMinIsr, before.underMinIsr());
-    // A hidden partition would look as if it had recovered.
+    // If ACLs or a lagging broker hide a partition from the table, it looks as if it had recovered.
     if (table.visibility().equals(PartitionVisibility.COMPLETE)) {
       before = before.withoutRecovered(table, reassignments);
     }
@@ -180,8 +180,9 @@ public final class HealthTracker {
   }
 
   /**
-   * Gives up on a node that is down without the roll's doing only between two batches. A leader
-   * that is being verified must not pass just because its followers have gone down meanwhile.
+   * Returns the nodes that the roll expects to serve. If a node is down and the roll has no part in
+   * that, the roll stops expecting the node, but not while a changed node is being verified. A
+   * changed leader could otherwise pass its checks just because its followers have gone down.
    */
   private Set<Integer> nodesThatShouldServe(ClusterHealth before) {
     boolean verifying =
@@ -201,7 +202,9 @@ public final class HealthTracker {
   private PartitionSet newUnrelatedOutages(
       PartitionTable table, Predicate<PartitionCursor> hasProblem, PartitionSet known) {
     if (!known.isComplete()) {
-      return PartitionSet.EMPTY; // Without their names, known partitions would be counted again.
+      // The baseline has too many such partitions to store their names, so it cannot tell new ones
+      // from those that it has counted already.
+      return PartitionSet.EMPTY;
     }
     return PartitionSet.of(table, isNewUnrelatedOutage(hasProblem, known));
   }
@@ -268,7 +271,8 @@ public final class HealthTracker {
             missingIds.addAll(involvement.missingReplicas(partition));
           }
         });
-    String cause = "a reassignment has added a replica that is still catching up";
+    String cause =
+        "a reassignment has added a replica that is still catching up, and the partition had too few replicas before";
     if (!missingIds.isEmpty()) {
       cause =
           "replicas are missing on %s, which this roll has not changed"

@@ -193,8 +193,9 @@ final class ReplicationChecks {
   }
 
   /**
-   * Returns whether the node's leaders cannot explain its lag. A node that cannot fetch lags behind
-   * every leader, whereas a leader that cannot be reached holds back every follower.
+   * Returns whether the node's lag is its own fault. A node that cannot fetch lags behind every one
+   * of its leaders. If it has only one leader, another follower must be in sync with that leader,
+   * because a leader that cannot be reached holds back every follower.
    */
   private boolean lagPointsAtThisNode() {
     boolean leaderMayBeBroken =
@@ -255,8 +256,8 @@ final class ReplicationChecks {
   CheckResult followers() {
     if (!followers.silentIds().isEmpty()) {
       String condition =
-          "no fetch seen from its out-of-sync followers on "
-              + PlannerMessageFormat.nodes(followers.silentIds());
+          "waiting for its out-of-sync followers on %s to fetch from it"
+              .formatted(PlannerMessageFormat.nodes(followers.silentIds()));
       return new CheckResult.Inconclusive(
           condition, followers.laggingReplicas(), followers.silentIds());
     }

@@ -14,11 +14,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decides whether the roll has a part in a problem of the cluster.
+ * Decides whether the roll has a part in a problem of the cluster. Such a problem halts the roll,
+ * whereas any other problem is only reported.
  *
  * <p>The roll is involved with every node on the host of a node that it has begun to change,
- * because a stop command or a hook can take down more than its own node. That lasts after the node
- * has passed its checks, because a change can break a node later.
+ * because a stop command or a hook can take down more than its own node. It stays involved until
+ * the roll ends, even after the node has passed its checks, because a change can break a node
+ * later.
  */
 final class RollInvolvement {
 

@@ -55,7 +55,8 @@ public final class ForecastRecorder implements RollListener {
     nextEstimateAt = now.plus(ESTIMATE_INTERVAL);
     Optional<RollForecast> forecast = tracker.status().orElseThrow().forecast();
     Optional<Long> secondsLeft = forecast.flatMap(RollForecast::timeLeft).map(Duration::toSeconds);
-    // The estimate stands still while a roll waits, so a long wait does not fill the journal.
+    // Write an entry only if something has changed. The estimate of the time left does not change
+    // while a roll waits, so a long wait does not fill the journal.
     boolean sameEstimate = recorded != null && recorded.secondsLeft().equals(secondsLeft);
     if (!sameNodes || !sameEstimate) {
       recorded = new JournalEntry.Forecast(now, nodes, secondsLeft);
