@@ -106,7 +106,7 @@ class RollDashboardIT {
     roll.awaitOutput("  OK");
     browser.awaitText(".roll-next", "Blocked by a safety check");
     browser.awaitText(".roll-batch[data-status=done]", "Batch 1");
-    browser.awaitText(".roll-next", "Node " + nodeId + " is blocked by the partition reassignment");
+    browser.awaitText(".roll-next", "Node " + nodeId + " takes part in the reassignment");
     browser.awaitText(".roll-node[data-key='" + nodeId + "']", "blocked");
     browser.awaitText("[data-key=time-left]", "about");
     browser.screenshot(SCREENSHOT_DIR.resolve("roll-blocked.png"));

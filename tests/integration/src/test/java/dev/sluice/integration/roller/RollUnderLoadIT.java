@@ -175,6 +175,7 @@ class RollUnderLoadIT {
     int activeController = getResult(admin.describeMetadataQuorum().quorumInfo()).leaderId();
     var lastingTopics =
         getResult(admin.listTopics(new ListTopicsOptions().listInternal(true)).names());
+    int firstBroker;
     int pausedBroker;
     try (var churn = new TopicChurn(cluster.admin())) {
       // The roller dies as the first batch begins, as the first broker starts, and between batches.
@@ -184,7 +185,7 @@ class RollUnderLoadIT {
       try (var roll = startRoll()) {
         killWhen(roll, () -> !restartedBrokers().isEmpty());
       }
-      int firstBroker = restartedBrokers().getFirst();
+      firstBroker = restartedBrokers().getFirst();
       pausedBroker = unchangedBrokerInAnotherRack(firstBroker);
 
       // Without the hold, the next batch could stop while the frozen broker counts as in sync.
@@ -204,7 +205,7 @@ class RollUnderLoadIT {
         .allSatisfy(status -> assertThat(status.startCount()).isEqualTo(2));
     assertThat(lastStartedController()).isEqualTo(activeController);
     assertThat(rollOutput).containsPattern(BATCH_OF_TWO);
-    assertWarnsOnlyOf(pausedBroker);
+    assertWarningsNeedAction(pausedBroker, firstBroker);
   }
 
   /** Lets the reassignment end once the roll has nothing else left to do. */
@@ -222,15 +223,25 @@ class RollUnderLoadIT {
     }
   }
 
-  /** An operator can look into a broker that froze, but nothing else here needs attention. */
-  private void assertWarnsOnlyOf(int pausedBroker) {
-    var namesPausedBroker = Pattern.compile("(node|broker) " + pausedBroker + "\\b").asPredicate();
+  /**
+   * An operator can look into the broker that froze, and renew the test certificates, which expire
+   * in two days. A killed roller also cannot see the shutdown that it has begun, of the first
+   * broker and of one controller. Nothing else here needs attention.
+   */
+  private void assertWarningsNeedAction(int pausedBroker, int firstBroker) {
+    var needsAction =
+        Pattern.compile(
+            String.join(
+                "|",
+                "(node|broker) " + pausedBroker + "\\b",
+                "the certificate of listener CLIENT needs renewal",
+                "the shutdown check of nodes? (%d|10\\d|%1$d, 10\\d):".formatted(firstBroker)));
     assertThat(rollOutput.toString().lines())
         .filteredOn(WARNING.asPredicate())
         .as("warnings; output: %s", rollOutput)
         .noneMatch(line -> line.contains("FAILED") || line.contains("waive"))
         .noneMatch(line -> line.contains(" WARN ") || line.contains(" ERROR "))
-        .allMatch(namesPausedBroker);
+        .allMatch(needsAction.asPredicate());
   }
 
   private SluiceProcess startRoll() throws IOException {
