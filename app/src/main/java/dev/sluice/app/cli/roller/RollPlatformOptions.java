@@ -2,11 +2,15 @@ package dev.sluice.app.cli.roller;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.roller.platform.CommandPlatform.Commands;
 import dev.sluice.roller.platform.StepCommand;
 import dev.sluice.roller.platform.SystemdUnit;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -34,6 +38,12 @@ final class RollPlatformOptions {
       paramLabel = "UNIT",
       description = "Kafka's systemd unit, for --ssh. {id} is replaced with the node ID.")
   private @Nullable String unit;
+
+  @Option(
+      names = "--controller-systemd-unit",
+      paramLabel = "UNIT",
+      description = "The systemd unit of dedicated controllers. Default: --systemd-unit.")
+  private @Nullable String controllerUnit;
 
   @Option(
       names = "--ssh-user",
@@ -81,22 +91,24 @@ final class RollPlatformOptions {
    */
   void override(ObjectNode root) {
     if (!ssh) {
-      if (Stream.of(unit, user, beforeStop, whileStopped, afterReady).anyMatch(Objects::nonNull)
+      if (Stream.of(unit, controllerUnit, user, beforeStop, whileStopped, afterReady)
+              .anyMatch(Objects::nonNull)
           || !sshOptions.isEmpty()) {
         throw usageError(
-            "--systemd-unit, --ssh-user, --ssh-option and the hook options require --ssh.");
+            "--systemd-unit, --controller-systemd-unit, --ssh-user, --ssh-option and the hook options require --ssh.");
       }
       overrideLocalRollback(root);
       return;
     }
-    var commands = systemdUnit();
+    var _ = systemdUnit(); // Reports a wrong option ahead of any error in the file.
     var platform =
         root.at("/platform/command") instanceof ObjectNode existing ? existing : root.objectNode();
-    platform.remove("restart");
-    commands.status().arguments().forEach(platform.putArray("status")::add);
-    commands.stop().arguments().forEach(platform.putArray("stop")::add);
-    commands.start().arguments().forEach(platform.putArray("start")::add);
-    platform.remove("log");
+    platform.remove(List.of("restart", "log"));
+    // The schema requires these commands. applyTo replaces them with commands that use ssh, which a
+    // document cannot hold because they differ by role.
+    for (String command : List.of("status", "stop", "start")) {
+      platform.putArray(command).add(command).add("{id}");
+    }
     overrideHook(platform, "beforeStop", beforeStop);
     overrideHook(platform, "whileStopped", whileStopped);
     overrideHook(platform, "afterReady", afterReady);
@@ -109,8 +121,36 @@ final class RollPlatformOptions {
     if (!ssh) {
       return config;
     }
-    var commands = config.platform().findCommands().orElseThrow();
-    return config.withPlatform(new RollConfig.PlatformConfig.Systemd(systemdUnit(), commands));
+    Commands loaded = config.platform().findCommands().orElseThrow();
+    return config.withPlatform(
+        new RollConfig.PlatformConfig.Systemd(systemdUnit(), overSsh(loaded)));
+  }
+
+  /** Moves the commands that the options define to the nodes' hosts. */
+  private Commands overSsh(Commands loaded) {
+    SystemdUnit units = systemdUnit();
+    Map<MaintenanceStep, StepCommand> hooks = new HashMap<>(loaded.hooks());
+    moveToHost(hooks, MaintenanceStep.BEFORE_STOP, beforeStop);
+    moveToHost(hooks, MaintenanceStep.WHILE_STOPPED, whileStopped);
+    moveToHost(hooks, MaintenanceStep.AFTER_READY, afterReady);
+    moveToHost(hooks, MaintenanceStep.ROLLBACK, rollback);
+    return new Commands(
+        Optional.of(units.stop()),
+        units.start(),
+        units.status(),
+        loaded.revision(),
+        Optional.empty(),
+        loaded.statusTimeout(),
+        loaded.restartTimeout(),
+        hooks);
+  }
+
+  private void moveToHost(
+      Map<MaintenanceStep, StepCommand> hooks, MaintenanceStep step, @Nullable String script) {
+    if (script != null) {
+      Duration timeout = Objects.requireNonNull(hooks.get(step)).timeout();
+      hooks.put(step, new StepCommand(systemdUnit().hook(script, timeout), timeout));
+    }
   }
 
   private void overrideLocalRollback(ObjectNode root) {
@@ -121,12 +161,7 @@ final class RollPlatformOptions {
       throw usageError(
           "--rollback-command requires --ssh or platform.command. On Kubernetes, revert the workload instead.");
     }
-    platform
-        .withObject("/hooks/rollback", JsonNode.OverwriteMode.ALL, false)
-        .putArray("command")
-        .add("sh")
-        .add("-c")
-        .add(rollback);
+    overrideHook(platform, "rollback", rollback);
   }
 
   /** Without a reason, the hooks would silently skip every node that is up to date. */
@@ -139,14 +174,10 @@ final class RollPlatformOptions {
     }
   }
 
-  private void overrideHook(ObjectNode platform, String name, @Nullable String script) {
+  private static void overrideHook(ObjectNode platform, String name, @Nullable String script) {
     if (script != null) {
-      var hook = platform.withObject("/hooks/" + name, JsonNode.OverwriteMode.ALL, false);
-      // An invalid timeout is reported when the document is validated.
-      var timeout =
-          ConfigValueParser.parseDuration(hook.path("timeout").asText())
-              .orElse(StepCommand.DEFAULT_HOOK_TIMEOUT);
-      systemdUnit().hook(script, timeout).arguments().forEach(hook.putArray("command")::add);
+      ObjectNode hook = platform.withObject("/hooks/" + name, JsonNode.OverwriteMode.ALL, false);
+      hook.putArray("command").add("sh").add("-c").add(script);
     }
   }
 
@@ -154,12 +185,19 @@ final class RollPlatformOptions {
     if (unit == null) {
       throw usageError("--ssh requires --systemd-unit UNIT.");
     }
+    String controllers = Objects.requireNonNullElse(controllerUnit, unit);
+    checkUnitName("--systemd-unit", unit);
+    checkUnitName("--controller-systemd-unit", controllers);
+    return new SystemdUnit(unit, controllers, Optional.ofNullable(user), sshOptions);
+  }
+
+  private void checkUnitName(String option, String name) {
     try {
-      return new SystemdUnit(unit, Optional.ofNullable(user), sshOptions);
+      SystemdUnit.checkName(name);
     } catch (IllegalArgumentException e) {
       throw new ParameterException(
           commandSpec.commandLine(),
-          "Invalid value for --systemd-unit: " + e.getMessage() + ".",
+          "Invalid value for " + option + ": " + e.getMessage() + ".",
           e);
     }
   }

@@ -18,6 +18,7 @@ final class RollRunHelp {
               "--config",
               "--bootstrap-controller",
               "--controller-command-config",
+              "--controller-systemd-unit",
               "--ssh-user",
               "--ssh-option"),
           Group.of(

@@ -32,12 +32,12 @@ record PlatformSection(Optional<Command> command, Optional<Kubernetes> kubernete
 
   record Command(
       ConfigNode node,
-      Optional<CommandTemplate> restart,
-      Optional<CommandTemplate> stop,
-      Optional<CommandTemplate> start,
-      Optional<CommandTemplate> status,
-      Optional<CommandTemplate> revision,
-      Optional<CommandTemplate> log,
+      Optional<Arguments> restart,
+      Optional<Arguments> stop,
+      Optional<Arguments> start,
+      Optional<Arguments> status,
+      Optional<Arguments> revision,
+      Optional<Arguments> log,
       Duration statusTimeout,
       Duration restartTimeout,
       Hooks hooks) {
@@ -54,14 +54,25 @@ record PlatformSection(Optional<Command> command, Optional<Kubernetes> kubernete
       return Optional.of(
           new PlatformConfig.Command(
               new Commands(
-                  stop,
-                  startOrRestart.get(),
-                  status.get(),
-                  revision,
-                  log,
+                  stop.map(Arguments::toConfig),
+                  startOrRestart.get().toConfig(),
+                  status.get().toConfig(),
+                  revision.map(Arguments::toConfig),
+                  log.map(Arguments::toConfig),
                   statusTimeout,
                   restartTimeout,
                   hooks.toConfig())));
+    }
+  }
+
+  /** A command as the file gives it: a program and its arguments. */
+  record Arguments(List<String> words) {
+    Arguments {
+      var _ = new CommandTemplate(words); // Rejects a blank program, which the binder then reports.
+    }
+
+    CommandTemplate toConfig() {
+      return new CommandTemplate(words);
     }
   }
 
@@ -81,10 +92,10 @@ record PlatformSection(Optional<Command> command, Optional<Kubernetes> kubernete
     }
   }
 
-  record Hook(CommandTemplate command, Duration timeout) {
+  record Hook(Arguments command, Duration timeout) {
 
     StepCommand toConfig() {
-      return new StepCommand(command, timeout);
+      return new StepCommand(command.toConfig(), timeout);
     }
   }
 

@@ -93,6 +93,10 @@ public final class CommandPlatform implements Platform {
         try {
           List<String> command = template.expand(node, variables.getOrDefault(node.id(), Map.of()));
           Integer otherNodeId = nodeByCommand.putIfAbsent(command, node.id());
+          if (otherNodeId != null && template.isRemote()) {
+            return Optional.of(
+                "nodes %d and %d have the same host and unit".formatted(otherNodeId, node.id()));
+          }
           if (otherNodeId != null) {
             return Optional.of(
                 "nodes %d and %d share the command '%s' and its arguments"
@@ -116,7 +120,7 @@ public final class CommandPlatform implements Platform {
     commands.log().ifPresent(templates::add);
     commands.hooks().values().forEach(hook -> templates.add(hook.template()));
     return templates.stream()
-        .flatMap(CommandTemplate::placeholders)
+        .flatMap(template -> template.placeholders(node))
         .filter(name -> !values.containsKey(name))
         .sorted()
         .toList();

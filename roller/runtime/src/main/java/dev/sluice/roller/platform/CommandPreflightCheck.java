@@ -44,7 +44,7 @@ final class CommandPreflightCheck {
           Integer otherId = nodeIdByProcess.putIfAbsent(process.get(), id);
           if (otherId != null) {
             throw new IOException(
-                "Nodes %d and %d map to the same systemd unit on the same host. Use {id} or a node variable in the unit name."
+                "Nodes %d and %d map to the same systemd unit on the same host. Name the unit of dedicated controllers with --controller-systemd-unit, or use {id} in the unit name."
                     .formatted(otherId, id));
           }
         } catch (ExecutionException e) {

@@ -66,7 +66,7 @@ public final class SystemdPlatform implements Platform {
 
   @Override
   public String name() {
-    return commandPlatform.nameWithHooks("systemd unit " + unit.name());
+    return commandPlatform.nameWithHooks(unit.describe());
   }
 
   @Override
@@ -184,7 +184,7 @@ public final class SystemdPlatform implements Platform {
       if (output.contains(START_LIMIT_HIT)) {
         lines.add(
             "(The unit has reached its StartLimitBurst, so systemd may refuse to start it even after the error is fixed. Run 'systemctl reset-failed %s' on %s as root.)"
-                .formatted(expand(unit.name(), node), expand("{host}", node)));
+                .formatted(expand(unit.nameFor(node), node), expand("{host}", node)));
       }
       return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
     } catch (IOException e) {
@@ -212,9 +212,9 @@ public final class SystemdPlatform implements Platform {
     String host = expand("{host}", node);
     var command = new ArrayList<>(commandPlatform.expand(unit.client(), node));
     command.addAll(logins.optionsFor(command, host, timeout));
-    command.addAll(
-        List.of(
-            "--", host, SystemdUnit.scriptCall(question, expand(unit.name(), node), arguments)));
+    List<String> call =
+        SystemdUnit.scriptCall(question, expand(unit.nameFor(node), node), arguments);
+    command.addAll(List.of("--", host, CommandTemplate.toShellCommand(call)));
     return command;
   }
 

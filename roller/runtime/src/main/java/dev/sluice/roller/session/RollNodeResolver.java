@@ -140,6 +140,12 @@ public final class RollNodeResolver {
     Map<Integer, String> undefined = describeUndefinedPlaceholders(commands, nodes.nodes());
     nodes = nodes.markUnmanaged(node -> Optional.ofNullable(undefined.get(node.id())));
     var shared = CommandPlatform.findSharedCommand(commands, nodes.nodes(), config.variables());
+    if (shared.isPresent() && commands.status().isRemote()) {
+      throw new IOException(
+          "Each node on a host needs a systemd unit of its own, but "
+              + shared.get()
+              + ". Name the unit of dedicated controllers with --controller-systemd-unit, or use {id} in --systemd-unit. If a node was decommissioned, run 'sluice roll forget'.");
+    }
     if (shared.isPresent()) {
       throw new IOException(
           "Commands must differ for each node, but "

@@ -34,7 +34,7 @@ class UnitKindsRollIT {
   void shouldRollBrokersAndControllersWithDifferentUnitsAndReportCertificates() throws Exception {
     try (var cluster = HostCluster.start(KafkaVersion.V3_9, NODES)) {
       var operator = cluster.operator();
-      operator.write("roll.yaml", GuidePage.findBlock(GUIDE, "unit:") + RollTestHarness.POLICY);
+      operator.write("roll.yaml", RollTestHarness.POLICY);
       assertThat(mainProgram(cluster.host(1))).isEqualTo("java");
       assertThat(mainProgram(cluster.host(2))).isEqualTo("sh");
       for (var node : NODES) {
@@ -44,7 +44,8 @@ class UnitKindsRollIT {
       }
       var before = cluster.startCounts();
 
-      String output = operator.run(GuidePage.findBlock(GUIDE, "--systemd-unit"));
+      String output =
+          operator.run(GuidePage.findBlock(GUIDE, "--systemd-unit").strip() + " -c roll.yaml");
 
       System.out.println(output);
       assertThat(output).contains("6 batches", "No partition was seen below min.insync.replicas.");

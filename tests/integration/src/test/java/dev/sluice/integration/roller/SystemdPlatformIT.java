@@ -141,14 +141,9 @@ class SystemdPlatformIT {
     try (var sshd = startServer()) {
       Path gate = dir.resolve("gate");
       var command =
-          new SystemdUnit("kafka", Optional.empty(), sshd.clientOptions())
-                  .hook(
-                      "mkfifo '%1$s' && timeout 600 cat '%1$s'".formatted(gate),
-                      Duration.ofHours(1))
-                  .arguments()
-                  .stream()
-                  .map(word -> word.replace("{host}", "127.0.0.1").replace("{id}", "1"))
-                  .toList();
+          new SystemdUnit("kafka", "kafka", Optional.empty(), sshd.clientOptions())
+              .hook("mkfifo '%1$s' && timeout 600 cat '%1$s'".formatted(gate), Duration.ofHours(1))
+              .expand(NODE, Map.of());
       var builder = new ProcessBuilder(command).redirectErrorStream(true);
       Process first = builder.start();
       await().atMost(JavaClients.TIMEOUT).until(() -> Files.exists(gate));
@@ -160,6 +155,20 @@ class SystemdPlatformIT {
       assertThat(second.getInputStream())
           .hasContent("an earlier hook is still running on the host");
       Files.writeString(gate, "");
+    }
+  }
+
+  @Test
+  void shouldPassVariableWithApostropheToHook() throws Exception {
+    try (var sshd = startServer()) {
+      var unit = new SystemdUnit("kafka", "kafka", Optional.empty(), sshd.clientOptions());
+      List<String> command =
+          unit.hook("echo \"{owner}\"", Duration.ofHours(1))
+              .expand(NODE, Map.of("owner", "O'Brien"));
+
+      Process hook = new ProcessBuilder(command).redirectErrorStream(true).start();
+
+      assertThat(hook.getInputStream()).hasContent("O'Brien");
     }
   }
 
@@ -221,7 +230,7 @@ class SystemdPlatformIT {
   }
 
   private SystemdPlatform platform(String unit, List<String> options) {
-    var ssh = new SystemdUnit(unit, Optional.of(System.getProperty("user.name")), options);
+    var ssh = new SystemdUnit(unit, unit, Optional.of(System.getProperty("user.name")), options);
     return new SystemdPlatform(
         ssh,
         new CommandPlatform.Commands(
