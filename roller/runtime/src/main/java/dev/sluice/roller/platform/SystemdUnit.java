@@ -65,8 +65,13 @@ public record SystemdUnit(
     return ssh(unit -> shell(SELECT_SUDO + "$sudo systemctl stop \"$1\"", unit));
   }
 
+  /**
+   * Resets the unit's start limit first, if the user may. After a crash loop has reached that
+   * limit, systemd refuses a start even though the error has been corrected.
+   */
   public CommandTemplate start() {
-    return ssh(unit -> shell(SELECT_SUDO + "$sudo systemctl start \"$1\"", unit));
+    String script = "$sudo systemctl reset-failed \"$1\" 2>/dev/null; $sudo systemctl start \"$1\"";
+    return ssh(unit -> shell(SELECT_SUDO + script, unit));
   }
 
   /**

@@ -125,17 +125,17 @@ class SystemdFaultsIT {
   }
 
   @Test
-  void shouldNameRemedyForStartLimit() throws Exception {
+  void shouldResetStartLimitOrNameMissingPermission() throws Exception {
     configureUnit(
         host,
         "ExecStartPre=/bin/test ! -e /run/broken\n[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=1");
     host.run("systemctl reset-failed kafka; touch /run/broken");
     assertThat(operator.run(RUN, HALTED)).doesNotContain("reset-failed");
 
-    host.run("rm /run/broken");
+    host.run("rm /run/broken; sed -i /reset-failed/d /etc/sudoers.d/kafka");
     assertThat(operator.run(RUN, HALTED)).contains("'systemctl reset-failed kafka' on kafka-2");
 
-    host.run("systemctl reset-failed kafka");
+    host.run("tar -C / -xf pristine.tar");
     assertThat(operator.run(RUN)).contains("OK in");
   }
 

@@ -82,8 +82,10 @@ class SystemdPlatformIT {
       assertThat(Files.readAllLines(dir.resolve("calls")))
           .containsExactly(
               "stop kafka\\x2da@1",
+              "reset-failed kafka\\x2da@1",
               "start kafka\\x2da@1",
               "sudo -n systemctl stop kafka\\x2da@1",
+              "sudo -n systemctl reset-failed kafka\\x2da@1",
               "sudo -n systemctl start kafka\\x2da@1");
     }
   }
