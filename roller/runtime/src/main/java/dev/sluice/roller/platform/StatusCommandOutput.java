@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  * @param lastExit how the last process that is no longer running has ended
  * @param storageId identifies the storage of all log directories
  * @param recoveryCpuTime see {@link PlatformStatus#recoveryCpuTime}
- * @param needsDaemonReload whether the unit's files have changed since systemd loaded them
+ * @param unitFiles whether the unit's files have changed since systemd loaded them
  */
 record StatusCommandOutput(
     ProcessState processState,
@@ -43,7 +43,14 @@ record StatusCommandOutput(
     Optional<LastExit> lastExit,
     Optional<String> storageId,
     Optional<Duration> recoveryCpuTime,
-    boolean needsDaemonReload) {
+    UnitFiles unitFiles) {
+  /** How the files of a systemd unit compare with what systemd has loaded. */
+  enum UnitFiles {
+    LOADED,
+    EDITED,
+    /** systemd asks to reload every unit, which hides whether this unit was edited. */
+    UNKNOWN
+  }
 
   /** The end of a process, with its start time if the output has it. */
   record LastExit(ProcessExit exit, Optional<Instant> processStartedAt) {}
@@ -99,7 +106,16 @@ record StatusCommandOutput(
         parseLastExit(fields, state),
         storageId,
         parseRecoveryCpuTime(fields),
-        "yes".equals(fields.get("NeedDaemonReload")));
+        parseUnitFiles(fields));
+  }
+
+  private static UnitFiles parseUnitFiles(Map<String, String> fields) {
+    if (!"yes".equals(fields.get("NeedDaemonReload"))) {
+      return UnitFiles.LOADED;
+    }
+    return "yes".equals(fields.get("AllUnitsNeedDaemonReload"))
+        ? UnitFiles.UNKNOWN
+        : UnitFiles.EDITED;
   }
 
   private static ProcessState parseState(Map<String, String> fields, String output)

@@ -5,6 +5,7 @@ import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
+import dev.sluice.roller.platform.StatusCommandOutput.UnitFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -22,7 +23,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,7 +73,7 @@ public final class SystemdPlatform implements Platform {
   public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
       throws IOException, InterruptedException {
     SortedMap<Integer, Map<String, String>> deniedByNode = new ConcurrentSkipListMap<>();
-    Set<Integer> outdatedUnitNodeIds = new ConcurrentSkipListSet<>();
+    SortedMap<Integer, UnitFiles> unitFilesByNode = new ConcurrentSkipListMap<>();
     commandPlatform.verify(
         nodes,
         skippedIds,
@@ -82,9 +82,7 @@ public final class SystemdPlatform implements Platform {
           if (!skippedIds.contains(node.id())) {
             deniedByNode.put(
                 node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", List.of())));
-            if (status.needsDaemonReload()) {
-              outdatedUnitNodeIds.add(node.id());
-            }
+            unitFilesByNode.put(node.id(), status.unitFiles());
           }
           return status;
         });
@@ -100,10 +98,29 @@ public final class SystemdPlatform implements Platform {
           "The SSH user is not allowed to stop and start Kafka. Allow these commands in sudoers, with NOPASSWD:\n  "
               + String.join("\n  ", required));
     }
-    if (!outdatedUnitNodeIds.isEmpty()) {
+    checkUnitFiles(unitFilesByNode);
+  }
+
+  private static void checkUnitFiles(SortedMap<Integer, UnitFiles> unitFilesByNode)
+      throws IOException {
+    List<Integer> editedIds = new ArrayList<>();
+    List<Integer> unknownIds = new ArrayList<>();
+    for (var node : unitFilesByNode.entrySet()) {
+      if (node.getValue() == UnitFiles.EDITED) {
+        editedIds.add(node.getKey());
+      } else if (node.getValue() == UnitFiles.UNKNOWN) {
+        unknownIds.add(node.getKey());
+      }
+    }
+    if (!editedIds.isEmpty()) {
       throw new IOException(
           "systemd has not loaded the edited unit files of %s, so Kafka would restart with the old settings. Run 'systemctl daemon-reload' there as root."
-              .formatted(PlannerMessageFormat.nodes(List.copyOf(outdatedUnitNodeIds))));
+              .formatted(PlannerMessageFormat.nodes(editedIds)));
+    }
+    if (!unknownIds.isEmpty()) {
+      LOG.warn(
+          "On the host of {}, a systemd unit was enabled or disabled without a reload, so Sluice cannot tell whether Kafka's unit was edited too. If it was, run 'systemctl daemon-reload' there as root first, or Kafka restarts with the old settings.",
+          PlannerMessageFormat.nodes(unknownIds));
     }
   }
 

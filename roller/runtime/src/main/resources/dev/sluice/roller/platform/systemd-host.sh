@@ -18,6 +18,11 @@ status() {
     -p ExecMainExitTimestamp,ExecMainExitTimestampMonotonic,ExecMainCode,ExecMainStatus \
     -p InactiveEnterTimestampMonotonic,TimeoutStopUSec,NRestarts,NeedDaemonReload) || return
   printf '%s\n' "$properties"
+  # Newer versions of systemd set NeedDaemonReload for every unit once any unit has been enabled.
+  # init.scope has no file, so it needs a reload only in that case.
+  if [ "$(property NeedDaemonReload)" = yes ]; then
+    systemctl show init.scope -p NeedDaemonReload | sed 's/^/AllUnits/'
+  fi
   log_recovery 2>/dev/null
   date +now=%s
   read -r seconds _ </proc/uptime && echo "uptime=$seconds"

@@ -125,6 +125,17 @@ class SystemdFaultsIT {
   }
 
   @Test
+  void shouldRollAfterUnrelatedUnitWasEnabled() throws Exception {
+    host.write(
+        "/etc/systemd/system/other.service",
+        "[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n");
+    host.run("systemctl enable --no-reload other");
+    assertThat(host.run("systemctl show kafka -p NeedDaemonReload --value")).isEqualTo("yes");
+
+    assertThat(operator.run(RUN)).contains("was enabled or disabled without a reload", "OK in");
+  }
+
+  @Test
   void shouldResetStartLimitOrNameMissingPermission() throws Exception {
     configureUnit(
         host,
