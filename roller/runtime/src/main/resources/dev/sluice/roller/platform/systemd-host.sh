@@ -42,12 +42,13 @@ unit_processes() {
 }
 
 # Kafka loads its logs on threads named log-recovery-DIRECTORY-N (KIP-831). Prints their CPU time,
-# or nothing if no such thread is visible.
+# or nothing if no such thread is visible. Linux keeps 15 characters of a name: the first ones, or
+# from JDK 26 both ends, as in log-rec..data-0 (JDK-8368124).
 log_recovery() {
   for pid in $(unit_processes | sort -u); do
     cat /proc/"$pid"/task/*/stat
   done | awk '
-    /^[0-9]+ [(]log-recovery-/ {
+    /^[0-9]+ [(]log-rec(overy-|[.][.])/ {
       sub(/.*[)] /, "")   # The name of the thread may contain spaces.
       ticks += $12 + $13  # User and system time, in units of 10 ms; see proc(5).
       found = 1
