@@ -49,10 +49,10 @@ final class CommandPreflightCheck {
           }
         } catch (ExecutionException e) {
           if (!skippedIds.contains(id)) {
-            String error = String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage());
+            Throwable error = Objects.requireNonNullElse(e.getCause(), e);
             throw new IOException(
                 "Cannot read the process status of node %d: %s%n%s"
-                    .formatted(id, error, remedy(nodes.get(i), error)),
+                    .formatted(id, error.getMessage(), remedy(nodes.get(i), error)),
                 e);
           }
         }
@@ -63,8 +63,11 @@ final class CommandPreflightCheck {
     }
   }
 
-  private static String remedy(RollNode node, String error) {
-    if (error.contains(UNTRUSTED_HOST_KEY)) {
+  private static String remedy(RollNode node, Throwable error) {
+    if (error instanceof UnusableUnitException unusable) {
+      return unusable.remedy();
+    }
+    if (String.valueOf(error.getMessage()).contains(UNTRUSTED_HOST_KEY)) {
       return "SSH does not trust this host's key. Run 'ssh %s true' as the user who runs Sluice, and check the fingerprint before you accept the key."
           .formatted(node.host().orElse("HOST"));
     }

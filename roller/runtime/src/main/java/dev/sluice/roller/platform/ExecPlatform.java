@@ -112,6 +112,16 @@ public final class ExecPlatform implements Platform {
   }
 
   @Override
+  public Optional<String> explainMissingStorageId(String logDir) {
+    return delegate.explainMissingStorageId(logDir);
+  }
+
+  @Override
+  public boolean identifiesOnlyVolumes() {
+    return delegate.identifiesOnlyVolumes();
+  }
+
+  @Override
   public Optional<ProcessExit> exitOf(RollNode node, Instant processStartedAt) {
     return delegate.exitOf(node, processStartedAt);
   }

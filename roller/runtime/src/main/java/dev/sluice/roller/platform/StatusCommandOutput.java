@@ -78,13 +78,20 @@ record StatusCommandOutput(
     Map<String, String> fields = parsePairs(output);
     String loadState = fields.getOrDefault("LoadState", "loaded");
     if (!loadState.equals("loaded")) {
-      throw new IOException(
+      throw new UnusableUnitException(
           "systemd cannot load the unit %s (%s)"
-              .formatted(fields.getOrDefault("Id", "of this node"), loadState));
+              .formatted(fields.getOrDefault("Id", "of this node"), loadState),
+          "Check the name of the unit. With --ssh, dedicated controllers can have another unit than the brokers (--controller-systemd-unit).");
     }
     ProcessState state = parseState(fields, output);
     boolean running = state == ProcessState.RUNNING || state == ProcessState.STOPPING;
     Optional<Instant> since = parseSince(fields, state);
+    if (since.isEmpty() && running && fields.containsKey("ExecMainStartTimestamp")) {
+      throw new UnusableUnitException(
+          "systemd knows no main process of the unit %s, so restarts cannot be detected"
+              .formatted(fields.getOrDefault("Id", "of this node")),
+          "Let the unit run Kafka in the foreground, without -daemon and with Type=simple, or set PIDFile=.");
+    }
     if (since.isEmpty() && running) {
       throw new IOException(
           "the status command must print the process start time as since=... or systemd's ExecMainStartTimestamp, so that restarts can be detected");

@@ -82,7 +82,7 @@ final class ShutdownMonitor implements AutoCloseable {
     }
     var watcher = new Watcher(node.id(), findLedPartition(node.id(), snapshot), peerIds, brokers);
     Watch earlier =
-        watches.put(node.id(), new Watch(process.since(), executor.submit(watcher::run)));
+        watches.put(node.id(), new Watch(process.since(), executor.submit(watcher::runOrWarn)));
     if (earlier != null) {
       earlier.report().cancel(true);
     }
@@ -157,7 +157,19 @@ final class ShutdownMonitor implements AutoCloseable {
   private record Watcher(
       int brokerId, Optional<TopicPartition> ledPartition, List<Integer> peerIds, Brokers brokers) {
 
-    Optional<ShutdownReport> run() throws IOException, InterruptedException {
+    /** Without a report, the roll says that the shutdown is not verified. The warning says why. */
+    Optional<ShutdownReport> runOrWarn() throws InterruptedException {
+      try {
+        return run();
+      } catch (IOException e) {
+        LOG.warn("Cannot watch the shutdown of node {}: {}", brokerId, e.getMessage());
+      } catch (RuntimeException e) {
+        LOG.warn("Cannot watch the shutdown of node {}", brokerId, e);
+      }
+      return Optional.empty();
+    }
+
+    private Optional<ShutdownReport> run() throws IOException, InterruptedException {
       Node broker = brokers.node(brokerId);
       var address = new InetSocketAddress(broker.host(), broker.port());
       if (!connectAndAwaitClose(address)) {

@@ -181,6 +181,10 @@ class SystemdPlatformIT {
       assertThatThrownBy(() -> wrongUnit.verify(List.of(NODE), Set.of()))
           .hasMessageContainingAll("node 1", "typo.service (not-found)");
       wrongUnit.verify(List.of(NODE), Set.of(1));
+      var forking = platform("forking", sshd.clientOptions());
+      assertThatThrownBy(() -> forking.verify(List.of(NODE), Set.of()))
+          .hasMessageContainingAll("no main process of the unit forking.service", "PIDFile=")
+          .hasMessageNotContaining("status command");
       assertThatThrownBy(
               () ->
                   platform("kafka", sshd.clientOptions())
@@ -226,6 +230,7 @@ class SystemdPlatformIT {
         if [ "$2" = typo ]; then echo LoadState=not-found; fi
         if tail -n 1 calls 2>/dev/null | grep -q stop; then echo ActiveState=inactive; exit; fi
         printf '%s\\n' "Id=$2.service" ActiveState=active MainPID=7 ExecMainStartTimestampMonotonic=9
+        if [ "$2" = forking ]; then echo ExecMainStartTimestamp=; exit; fi
         date -d @1700000000 '+ExecMainStartTimestamp=%a %F %T %Z'
         """);
     return sshd;
