@@ -19,6 +19,7 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.logging.ConsoleLogOutput;
+import dev.sluice.app.roller.config.RollConfigLoader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -50,7 +51,11 @@ public final class CommandLineFactory {
     toolCommands.forEach(commandLine::addSubcommand);
     commandLine
         .addSubcommand(new ProxyCommand(terminal, loaderFactory))
-        .addSubcommand(new ValidateCommand(terminal, loaderFactory))
+        .addSubcommand(
+            new ValidateCommand(
+                terminal,
+                loaderFactory,
+                file -> RollConfigLoader.findIssues(file, loaderFactory.environment())))
         .addSubcommand(new SchemaCommand(terminal))
         .addSubcommand(new StatusCommand(terminal))
         .addSubcommand(new ConnectionsCommand(terminal))

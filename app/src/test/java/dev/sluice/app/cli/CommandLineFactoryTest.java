@@ -397,10 +397,18 @@ class CommandLineFactoryTest {
   }
 
   @Test
-  void shouldPointToOtherCommandForWrongKindOfConfig() throws IOException {
-    assertThat(run("validate", "-c", writeConfig("platform: { command: {} }")))
+  void shouldValidateRollConfigWithoutCluster() throws IOException {
+    String kafka = "kafka: { bootstrapServers: 'kafka-1:9092' }\n";
+
+    assertThat(run("validate", "-c", writeConfig(kafka))).isEqualTo(ExitStatus.SUCCESS);
+    assertThat(out.toString()).contains("valid roll configuration");
+    assertThat(run("validate", "-c", writeConfig(kafka + "policy: { maxParalel: 2 }")))
         .isEqualTo(ExitStatus.FAILURE);
-    assertThat(out.toString()).contains("sluice roll plan", "not valid, 1 error");
+    assertThat(out.toString()).contains("maxParalel", "not valid, 1 error");
+  }
+
+  @Test
+  void shouldPointToValidateForProxyConfig() throws IOException {
     assertThat(run("roll", "plan", "-c", writeConfig(VALID_CONFIG))).isEqualTo(ExitStatus.FAILURE);
     assertThat(err.toString()).contains("sluice validate").doesNotContain("unknown key");
   }

@@ -88,7 +88,7 @@ final class ConfigReferencePage {
 
     ## Roll configuration
 
-    `sluice roll plan -c FILE` checks the file and previews the roll without making changes.
+    `sluice validate -c FILE` checks the file, and `sluice roll plan -c FILE` previews the roll without making changes.
 
     """
         + new ConfigReferencePage(roll, sharedBlocks).renderSections()

@@ -102,7 +102,7 @@ public final class ProxyConfigLoader {
           .issues()
           .error(
               "",
-              "this is a roll configuration, not a proxy configuration; check it with 'sluice roll plan -c FILE'");
+              "this is a roll configuration, not a proxy configuration; pass it to 'sluice roll'");
       return new Result.Rejected(document.issues().sorted());
     }
     var root = schema.validate(document, directory, KroxyliciousKeys::report);

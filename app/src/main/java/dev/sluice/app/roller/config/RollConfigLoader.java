@@ -5,6 +5,7 @@ import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.YamlDocument;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -48,6 +49,27 @@ public final class RollConfigLoader {
 
     /** A configuration with at least one error. */
     record Rejected(List<ConfigIssue> issues) implements Result {}
+  }
+
+  /**
+   * Returns the errors and warnings of a file, or empty if its sections are not those of a roll
+   * configuration.
+   */
+  public static Optional<List<ConfigIssue>> findIssues(
+      Path file, Function<String, Optional<String>> environment) {
+    if (!Files.isRegularFile(file)) {
+      return Optional.empty(); // A pipe can be read only once, so leave it to the caller.
+    }
+    if (!(FileReadResult.read(file) instanceof FileReadResult.Text(var text, var directory))) {
+      return Optional.empty();
+    }
+    var root = YamlDocument.parse(text, environment).root();
+    boolean hasRollSection = root.has("kafka") || root.has("platform") || root.has("policy");
+    if (!hasRollSection || root.has("virtualClusters")) {
+      return Optional.empty();
+    }
+    var loader = new RollConfigLoader(ConfigSchema.loadRoll(), environment);
+    return Optional.of(loader.load(text, directory).issues());
   }
 
   /**

@@ -3,6 +3,4 @@ package dev.sluice.roller.platform;
 import java.time.Duration;
 
 /** The command of a maintenance step, and the time after which it is killed. */
-public record StepCommand(CommandTemplate template, Duration timeout) {
-  public static final Duration DEFAULT_HOOK_TIMEOUT = Duration.ofMinutes(30);
-}
+public record StepCommand(CommandTemplate template, Duration timeout) {}
