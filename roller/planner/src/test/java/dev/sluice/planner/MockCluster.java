@@ -707,7 +707,8 @@ public final class MockCluster {
                     node.restartRequests,
                     Optional.empty(),
                     node.since,
-                    node.recoveryCpuTime),
+                    node.recoveryCpuTime,
+                    Optional.empty()),
                 now),
         node.recovery
             .map(status -> Observed.known(status, now))

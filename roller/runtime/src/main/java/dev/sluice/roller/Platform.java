@@ -29,6 +29,13 @@ public interface Platform {
       throws IOException, InterruptedException {}
 
   /**
+   * Returns the name by which this platform reaches a node's host, if it is known. Does not block.
+   */
+  default Optional<String> hostOf(RollNode node) {
+    return node.host();
+  }
+
+  /**
    * Returns the current status of a node's process.
    *
    * @throws IOException if the status cannot be determined; the message is shown after a colon

@@ -128,6 +128,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
                         new RestartRequest(RestartTrigger.ROLL, "a test", request.requestedAt())),
                     Optional.empty(),
                     reportsHostTime ? startTime(id) : startTime(id).minus(clockLag),
+                    Optional.empty(),
                     Optional.empty()),
                 now),
             Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),

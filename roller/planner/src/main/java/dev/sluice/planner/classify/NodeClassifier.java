@@ -19,6 +19,7 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.RecoveryEvidence;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Hosts;
 import dev.sluice.planner.observe.LogRecoveryStatus;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed;
@@ -54,6 +55,7 @@ public final class NodeClassifier {
   private final RollPolicy policy;
   private final RollTimeouts timeouts;
   private final FollowerTracker followers;
+  private final Hosts hosts;
 
   /** Creates a classifier for a snapshot from which stale observations have been removed. */
   public NodeClassifier(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
@@ -64,10 +66,15 @@ public final class NodeClassifier {
     this.policy = policy;
     this.timeouts = policy.timeouts();
     this.followers = new FollowerTracker(snapshot, history, timeouts.checkTimeout());
+    this.hosts = Hosts.of(snapshot);
   }
 
   public FollowerTracker followers() {
     return followers;
+  }
+
+  public Hosts hosts() {
+    return hosts;
   }
 
   public List<NodeAssessment> assess() {

@@ -19,7 +19,7 @@ import java.util.Set;
  *     or a request timed out
  * @param fenced whether the broker is fenced; false for a dedicated controller
  * @param configDiff the difference between the current and desired configuration
- * @param host the machine that the node runs on; empty if unknown
+ * @param host the name of the machine that the node runs on; empty if unknown
  */
 public record NodeStatus(
     int id,
@@ -100,6 +100,11 @@ public record NodeStatus(
         startupConfig,
         checks,
         newHost);
+  }
+
+  /** Returns the boot ID of the node's host, or empty if the platform did not report it. */
+  public Optional<String> bootId() {
+    return platform.toOptional().flatMap(PlatformStatus::bootId);
   }
 
   /** Returns whether the listener is known to respond. */

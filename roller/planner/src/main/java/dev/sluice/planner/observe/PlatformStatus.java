@@ -22,6 +22,8 @@ import java.util.Optional;
  *     observations, so it measures elapsed time but does not identify a process.
  * @param recoveryCpuTime the CPU time of Kafka's log recovery threads, if the platform sees any. An
  *     empty value does not rule out log recovery, because the threads may be hidden.
+ * @param bootId the random ID that Linux gives each boot of the node's host, if the platform reads
+ *     it
  */
 public record PlatformStatus(
     ProcessState processState,
@@ -33,7 +35,8 @@ public record PlatformStatus(
     List<RestartRequest> restartRequests,
     Optional<String> forbiddenReason,
     Instant localSince,
-    Optional<Duration> recoveryCpuTime) {
+    Optional<Duration> recoveryCpuTime,
+    Optional<String> bootId) {
 
   /** The value of {@code since} for a process that is not running, if the platform has no time. */
   public static final Instant UNKNOWN_SINCE = Instant.EPOCH;
@@ -68,6 +71,7 @@ public record PlatformStatus(
         restartRequests,
         forbiddenReason,
         since,
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -103,7 +107,8 @@ public record PlatformStatus(
         requests,
         forbiddenReason,
         localSince,
-        recoveryCpuTime);
+        recoveryCpuTime,
+        bootId);
   }
 
   /** Returns a copy with another explanation of why the process does not start. */
@@ -118,7 +123,8 @@ public record PlatformStatus(
         restartRequests,
         forbiddenReason,
         localSince,
-        recoveryCpuTime);
+        recoveryCpuTime,
+        bootId);
   }
 
   /** Returns a copy in which the platform rejects a restart for the given reason. */
@@ -133,7 +139,8 @@ public record PlatformStatus(
         restartRequests,
         Optional.of(forbidden),
         localSince,
-        recoveryCpuTime);
+        recoveryCpuTime,
+        bootId);
   }
 
   /** Returns the platform's explanation, or says that it gave none. */

@@ -94,7 +94,9 @@ public final class NextStepPlanner {
     this.safety = new SafetyChecks(snapshot, byId, quorum, policy, Set.of());
     this.stages = new StageAssigner(snapshot.now(), nodes, history, policy, quorum);
     this.configChecks = new ConfigApprovalChecks(nodes, snapshot, policy, history.direction());
-    this.health = new HealthTracker(snapshot, nodes, history, policy, classifier.followers());
+    this.health =
+        new HealthTracker(
+            snapshot, nodes, history, policy, classifier.followers(), classifier.hosts());
     this.obstacles = snapshot.obstacles();
     this.actionChecks = new ActionChecks(snapshot, nodes, history, policy, quorum, safety, stages);
     this.batchSelector = new BatchSelector(nodes, history, policy.maxParallel(), quorum, safety);

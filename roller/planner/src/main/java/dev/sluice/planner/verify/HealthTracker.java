@@ -15,6 +15,7 @@ import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.SafetyRule;
 import dev.sluice.planner.observe.CanaryStatus;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Hosts;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.Observed.Missing;
@@ -69,7 +70,8 @@ public final class HealthTracker {
       List<NodeAssessment> nodes,
       RollHistory history,
       RollPolicy policy,
-      FollowerTracker followers) {
+      FollowerTracker followers,
+      Hosts hosts) {
     this.snapshot = snapshot;
     this.nodes = nodes;
     this.history = history;
@@ -77,7 +79,7 @@ public final class HealthTracker {
     this.partitions = snapshot.partitions().toOptional();
     this.reassignments = snapshot.knownReassignments();
     this.followers = followers;
-    this.involvement = new RollInvolvement(snapshot, history, followers);
+    this.involvement = new RollInvolvement(snapshot, history, followers, hosts);
   }
 
   /** Returns the health history that includes the snapshot. */

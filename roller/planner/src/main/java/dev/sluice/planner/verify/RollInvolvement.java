@@ -3,6 +3,7 @@ package dev.sluice.planner.verify;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Hosts;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PartitionCursor;
 import dev.sluice.planner.observe.QuorumStatus;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -43,34 +43,25 @@ final class RollInvolvement {
     UNDECIDED
   }
 
-  RollInvolvement(ClusterSnapshot snapshot, RollHistory history, FollowerTracker followers) {
+  RollInvolvement(
+      ClusterSnapshot snapshot, RollHistory history, FollowerTracker followers, Hosts hosts) {
     this.snapshot = snapshot;
     this.history = history;
     this.followers = followers;
 
-    Set<String> allHosts = new HashSet<>();
-    Set<String> changedHosts = new HashSet<>();
     boolean voterPending = false;
     for (NodeStatus node : snapshot.nodes().values()) {
       NodeHistory nodeHistory = history.forNode(node.id());
-      node.host().ifPresent(allHosts::add);
       if (nodeHistory.isChangedByRoll()) {
         involvedIds.add(node.id());
-        node.host().ifPresent(changedHosts::add);
+        // On a single machine, the host tells no nodes apart.
+        if (!hosts.isSingleMachine()) {
+          involvedIds.addAll(hosts.nodesOnHostOf(node.id()));
+        }
       }
       voterPending |= node.isController() && nodeHistory.change().unaccepted().isPresent();
     }
     this.changesVoter = voterPending;
-
-    // If one machine holds the whole cluster, as in a test, its name tells no nodes apart.
-    if (allHosts.size() > 1) {
-      for (NodeStatus node : snapshot.nodes().values()) {
-        Optional<String> host = node.host();
-        if (host.isPresent() && changedHosts.contains(host.get())) {
-          involvedIds.add(node.id());
-        }
-      }
-    }
   }
 
   /** A node that the roller does not observe counts too, because its host is unknown. */

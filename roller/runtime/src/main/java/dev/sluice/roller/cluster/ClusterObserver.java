@@ -542,7 +542,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
             diff,
             server,
             startup)
-        .withHost(listenerProbe.withDiscoveredAddress(node).host());
+        .withHost(context.platform().hostOf(listenerProbe.withDiscoveredAddress(node)));
   }
 
   private static List<CurrentConfig> configsOfNodesWithRoles(

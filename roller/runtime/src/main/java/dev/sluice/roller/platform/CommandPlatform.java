@@ -158,6 +158,12 @@ public final class CommandPlatform implements Platform {
   }
 
   @Override
+  public Optional<String> hostOf(RollNode node) {
+    return Optional.ofNullable(
+        node.variables(variables.getOrDefault(node.id(), Map.of())).get("host"));
+  }
+
+  @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
     return status(node, this::runStatusCommand);
   }
@@ -182,7 +188,8 @@ public final class CommandPlatform implements Platform {
         List.of(),
         Optional.empty(),
         localSince,
-        status.recoveryCpuTime());
+        status.recoveryCpuTime(),
+        status.bootId());
   }
 
   /** Returns the output of the revision command, or an empty map if there is no such command. */

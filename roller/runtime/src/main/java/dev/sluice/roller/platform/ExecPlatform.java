@@ -97,6 +97,11 @@ public final class ExecPlatform implements Platform {
   }
 
   @Override
+  public Optional<String> hostOf(RollNode node) {
+    return delegate.hostOf(node);
+  }
+
+  @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
     if (!needsWatching() || !Files.exists(lastShutdownFile(node))) {
       return delegate.status(node);

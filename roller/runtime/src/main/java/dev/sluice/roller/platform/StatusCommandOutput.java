@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * or {@code state} ({@code running}, {@code starting}, {@code stopping}, {@code stopped}, {@code
  * failed}), {@code since} (ISO 8601 or epoch seconds), {@code ready}, {@code reason} and {@code
  * exit}. Either form may add the host's time as {@code now}, the seconds since it booted as {@code
- * uptime}, {@code storage} and {@code recoveryCpuMs}.
+ * uptime}, {@code storage}, {@code recoveryCpuMs} and {@code bootId}.
  *
  * @param since when the process entered this state, by the host's clock
  * @param age how long the process has at least been in this state, if the host reported its time
@@ -31,6 +31,7 @@ import java.util.regex.Pattern;
  * @param lastExit how the last process that is no longer running has ended
  * @param storageId identifies the storage of all log directories
  * @param recoveryCpuTime see {@link PlatformStatus#recoveryCpuTime}
+ * @param bootId see {@link PlatformStatus#bootId}
  * @param unitFiles whether the unit's files have changed since systemd loaded them
  */
 record StatusCommandOutput(
@@ -43,6 +44,7 @@ record StatusCommandOutput(
     Optional<LastExit> lastExit,
     Optional<String> storageId,
     Optional<Duration> recoveryCpuTime,
+    Optional<String> bootId,
     UnitFiles unitFiles) {
   /** How the files of a systemd unit compare with what systemd has loaded. */
   enum UnitFiles {
@@ -113,6 +115,7 @@ record StatusCommandOutput(
         parseLastExit(fields, state),
         storageId,
         parseRecoveryCpuTime(fields),
+        Optional.ofNullable(fields.get("bootId")).filter(id -> !id.isEmpty()),
         parseUnitFiles(fields));
   }
 

@@ -143,6 +143,11 @@ public final class SystemdPlatform implements Platform {
   }
 
   @Override
+  public Optional<String> hostOf(RollNode node) {
+    return commandPlatform.hostOf(node);
+  }
+
+  @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
     return commandPlatform.status(node, this::readStatus);
   }

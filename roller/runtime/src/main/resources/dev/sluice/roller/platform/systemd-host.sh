@@ -25,6 +25,7 @@ status() {
   fi
   log_recovery 2>/dev/null
   date +now=%s
+  read -r boot_id </proc/sys/kernel/random/boot_id && echo "bootId=$boot_id"
   read -r seconds _ </proc/uptime && echo "uptime=$seconds"
 }
 

@@ -370,6 +370,7 @@ class NodeConfigComparerTest {
             List.of(),
             Optional.empty(),
             startedAt,
+            Optional.empty(),
             Optional.empty());
     var result =
         new NodeConfigComparer(

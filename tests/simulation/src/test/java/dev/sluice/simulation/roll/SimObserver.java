@@ -243,7 +243,8 @@ final class SimObserver {
             policy.skippedNodes().contains(node.id) ? List.of() : requests,
             Optional.empty(),
             node.processStartedAt,
-            recoveryCpuTime(node, now)),
+            recoveryCpuTime(node, now),
+            Optional.empty()),
         now);
   }
 
