@@ -151,7 +151,7 @@ final class RollComponentsFactory implements RollEnvironment.Components {
   @Override
   public Platform createPlatform() {
     return switch (config.platform()) {
-      case PlatformConfig.Command(var commands) ->
+      case PlatformConfig.Command(var commands, _) ->
           new CommandPlatform(commands, config.variables(), stateDir());
       case PlatformConfig.Systemd(var unit, var commands) ->
           new SystemdPlatform(unit, commands, config.variables(), stateDir(), sshLogins);

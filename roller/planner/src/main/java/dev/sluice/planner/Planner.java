@@ -39,6 +39,8 @@ import java.util.TreeSet;
  *   <li>A node stops only if {@link SafetyChecks#checkStop} allows it: it is not in log recovery,
  *       every partition keeps min ISR or at least a leader, and the quorum keeps a majority, also
  *       under the configuration that the restart loads. A missing observation blocks.
+ *   <li>A host reboots, or runs a whileStopped hook, only if those rules allow all of its nodes to
+ *       stop. See {@code HostChecks}.
  *   <li>The next node stops only after {@link ChangeVerifier} has found the previous ones at least
  *       as good as their baselines. A node that it rejects halts the roll, and is the first that a
  *       later run restarts.

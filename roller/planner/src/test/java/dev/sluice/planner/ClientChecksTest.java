@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.planner.change.Check;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Progress;
+import dev.sluice.planner.journal.HostMaintenance;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockReason;
@@ -50,7 +51,8 @@ class ClientChecksTest {
           Progress.NONE,
           Optional.empty(),
           true,
-          List.of());
+          List.of(),
+          HostMaintenance.NONE);
 
   private final MockCluster cluster =
       MockCluster.create()

@@ -6,6 +6,7 @@ import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
+import dev.sluice.planner.journal.HostMaintenance;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.RequiredAction;
@@ -80,6 +81,7 @@ public final class MockCluster {
     final List<RestartRequest> restartRequests = new ArrayList<>();
     Optional<LogRecoveryStatus> recovery = Optional.of(LogRecoveryStatus.NOT_RECOVERING);
     Optional<Duration> recoveryCpuTime = Optional.empty();
+    Optional<String> bootId = Optional.empty();
     boolean platformUnavailable;
     boolean responsive = true;
     boolean fenced;
@@ -537,6 +539,11 @@ public final class MockCluster {
     return this;
   }
 
+  MockCluster bootId(String bootId, int... ids) {
+    updateNodes(ids, node -> node.bootId = Optional.of(bootId));
+    return this;
+  }
+
   /** Sets whether the broker's out-of-sync replicas advance between any two observations. */
   MockCluster fetches(boolean fetches, int id) {
     node(id).fetches = fetches;
@@ -626,7 +633,8 @@ public final class MockCluster {
             Progress.NONE,
             Optional.of(restart),
             false,
-            List.of());
+            List.of(),
+            HostMaintenance.NONE);
     return RollHistory.EMPTY.withNodes(Map.of(FIRST_BROKER_ID, passed), Optional.empty());
   }
 
@@ -708,7 +716,7 @@ public final class MockCluster {
                     Optional.empty(),
                     node.since,
                     node.recoveryCpuTime,
-                    Optional.empty()),
+                    node.bootId),
                 now),
         node.recovery
             .map(status -> Observed.known(status, now))

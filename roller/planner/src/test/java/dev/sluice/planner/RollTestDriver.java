@@ -149,7 +149,7 @@ final class RollTestDriver {
         .map(
             step ->
                 history
-                    .afterObservation(List.of(step.node()), snapshot.now())
+                    .afterObservation(step.observed(), snapshot.now())
                     .after(step.node().nodeId(), step.event()))
         .map(next -> takeSteps(snapshot, next, policy))
         .orElse(history);

@@ -70,4 +70,9 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   public void onRollbackStarted(int nodeId, String cause) {
     listeners.forEach(listener -> listener.onRollbackStarted(nodeId, cause));
   }
+
+  @Override
+  public void onHostEvent(Instant time, String message) {
+    listeners.forEach(listener -> listener.onHostEvent(time, message));
+  }
 }

@@ -3,6 +3,7 @@ package dev.sluice.roller;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Hosts;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.PlatformStatus;
@@ -23,9 +24,11 @@ final class ExternalRestartDetector {
    * Returns a copy of the snapshot that reports any external restart within the cooldown period.
    */
   ClusterSnapshot detect(ClusterSnapshot snapshot, RollHistory history, Duration cooldown) {
+    Hosts hosts = Hosts.of(snapshot);
     for (NodeStatus node : snapshot.nodes().values()) {
       if (node.platform() instanceof Known<PlatformStatus>(var process, _) && process.isRunning()) {
-        recordStartTime(node.id(), process.since(), snapshot.now(), history);
+        boolean causedByRoll = history.explainsRestartOf(node.id(), hosts);
+        recordStartTime(node.id(), process.since(), snapshot.now(), causedByRoll);
       }
     }
     boolean inCooldown = Duration.between(lastDetectedAt, snapshot.now()).compareTo(cooldown) < 0;
@@ -33,11 +36,11 @@ final class ExternalRestartDetector {
     return snapshot.withObstacles(snapshot.obstacles().withConcurrentRoll(recentRestart));
   }
 
-  private void recordStartTime(int nodeId, Instant startedAt, Instant now, RollHistory history) {
+  private void recordStartTime(int nodeId, Instant startedAt, Instant now, boolean causedByRoll) {
     Instant previous = startTimes.put(nodeId, startedAt);
     boolean restarted = previous != null && !previous.equals(startedAt);
-    boolean requestedByRoll = history.forNode(nodeId).pendingRestart().isPresent();
-    if (restarted && !requestedByRoll) {
+
+    if (restarted && !causedByRoll) {
       lastRestartMessage =
           Optional.of(
               "node "

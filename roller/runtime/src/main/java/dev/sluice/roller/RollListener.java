@@ -46,6 +46,9 @@ public interface RollListener {
   /** Called when a maintenance step starts or ends. */
   default void onNodeEvent(Instant time, String message) {}
 
+  /** Called when a host is back from its reboot, and when a hook or a reboot is postponed. */
+  default void onHostEvent(Instant time, String message) {}
+
   /** Called when the roll has finished, halted or stopped. */
   default void onRollEnded(RollOutcome outcome) {}
 }

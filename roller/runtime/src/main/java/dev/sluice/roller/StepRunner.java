@@ -4,18 +4,20 @@ import dev.sluice.planner.Planner;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.StepDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
 import dev.sluice.planner.policy.RollPolicy;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -104,7 +106,7 @@ final class StepRunner {
         return history;
       }
       NodeAssessment node = next.get().node();
-      history = history.afterObservation(List.of(node), now);
+      history = history.afterObservation(next.get().observed(), now);
       history = apply(history, node.nodeId(), next.get().event(), now);
     }
   }
@@ -122,13 +124,31 @@ final class StepRunner {
           && previousSteps.current() == MaintenanceStep.REPLACE_POD) {
         // Unlike a failed command, a rejected eviction or deletion is tried again.
         history = recordFailure(history, nodeId, reason, now);
+      } else if (result instanceof StepResult.Postponed) {
+        reportOnHost(nodeId, previousSteps.describe(nodeId, result.message()), now);
       } else {
         report(nodeId, previousSteps.describe(nodeId, result.message()), now);
       }
     } else if (event instanceof NodeEvent.FoundRunning(_, StepResult result)) {
       report(nodeId, previousSteps.describe(nodeId, result.message()), now);
+    } else if (event instanceof NodeEvent.HostRebooted) {
+      reportReboot(nodeId, before.forNode(nodeId).pendingRestart().orElseThrow(), now);
     }
     return start(history, nodeId, now);
+  }
+
+  /** Reports a reboot once, for the node that ran the command. */
+  private void reportReboot(int nodeId, Restart restart, Instant now) {
+    if (restart.rebootRequest().isPresent()) {
+      // The host may have come back earlier, while no roller was running.
+      Duration elapsed = Duration.between(restart.rebootRequest().get().time(), now);
+      String host = restart.reboot().orElseThrow().host();
+      reportOnHost(
+          nodeId,
+          "%s has rebooted, and was away for at most %s"
+              .formatted(host, PlannerMessageFormat.duration(elapsed)),
+          now);
+    }
   }
 
   /**
@@ -164,5 +184,10 @@ final class StepRunner {
   private void report(int nodeId, String message, Instant now) {
     journal.append(new JournalEntry.Event(now, nodeId, message));
     listener.onNodeEvent(now, message);
+  }
+
+  private void reportOnHost(int nodeId, String message, Instant now) {
+    journal.append(new JournalEntry.Event(now, nodeId, message));
+    listener.onHostEvent(now, message);
   }
 }

@@ -3,6 +3,7 @@ package dev.sluice.app.cli.roller;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.roller.platform.CommandPlatform.Commands;
 import dev.sluice.roller.platform.StepCommand;
@@ -72,6 +73,12 @@ final class RollPlatformOptions {
   private @Nullable String whileStopped;
 
   @Option(
+      names = "--reboot",
+      description =
+          "Reboot each host once, after stopping all of its nodes and running --while-stopped. --node and --max-parallel then select and count hosts.")
+  private boolean reboot;
+
+  @Option(
       names = "--after-ready",
       paramLabel = "COMMAND",
       description =
@@ -116,20 +123,34 @@ final class RollPlatformOptions {
     root.putObject("platform").set("command", platform);
   }
 
-  /** Selects the systemd platform in a configuration that was loaded with {@link #override}. */
+  /**
+   * Applies {@code --ssh} and {@code --reboot} to a configuration that was loaded with {@link
+   * #override}.
+   */
   RollConfig applyTo(RollConfig config) {
-    if (!ssh) {
+    if (!ssh && !reboot) {
       return config;
     }
-    Commands loaded = config.platform().findCommands().orElseThrow();
-    return config.withPlatform(
-        new RollConfig.PlatformConfig.Systemd(systemdUnit(), overSsh(loaded)));
+    if (!(config.platform() instanceof PlatformConfig.Command(var loaded, var ownReboot))
+        || (!ssh && ownReboot.isEmpty())) {
+      throw usageError(
+          "--reboot requires --ssh, or platform.command.reboot in the configuration file.");
+    }
+    if (!ssh) {
+      return config.withPlatform(
+          new PlatformConfig.Command(loaded.withReboot(ownReboot.get()), ownReboot));
+    }
+    Commands commands = overSsh(loaded);
+    if (reboot) {
+      commands = commands.withReboot(ownReboot.orElseGet(systemdUnit()::reboot));
+    }
+    return config.withPlatform(new PlatformConfig.Systemd(systemdUnit(), commands));
   }
 
   /** Moves the commands that the options define to the nodes' hosts. */
   private Commands overSsh(Commands loaded) {
     SystemdUnit units = systemdUnit();
-    Map<MaintenanceStep, StepCommand> hooks = new HashMap<>(loaded.hooks());
+    Map<MaintenanceStep, StepCommand> hooks = new HashMap<>(loaded.optionalSteps());
     moveToHost(hooks, MaintenanceStep.BEFORE_STOP, beforeStop);
     moveToHost(hooks, MaintenanceStep.WHILE_STOPPED, whileStopped);
     moveToHost(hooks, MaintenanceStep.AFTER_READY, afterReady);
@@ -164,8 +185,11 @@ final class RollPlatformOptions {
     overrideHook(platform, "rollback", rollback);
   }
 
-  /** Without a reason, the hooks would silently skip every node that is up to date. */
+  /** Without a reason, the hooks and reboots would silently skip every node that is up to date. */
   void checkHooksHaveReason(Optional<String> reason) {
+    if (reboot && reason.isEmpty()) {
+      throw usageError("--reboot requires --reason, such as --reason 'OS patch'.");
+    }
     if (ssh
         && reason.isEmpty()
         && Stream.of(beforeStop, whileStopped, afterReady).anyMatch(Objects::nonNull)) {

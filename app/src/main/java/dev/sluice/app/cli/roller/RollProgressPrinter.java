@@ -269,12 +269,24 @@ public final class RollProgressPrinter implements RollListener {
       warnedOfUnsafeStop = warning.isPresent();
     }
     for (NodeAssessment node : wait.nodes()) {
-      if (node.isChanging() && timings.containsKey(node.nodeId())) {
+      if (node.isChanging()
+          && timings.containsKey(node.nodeId())
+          && !waitsForOtherNodes(node, wait)) {
         printNodeStatus(node, wait.reason());
         return;
       }
     }
     printWaitReason(wait);
+  }
+
+  /**
+   * Returns whether the node only waits for the steps of other nodes on its host, which say more.
+   */
+  private static boolean waitsForOtherNodes(NodeAssessment node, RollDecision.Wait wait) {
+    if (node.change().awaitedReboot().isEmpty() || node.change().steps().isRunning()) {
+      return false;
+    }
+    return wait.nodes().stream().anyMatch(other -> other.change().steps().isRunning());
   }
 
   /** Prints a new kind of wait at once, and new details of the same wait only from time to time. */
@@ -334,6 +346,9 @@ public final class RollProgressPrinter implements RollListener {
     boolean recovering = node.state() instanceof NodeState.Recovering;
     if (!recovering && reason instanceof WaitReason.MaintenanceInProgress(var steps, _)) {
       MaintenanceStep step = steps.get(node.nodeId());
+      if (step == MaintenanceStep.REBOOT) {
+        return "waiting for its host to reboot";
+      }
       if (step != null) {
         return "running the " + step.description();
       }
@@ -428,7 +443,8 @@ public final class RollProgressPrinter implements RollListener {
     if (terminal.interactive() && onlyRequested) {
       return; // The status line shows the restart, and the operator already knows the reason.
     }
-    String role = stage == RollStage.ACTIVE_CONTROLLER ? "(active controller)  " : "";
+    String role =
+        stage == RollStage.ACTIVE_CONTROLLER && node.isController() ? "(active controller)  " : "";
     println(prefix(node.nodeId()) + role + action.message());
   }
 
@@ -455,6 +471,12 @@ public final class RollProgressPrinter implements RollListener {
       now = time;
     }
     printIfVerbose(message);
+  }
+
+  @Override
+  public void onHostEvent(Instant time, String message) {
+    now = time;
+    println(message);
   }
 
   @Override

@@ -29,7 +29,8 @@ final class RollRunHelp {
               "--max-parallel",
               "--min-ready-time",
               "--until"),
-          Group.of("Hooks", "--before-stop", "--while-stopped", "--after-ready"),
+          Group.of(
+              "Hooks and reboots", "--before-stop", "--while-stopped", "--reboot", "--after-ready"),
           Group.of(
               "Verification and rollback",
               "--canary",

@@ -267,7 +267,7 @@ public final class RollTable {
           "%3d. %s: %s"
               .formatted(
                   number++,
-                  step.stage().description(),
+                  step.stage().describe(step.targets().values()),
                   RollNotices.describe(step.targets().keySet())));
       step.outages().forEach(outage -> lines.add("     outage: " + outage.message()));
       for (RollPlan.BatchConflict conflict : relevantConflicts(step, clusterNodes)) {

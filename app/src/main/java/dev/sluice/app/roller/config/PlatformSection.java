@@ -35,6 +35,7 @@ record PlatformSection(Optional<Command> command, Optional<Kubernetes> kubernete
       Optional<Arguments> restart,
       Optional<Arguments> stop,
       Optional<Arguments> start,
+      Optional<Arguments> reboot,
       Optional<Arguments> status,
       Optional<Arguments> revision,
       Optional<Arguments> log,
@@ -61,7 +62,8 @@ record PlatformSection(Optional<Command> command, Optional<Kubernetes> kubernete
                   log.map(Arguments::toConfig),
                   statusTimeout,
                   restartTimeout,
-                  hooks.toConfig())));
+                  hooks.toConfig()),
+              reboot.map(Arguments::toConfig)));
     }
   }
 

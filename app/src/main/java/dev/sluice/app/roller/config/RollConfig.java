@@ -5,6 +5,7 @@ import dev.sluice.planner.config.ConfigApprovals;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.CommandPlatform;
+import dev.sluice.roller.platform.CommandTemplate;
 import dev.sluice.roller.platform.StepCommand;
 import dev.sluice.roller.platform.SystemdUnit;
 import java.nio.file.Path;
@@ -91,7 +92,7 @@ public record RollConfig(
     /** Returns the commands, if the platform restarts nodes with commands. */
     default Optional<CommandPlatform.Commands> findCommands() {
       return switch (this) {
-        case Command(var commands) -> Optional.of(commands);
+        case Command(var commands, _) -> Optional.of(commands);
         case Systemd(_, var commands) -> Optional.of(commands);
         case None _, Kubernetes _ -> Optional.empty();
       };
@@ -100,8 +101,13 @@ public record RollConfig(
     /** No platform: the cluster can be observed, but its nodes cannot be restarted. */
     record None() implements PlatformConfig {}
 
-    /** Nodes that are managed through user-defined commands. */
-    record Command(CommandPlatform.Commands commands) implements PlatformConfig {}
+    /**
+     * Nodes that are managed through user-defined commands.
+     *
+     * @param reboot the configured reboot command, which only {@code --reboot} adds to the commands
+     */
+    record Command(CommandPlatform.Commands commands, Optional<CommandTemplate> reboot)
+        implements PlatformConfig {}
 
     /** Nodes that run as a systemd unit, which the commands stop and start. */
     record Systemd(SystemdUnit unit, CommandPlatform.Commands commands) implements PlatformConfig {}

@@ -51,7 +51,7 @@ record RollFile(
     var rollNodes = nodes.stream().filter(n -> !n.roles.isEmpty()).map(Node::toConfig).toList();
     var skipped = nodes.stream().filter(Node::skip).map(Node::id).collect(Collectors.toSet());
     var platformConfig = platform.toConfig();
-    if (platformConfig instanceof PlatformConfig.Command(var commands)) {
+    if (platformConfig instanceof PlatformConfig.Command(var commands, _)) {
       CommandPlatform.findSharedCommand(commands, rollNodes, variables)
           .map("commands must differ for each node, but %s; use {id} or a node variable"::formatted)
           .ifPresent(node.child("platform")::error);

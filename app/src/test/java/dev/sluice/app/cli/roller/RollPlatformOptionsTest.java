@@ -1,6 +1,7 @@
 package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.condition.OS.LINUX;
 
 import dev.sluice.app.config.ConfigSchema;
@@ -48,7 +49,8 @@ class RollPlatformOptionsTest {
             "--ssh",
             "--systemd-unit=kafka",
             "--while-stopped=trap '' TERM; sleep 600 & wait");
-    StepCommand hook = Objects.requireNonNull(commands.hooks().get(MaintenanceStep.WHILE_STOPPED));
+    StepCommand hook =
+        Objects.requireNonNull(commands.optionalSteps().get(MaintenanceStep.WHILE_STOPPED));
 
     // cat exits when no process of the hook holds the pipe any longer.
     var builder = new ProcessBuilder("sh", "-c", lastArgument(hook.template(), BROKER) + " | cat");
@@ -73,6 +75,17 @@ class RollPlatformOptionsTest {
     assertThat(lastArgument(commands.start(), BROKER)).endsWith(" kafka");
     assertThat(lastArgument(commands.start(), combined)).endsWith(" kafka");
     assertThat(lastArgument(commands.start(), CONTROLLER)).endsWith(" kraft");
+  }
+
+  @Test
+  void shouldUseOwnRebootCommandOnlyWithOption() {
+    String withReboot = OWN_COMMANDS.formatted("reboot: [power-cycle]");
+
+    assertThat(load(withReboot).optionalSteps()).isEmpty();
+    assertThat(load(withReboot, "--reboot").optionalSteps())
+        .containsOnlyKeys(MaintenanceStep.REBOOT);
+    assertThatThrownBy(() -> load(OWN_COMMANDS.formatted("log: [d]"), "--reboot"))
+        .hasMessageContaining("platform.command.reboot");
   }
 
   private static String lastArgument(CommandTemplate command, RollNode node) {

@@ -110,7 +110,7 @@ class RollVerifyOptionsTest {
 
   private static StepCommand rollbackHook(RollConfig config) {
     var commands = config.platform().findCommands().orElseThrow();
-    return Objects.requireNonNull(commands.hooks().get(MaintenanceStep.ROLLBACK));
+    return Objects.requireNonNull(commands.optionalSteps().get(MaintenanceStep.ROLLBACK));
   }
 
   private RollConfig load(String... arguments) {

@@ -5,18 +5,16 @@ import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
-import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.StepDecision;
 import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.observe.NodeStatus;
-import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.plan.HaltDetector;
 import dev.sluice.planner.plan.NextStepPlanner;
 import dev.sluice.planner.policy.RollPolicy;
@@ -37,14 +35,6 @@ public final class StepScheduler {
   private final RollHistory history;
   private final RollPolicy policy;
   private final Instant now;
-
-  /** A node's process, compared with the one that the roll set out to stop. */
-  private enum ObservedProcess {
-    ORIGINAL,
-    STOPPED,
-    REPLACED,
-    UNKNOWN
-  }
 
   private StepScheduler(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
     this.planner = new NextStepPlanner(snapshot, history, policy);
@@ -72,22 +62,47 @@ public final class StepScheduler {
     for (NodeAssessment node : planner.nodes()) {
       Optional<NodeEvent> event = rule.apply(node);
       if (event.isPresent()) {
-        return Optional.of(new StepDecision(node, event.get()));
+        return Optional.of(new StepDecision(node, event.get(), nodesToJournal(node, event.get())));
       }
     }
     return Optional.empty();
   }
 
+  private List<NodeAssessment> nodesToJournal(NodeAssessment node, NodeEvent event) {
+    if (event instanceof NodeEvent.RebootBegan) {
+      return rebootOf(node).orElseThrow().waitingNodes();
+    }
+    return List.of(node);
+  }
+
+  private Optional<RebootInProgress> rebootOf(NodeAssessment node) {
+    return node.change()
+        .awaitedReboot()
+        .map(reboot -> new RebootInProgress(reboot, planner, history, policy.timeouts()));
+  }
+
   /** Starts, skips or fails the node's pending step. Returns empty if the step has to wait. */
   private Optional<NodeEvent> advancePendingStep(NodeAssessment node) {
     Steps steps = node.change().steps();
+    Optional<RebootInProgress> reboot = rebootOf(node);
+    if (reboot.isPresent()
+        && steps.current() == MaintenanceStep.REBOOT
+        && reboot.get().isComplete()) {
+      // The command's status proves nothing, because the host may have closed its connection.
+      return Optional.of(new NodeEvent.HostRebooted(now));
+    }
+    if (steps.status() == Steps.Status.WAITING) {
+      return reboot.orElseThrow().stopController(node);
+    }
     if (steps.isEmpty() || steps.status() != Steps.Status.PENDING) {
       return Optional.empty();
     }
     return switch (steps.current()) {
       case BEFORE_STOP, REPLACE_POD -> Optional.empty(); // Only a batch begins these steps.
       case STOP, RESTART -> resumeAfterUnconfirmedStop(node);
-      case WHILE_STOPPED, START -> runWhenStopped(node);
+      case WHILE_STOPPED, REBOOT ->
+          history.rebootsHosts() ? advanceReboot(node, reboot) : runHookIfHostIsSpared(node);
+      case START -> runWhenStopped(node);
       case ROLLBACK, AFTER_READY -> Optional.of(new NodeEvent.StepStarted(now));
     };
   }
@@ -111,6 +126,49 @@ public final class StepScheduler {
       return Optional.of(new NodeEvent.StepEnded(now, new StepResult.NotNeeded()));
     }
     return Optional.empty();
+  }
+
+  private Optional<NodeEvent> advanceReboot(
+      NodeAssessment node, Optional<RebootInProgress> reboot) {
+    if (reboot.isEmpty()) {
+      return postpone("the node was not stopped as part of a reboot");
+    }
+    Optional<String> reasonToPostpone = reboot.get().findReasonToPostpone(node);
+    if (reasonToPostpone.isPresent()) {
+      return postpone(reasonToPostpone.get());
+    }
+    if (node.change().awaitedReboot().orElseThrow().ownerId() != node.nodeId()) {
+      return Optional.empty();
+    }
+    if (observeProcess(node) != ObservedProcess.STOPPED) {
+      return runWhenStopped(node); // Waits for the node, and fails the step after a timeout.
+    }
+    return reboot.get().runOwnersStep(node);
+  }
+
+  /**
+   * The hook may reboot the host. If the cluster needs the host now, the node starts without it.
+   */
+  private Optional<NodeEvent> runHookIfHostIsSpared(NodeAssessment node) {
+    if (observeProcess(node) != ObservedProcess.STOPPED) {
+      return runWhenStopped(node);
+    }
+    List<BlockedNode> blocked = planner.hostChecks().checkHook(node);
+    if (blocked.isEmpty()) {
+      return runWhenStopped(node);
+    }
+    // The stop of a healthy node can itself disturb the cluster for a moment, as by an election.
+    boolean wasHealthy =
+        node.change().pending().flatMap(Change::restart).orElseThrow().replacesHealthyProcess();
+    Instant deadline = node.change().progress().progressAt().plus(policy.timeouts().checkTimeout());
+    if (wasHealthy && now.isBefore(deadline)) {
+      return Optional.empty();
+    }
+    return postpone("it could take down the host, and " + BlockedNode.summarize(blocked));
+  }
+
+  private Optional<NodeEvent> postpone(String reason) {
+    return Optional.of(new NodeEvent.StepEnded(now, new StepResult.Postponed(reason)));
   }
 
   /** Runs the whileStopped hook or the start command once the node is seen to be stopped. */
@@ -218,23 +276,6 @@ public final class StepScheduler {
   }
 
   private ObservedProcess observeProcess(NodeAssessment node) {
-    NodeStatus status = planner.snapshot().node(node.nodeId());
-    Optional<PlatformStatus> platform = status.platform().toOptional();
-    Optional<Restart> restart = node.change().unaccepted().flatMap(Change::restart);
-    if (restart.isEmpty() || platform.isEmpty()) {
-      return ObservedProcess.UNKNOWN;
-    }
-    if (restart.get().hasReplacedProcess(platform.get())) {
-      return ObservedProcess.REPLACED;
-    }
-    if (platform.get().isRunning()) {
-      return ObservedProcess.ORIGINAL;
-    }
-    // A failed service counts as stopped, because systemd reports a JVM that exits on SIGTERM as
-    // failed. If Kafka still responds, the platform is not watching the right process.
-    if (platform.get().isStopped() && !status.responds()) {
-      return ObservedProcess.STOPPED;
-    }
-    return ObservedProcess.UNKNOWN;
+    return ObservedProcess.of(node, planner.snapshot());
   }
 }

@@ -138,6 +138,12 @@ public record Change(
         waived);
   }
 
+  Change withRebootRequest(Restart.RebootRequest request) {
+    Restart rebooting = restart.orElseThrow().withRebootRequest(request);
+    return new Change(
+        Optional.of(rebooting), since, baseline, target, shutdown, failure, retried, waived);
+  }
+
   Change withRetry() {
     return new Change(restart, since, baseline, target, shutdown, failure, true, waived);
   }

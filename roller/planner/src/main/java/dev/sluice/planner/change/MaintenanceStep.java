@@ -13,6 +13,11 @@ public enum MaintenanceStep {
   RESTART("restart command"),
   STOP("stop command"),
   WHILE_STOPPED("whileStopped hook"),
+  /**
+   * Ends when the host reports a new boot ID. One node of the host runs the command, and the other
+   * nodes wait at this step.
+   */
+  REBOOT("reboot command"),
   START("start command"),
 
   /** Runs after the node has passed its checks. */
@@ -30,6 +35,11 @@ public enum MaintenanceStep {
 
   public boolean isHook() {
     return this == ROLLBACK || this == BEFORE_STOP || this == WHILE_STOPPED || this == AFTER_READY;
+  }
+
+  /** Returns whether the step may take down the other nodes on the host. */
+  public boolean affectsHost() {
+    return this == WHILE_STOPPED || this == REBOOT;
   }
 
   public boolean stopsNode() {

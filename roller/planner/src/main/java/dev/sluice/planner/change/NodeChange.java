@@ -125,6 +125,17 @@ public sealed interface NodeChange {
     return steps().isRunning() || expectsDowntime() || this instanceof Finishing;
   }
 
+  /**
+   * Returns the reboot for which the node is being stopped, or is stopped, until its host is back.
+   */
+  default Optional<RestartReason.Reboot> awaitedReboot() {
+    if (this instanceof Applying(Change change, Steps steps, _)
+        && steps.remaining().contains(MaintenanceStep.REBOOT)) {
+      return change.restart().flatMap(Restart::reboot);
+    }
+    return Optional.empty();
+  }
+
   /** Returns the state without its timers, which are valid only while a roller is watching. */
   default NodeChange withoutProgress() {
     return switch (this) {

@@ -12,6 +12,11 @@ public sealed interface NodeEvent {
   /** A batch stops the node, or starts it if it is down. */
   record RestartBegan(Restart restart, Baseline current) implements NodeEvent {}
 
+  /**
+   * The restart has begun, but the controller keeps running until the brokers on its host are down.
+   */
+  record StopDelayed() implements NodeEvent {}
+
   /** A batch updates the node's dynamic configs. */
   record UpdateBegan(Instant time, Baseline current) implements NodeEvent {}
 
@@ -26,6 +31,12 @@ public sealed interface NodeEvent {
   record StepStarted(Instant time) implements NodeEvent {}
 
   record StepEnded(Instant time, StepResult result) implements NodeEvent {}
+
+  /** The reboot command starts, on a host that has the given boot ID. */
+  record RebootBegan(Instant time, String bootId) implements NodeEvent {}
+
+  /** The node's host reports a new boot ID. */
+  record HostRebooted(Instant time) implements NodeEvent {}
 
   /** A step needs the node to be down, but the node runs and must be stopped again. */
   record FoundRunning(Instant time, StepResult.Failed result) implements NodeEvent {}

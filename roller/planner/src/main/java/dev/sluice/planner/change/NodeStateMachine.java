@@ -12,8 +12,10 @@ import dev.sluice.planner.change.NodeEvent.AccessLost;
 import dev.sluice.planner.change.NodeEvent.CheckFailed;
 import dev.sluice.planner.change.NodeEvent.FoundRunning;
 import dev.sluice.planner.change.NodeEvent.HookBegan;
+import dev.sluice.planner.change.NodeEvent.HostRebooted;
 import dev.sluice.planner.change.NodeEvent.NeverBegan;
 import dev.sluice.planner.change.NodeEvent.Passed;
+import dev.sluice.planner.change.NodeEvent.RebootBegan;
 import dev.sluice.planner.change.NodeEvent.RepairDue;
 import dev.sluice.planner.change.NodeEvent.RestartBegan;
 import dev.sluice.planner.change.NodeEvent.Retried;
@@ -21,6 +23,7 @@ import dev.sluice.planner.change.NodeEvent.RollReplaced;
 import dev.sluice.planner.change.NodeEvent.RollbackBegan;
 import dev.sluice.planner.change.NodeEvent.StepEnded;
 import dev.sluice.planner.change.NodeEvent.StepStarted;
+import dev.sluice.planner.change.NodeEvent.StopDelayed;
 import dev.sluice.planner.change.NodeEvent.Unfinished;
 import dev.sluice.planner.change.NodeEvent.UpdateBegan;
 import dev.sluice.planner.change.NodeEvent.Waived;
@@ -44,6 +47,9 @@ import java.util.function.UnaryOperator;
  *
  * Preparing       StepStarted    Applying: the node is already down
  * Preparing       StepEnded      Applying, if the node has already restarted
+ * Applying        StopDelayed    Applying, with its stop waiting
+ * Applying        RebootBegan    Applying, with the boot ID noted
+ * Applying        HostRebooted   Applying, with only its start left
  * Applying        StepEnded      Preparing or AwaitingRepair, if the stop command did not succeed
  * Applying        FoundRunning   Preparing or AwaitingRepair
  * Finishing       StepEnded      Accepted if the hook succeeded, Verifying if it was interrupted
@@ -76,6 +82,9 @@ public final class NodeStateMachine {
       case UpdateBegan(var time, var current) -> onUpdateBegan(state, time, current);
       case RollbackBegan rollback -> onRollbackBegan(state, rollback);
       case StepStarted(var time) -> onStepStarted(state, time);
+      case StopDelayed _ -> withSteps(state, state.steps().waiting());
+      case RebootBegan(var time, var bootId) -> onRebootBegan(state, time, bootId);
+      case HostRebooted(var time) -> withSteps(state, state.steps().withoutCurrent(time));
       case StepEnded(var time, var result) -> onStepEnded(state, time, result);
       case FoundRunning(var time, var result) -> onFoundRunning(state, time, result);
       case Unfinished unfinished -> onUnfinished(state, unfinished);
@@ -139,6 +148,12 @@ public final class NodeStateMachine {
       return applying(attempt.orElseThrow(), Steps.running(upToStart(remaining), time));
     }
     return withSteps(state, Steps.running(remaining, time));
+  }
+
+  private static NodeChange onRebootBegan(NodeChange state, Instant time, String bootId) {
+    Change change =
+        state.pending().orElseThrow().withRebootRequest(new Restart.RebootRequest(time, bootId));
+    return applying(change, Steps.running(state.steps().remaining(), time));
   }
 
   private static NodeChange onStepEnded(NodeChange state, Instant time, StepResult result) {

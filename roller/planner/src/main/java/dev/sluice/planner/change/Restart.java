@@ -15,6 +15,7 @@ import java.util.Set;
  * @param wasActive whether the node was serving before the restart
  * @param causesOutage whether the roll announced an outage for it
  * @param steps all steps from the stop on
+ * @param rebootRequest present once this node has begun to reboot its host
  */
 public record Restart(
     Instant startedAt,
@@ -22,7 +23,14 @@ public record Restart(
     List<RestartReason> reasons,
     boolean wasActive,
     boolean causesOutage,
-    List<MaintenanceStep> steps) {
+    List<MaintenanceStep> steps,
+    Optional<RebootRequest> rebootRequest) {
+  /**
+   * The latest attempt to reboot a host.
+   *
+   * @param bootId the host's boot ID just before; any other ID proves that the host has rebooted
+   */
+  public record RebootRequest(Instant time, String bootId) {}
 
   public Restart {
     reasons = List.copyOf(reasons);
@@ -35,7 +43,7 @@ public record Restart(
       Optional<Instant> processStartedAt,
       List<RestartReason> reasons,
       boolean wasActive) {
-    this(startedAt, processStartedAt, reasons, wasActive, false, List.of());
+    this(startedAt, processStartedAt, reasons, wasActive, false, List.of(), Optional.empty());
   }
 
   /** Returns whether the node runs a process that started after the restart began. */
@@ -77,6 +85,16 @@ public record Restart(
     return withSteps(kept);
   }
 
+  /** Returns the reboot that this restart is part of, if any. */
+  public Optional<RestartReason.Reboot> reboot() {
+    return RestartReason.Reboot.find(reasons);
+  }
+
+  Restart withRebootRequest(RebootRequest request) {
+    return new Restart(
+        startedAt, processStartedAt, reasons, wasActive, causesOutage, steps, Optional.of(request));
+  }
+
   Restart withAfterReadyHook() {
     Set<MaintenanceStep> all = new LinkedHashSet<>(steps);
     all.add(MaintenanceStep.AFTER_READY);
@@ -84,6 +102,7 @@ public record Restart(
   }
 
   private Restart withSteps(List<MaintenanceStep> newSteps) {
-    return new Restart(startedAt, processStartedAt, reasons, wasActive, causesOutage, newSteps);
+    return new Restart(
+        startedAt, processStartedAt, reasons, wasActive, causesOutage, newSteps, rebootRequest);
   }
 }

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /** The reason why a node must be restarted. */
 public sealed interface RestartReason {
@@ -22,6 +23,8 @@ public sealed interface RestartReason {
       case NotServing _ -> "not_serving";
       case Repair _ -> "repair";
       case Rollback _ -> "rollback";
+      case Reboot _ -> "reboot";
+      case PostponedHook _ -> "postponed_hook";
     };
   }
 
@@ -39,7 +42,7 @@ public sealed interface RestartReason {
               && !Collections.disjoint(keys, previousKeys);
       // These reasons can recur although the previous restart worked, so they do not show a restart
       // loop. The limit on restart attempts still applies.
-      case NotServing _, Repair _, Rollback _ -> false;
+      case NotServing _, Repair _, Rollback _, Reboot _, PostponedHook _ -> false;
       case RevisionChanged _, Requested _ -> equals(previous);
     };
   }
@@ -119,6 +122,46 @@ public sealed interface RestartReason {
     @Override
     public String message() {
       return "rollback";
+    }
+  }
+
+  /**
+   * The roll reboots hosts, and has yet to reboot the node's host.
+   *
+   * @param host a text such as "host kafka-1"
+   * @param nodeIds all nodes on the host, brokers before controllers
+   */
+  record Reboot(String host, List<Integer> nodeIds) implements RestartReason {
+    public Reboot {
+      nodeIds = List.copyOf(nodeIds);
+    }
+
+    /** Returns the reboot among the reasons for a restart, if there is one. */
+    public static Optional<Reboot> find(List<RestartReason> reasons) {
+      for (RestartReason reason : reasons) {
+        if (reason instanceof Reboot reboot) {
+          return Optional.of(reboot);
+        }
+      }
+      return Optional.empty();
+    }
+
+    /** Returns the node that runs the whileStopped hook and the reboot command for the host. */
+    public int ownerId() {
+      return nodeIds.getFirst();
+    }
+
+    @Override
+    public String message() {
+      return "host reboot";
+    }
+  }
+
+  /** An earlier restart left out the whileStopped hook, because the cluster needed the host. */
+  record PostponedHook() implements RestartReason {
+    @Override
+    public String message() {
+      return "postponed whileStopped hook";
     }
   }
 }

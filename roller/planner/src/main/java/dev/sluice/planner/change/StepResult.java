@@ -8,6 +8,7 @@ public sealed interface StepResult {
     return switch (this) {
       case Succeeded _ -> "succeeded";
       case Failed(String reason) -> reason;
+      case Postponed(String reason) -> "is postponed, because " + reason;
       case Lost _ -> "was interrupted";
       case NotNeeded _ -> "is not needed because the node has already restarted";
     };
@@ -23,4 +24,10 @@ public sealed interface StepResult {
 
   /** The node already runs a new process, so the remaining steps up to the start are skipped. */
   record NotNeeded() implements StepResult {}
+
+  /**
+   * The cluster cannot spare the node's host now. A stopped node is started without its
+   * whileStopped hook and the reboot, and gets them in a later batch.
+   */
+  record Postponed(String reason) implements StepResult {}
 }

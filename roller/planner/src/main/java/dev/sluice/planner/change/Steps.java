@@ -18,6 +18,8 @@ public record Steps(List<MaintenanceStep> remaining, Status status, Instant sinc
   /** The status of a step. The names are journaled. */
   public enum Status {
     PENDING,
+    /** The stop of a controller waits until the brokers on its host have stopped for a reboot. */
+    WAITING,
     RUNNING,
     FAILED
   }
@@ -53,11 +55,12 @@ public record Steps(List<MaintenanceStep> remaining, Status status, Instant sinc
   }
 
   /**
-   * Returns whether no step is running and the stop is still to come. The steps then continue only
-   * when the planner puts the node in a batch, because a stop must pass the safety checks.
+   * Returns whether the stop is still to come, and no batch has begun it. The steps then continue
+   * only when the planner puts the node in a batch, because a stop must pass the safety checks.
    */
   public boolean awaitsBatch() {
-    return !isRunning() && remaining.stream().anyMatch(MaintenanceStep::stopsNode);
+    boolean begun = status == Status.RUNNING || status == Status.WAITING;
+    return !begun && remaining.stream().anyMatch(MaintenanceStep::stopsNode);
   }
 
   /**
@@ -73,12 +76,18 @@ public record Steps(List<MaintenanceStep> remaining, Status status, Instant sinc
       case StepResult.Failed(String reason) -> new Steps(remaining, Status.FAILED, time, reason);
       case StepResult.Lost _ -> pending(remaining, time);
       case StepResult.NotNeeded _ -> pending(List.of(), time);
+      case StepResult.Postponed _ ->
+          pending(remaining.stream().filter(step -> !step.affectsHost()).toList(), time);
     };
   }
 
   /** Moves on to the next step, which says nothing about how the current step ended. */
   Steps withoutCurrent(Instant time) {
     return pending(remaining.subList(1, remaining.size()), time);
+  }
+
+  Steps waiting() {
+    return new Steps(remaining, Status.WAITING, since, "");
   }
 
   Steps with(List<MaintenanceStep> steps) {

@@ -2,6 +2,7 @@ package dev.sluice.planner.classify;
 
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Check;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeStateMachine;
 import dev.sluice.planner.change.Progress;
@@ -11,6 +12,7 @@ import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.OriginalConfig;
+import dev.sluice.planner.journal.HostMaintenance;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.NodeAssessment;
@@ -37,6 +39,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -392,6 +395,7 @@ public final class NodeClassifier {
     List<RestartReason> reasons = new ArrayList<>();
     if (node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)) {
       reasons.addAll(platformRestartReasons(platform, nodeHistory));
+      findHostMaintenance(node, platform).ifPresent(reasons::add);
     }
     if (node.configDiff() instanceof Known<ConfigDiff>(ConfigDiff diff, _)) {
       reasons.addAll(configRestartReasons(diff, nodeHistory.attempts()));
@@ -409,6 +413,32 @@ public final class NodeClassifier {
       reasons.add(new RestartReason.Requested(trigger, "unfinished maintenance", steps.since()));
     }
     return reasons;
+  }
+
+  /**
+   * Returns the reboot or the hook that the node's host is still due, whatever restarts it has had.
+   */
+  private Optional<RestartReason> findHostMaintenance(NodeStatus node, PlatformStatus platform) {
+    if (history.rebootsHosts()) {
+      boolean requested =
+          platform.restartRequests().stream()
+              .anyMatch(request -> request.trigger() == PlatformStatus.RestartTrigger.ROLL);
+      return requested ? findDueReboot(node.id()) : Optional.empty();
+    }
+    boolean postponed = history.forNode(node.id()).host() == HostMaintenance.POSTPONED;
+    if (postponed && history.steps().contains(MaintenanceStep.WHILE_STOPPED)) {
+      return Optional.of(new RestartReason.PostponedHook());
+    }
+    return Optional.empty();
+  }
+
+  private Optional<RestartReason> findDueReboot(int nodeId) {
+    List<Integer> nodeIds = new ArrayList<>(hosts.nodesOnHostOf(nodeId));
+    if (nodeIds.stream().anyMatch(id -> history.forNode(id).host() == HostMaintenance.REBOOTED)) {
+      return Optional.empty();
+    }
+    nodeIds.sort(Comparator.comparing(id -> snapshot.node(id).isController()));
+    return Optional.of(new RestartReason.Reboot(hosts.describeHostOf(nodeId), nodeIds));
   }
 
   private static List<RestartReason> platformRestartReasons(

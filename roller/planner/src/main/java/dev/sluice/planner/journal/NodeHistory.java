@@ -3,12 +3,14 @@ package dev.sluice.planner.journal;
 import dev.sluice.planner.change.Baseline;
 import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Failure;
+import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.NodeStateMachine;
 import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
+import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.observe.PlatformStatus;
@@ -36,8 +38,8 @@ public record NodeHistory(
     Progress startup,
     Optional<Restart> lastRestart,
     boolean reverted,
-    List<OriginalConfig> originalConfigs) {
-
+    List<OriginalConfig> originalConfigs,
+    HostMaintenance host) {
   public static final NodeHistory EMPTY =
       new NodeHistory(
           new NodeChange.Untouched(),
@@ -45,7 +47,8 @@ public record NodeHistory(
           Progress.NONE,
           Optional.empty(),
           false,
-          List.of());
+          List.of(),
+          HostMaintenance.NONE);
 
   public NodeHistory {
     originalConfigs = List.copyOf(originalConfigs);
@@ -131,19 +134,27 @@ public record NodeHistory(
   /** Returns the history without its timers, which are valid only while a roller is watching. */
   public NodeHistory withoutProgress() {
     return new NodeHistory(
-        change.withoutProgress(), attempts, Progress.NONE, lastRestart, reverted, originalConfigs);
+        change.withoutProgress(),
+        attempts,
+        Progress.NONE,
+        lastRestart,
+        reverted,
+        originalConfigs,
+        host);
   }
 
   public NodeHistory with(NodeChange newChange) {
-    return new NodeHistory(newChange, attempts, startup, lastRestart, reverted, originalConfigs);
+    return new NodeHistory(
+        newChange, attempts, startup, lastRestart, reverted, originalConfigs, host);
   }
 
   public NodeHistory with(Attempts newAttempts) {
-    return new NodeHistory(change, newAttempts, startup, lastRestart, reverted, originalConfigs);
+    return new NodeHistory(
+        change, newAttempts, startup, lastRestart, reverted, originalConfigs, host);
   }
 
   NodeHistory withReverted(boolean value) {
-    return new NodeHistory(change, attempts, startup, lastRestart, value, originalConfigs);
+    return new NodeHistory(change, attempts, startup, lastRestart, value, originalConfigs, host);
   }
 
   NodeHistory withUpdates(int updates, Optional<Instant> updatedAt) {
@@ -160,7 +171,22 @@ public record NodeHistory(
   }
 
   NodeHistory after(NodeEvent event) {
-    return with(NodeStateMachine.next(change, event));
+    NodeChange next = NodeStateMachine.next(change, event);
+    return new NodeHistory(
+        next, attempts, startup, lastRestart, reverted, originalConfigs, hostAfter(event));
+  }
+
+  private HostMaintenance hostAfter(NodeEvent event) {
+    if (host == HostMaintenance.REBOOTED || event instanceof NodeEvent.HostRebooted) {
+      return HostMaintenance.REBOOTED;
+    }
+    if (event instanceof NodeEvent.StepEnded(_, StepResult.Postponed _)) {
+      return HostMaintenance.POSTPONED;
+    }
+    boolean hookSucceeded =
+        event instanceof NodeEvent.StepEnded(_, StepResult.Succeeded _)
+            && change.steps().current() == MaintenanceStep.WHILE_STOPPED;
+    return hookSucceeded ? HostMaintenance.NONE : host;
   }
 
   /** Returns the history that includes an observation of the node. */
@@ -172,7 +198,13 @@ public record NodeHistory(
     }
     Progress newStartup = startupAfter(node, time);
     return new NodeHistory(
-        node.change(), newAttempts, newStartup, lastPassedRestart(node), reverted, originalConfigs);
+        node.change(),
+        newAttempts,
+        newStartup,
+        lastPassedRestart(node),
+        reverted,
+        originalConfigs,
+        host);
   }
 
   /** Tracks a node that starts without the roll's doing. A pending change has its own progress. */
@@ -224,7 +256,7 @@ public record NodeHistory(
    */
   NodeHistory afterUpdate(Instant time, Baseline current, List<OriginalConfig> originals) {
     var allOriginals = Stream.concat(originalConfigs.stream(), originals.stream()).toList();
-    return new NodeHistory(change, attempts, startup, lastRestart, reverted, allOriginals)
+    return new NodeHistory(change, attempts, startup, lastRestart, reverted, allOriginals, host)
         .after(new NodeEvent.UpdateBegan(time, current))
         .withUpdates(attempts.updates() + 1, Optional.of(time));
   }

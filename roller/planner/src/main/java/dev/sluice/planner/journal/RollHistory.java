@@ -20,6 +20,7 @@ import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.model.RollDecision;
+import dev.sluice.planner.observe.Hosts;
 import dev.sluice.planner.observe.NodeStatus;
 import dev.sluice.planner.observe.PlatformStatus;
 import java.time.Instant;
@@ -250,11 +251,55 @@ public record RollHistory(
    * because such a hook could apply the bad change again.
    */
   public List<MaintenanceStep> rollbackSteps() {
-    return steps.stream().filter(step -> !step.isHook()).toList();
+    return steps.stream().filter(step -> !step.isHook() && !step.affectsHost()).toList();
+  }
+
+  /** Returns whether this run reboots each host, instead of only restarting its nodes. */
+  public boolean rebootsHosts() {
+    return steps.contains(MaintenanceStep.REBOOT);
+  }
+
+  /**
+   * Returns whether the node has a pending restart, or a hook on its host may have restarted it.
+   */
+  public boolean explainsRestartOf(int nodeId, Hosts hosts) {
+    for (int id : hosts.nodesOnHostOf(nodeId)) {
+      Optional<Restart> restart = forNode(id).pendingRestart();
+      if (restart.isPresent()
+          && (id == nodeId || restart.get().steps().contains(MaintenanceStep.WHILE_STOPPED))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns the commands and hooks that the node's next restart runs. */
-  private List<MaintenanceStep> restartSteps(NodeAssessment node) {
+  private List<MaintenanceStep> restartSteps(NodeAssessment node, RequiredAction action) {
+    if (action.reboot().isPresent()) {
+      return rebootSteps(node, action.reboot().get());
+    }
+    List<MaintenanceStep> nodeSteps = new ArrayList<>(stepsWithoutReboot(node));
+    if (rebootsHosts()) {
+      // The hook belongs to the reboot. A stopped or broken node only gets its process back.
+      nodeSteps.removeIf(MaintenanceStep::affectsHost);
+    }
+    return nodeSteps;
+  }
+
+  private List<MaintenanceStep> rebootSteps(NodeAssessment node, RestartReason.Reboot reboot) {
+    List<MaintenanceStep> nodeSteps = new ArrayList<>(steps);
+    nodeSteps.remove(MaintenanceStep.ROLLBACK);
+    Steps begun = node.change().steps();
+    if (begun.awaitsBatch() && !begun.remaining().contains(MaintenanceStep.BEFORE_STOP)) {
+      nodeSteps.remove(MaintenanceStep.BEFORE_STOP); // The hook has already run.
+    }
+    if (node.nodeId() != reboot.ownerId()) {
+      nodeSteps.remove(MaintenanceStep.WHILE_STOPPED);
+    }
+    return nodeSteps;
+  }
+
+  private List<MaintenanceStep> stepsWithoutReboot(NodeAssessment node) {
     Steps begun = node.change().steps();
     if (begun.awaitsBatch()) {
       return begun.remaining();
@@ -287,9 +332,11 @@ public record RollHistory(
   public SortedMap<Integer, NodeEvent> hooksBefore(RollDecision.Execute batch) {
     SortedMap<Integer, NodeEvent> hooks = new TreeMap<>();
     for (NodeAssessment node : batch.nodes()) {
-      if (batch.targets().get(node.nodeId()) instanceof RequiredAction.Restart
-          && restartSteps(node).contains(MaintenanceStep.BEFORE_STOP)) {
-        hooks.put(node.nodeId(), new NodeEvent.HookBegan(batch.time(), restartSteps(node)));
+      if (batch.targets().get(node.nodeId()) instanceof RequiredAction.Restart restart) {
+        List<MaintenanceStep> nodeSteps = restartSteps(node, restart);
+        if (nodeSteps.contains(MaintenanceStep.BEFORE_STOP)) {
+          hooks.put(node.nodeId(), new NodeEvent.HookBegan(batch.time(), nodeSteps));
+        }
       }
     }
     return hooks;
@@ -412,8 +459,19 @@ public record RollHistory(
       boolean causesOutage = !batch.outages().isEmpty();
       Optional<Instant> oldProcess = node.processStartedAt();
       var restart =
-          new Restart(now, oldProcess, reasons, node.isActive(), causesOutage, restartSteps(node));
-      return before.afterRestart(restart, baseline);
+          new Restart(
+              now,
+              oldProcess,
+              reasons,
+              node.isActive(),
+              causesOutage,
+              restartSteps(node, action),
+              Optional.empty());
+      NodeHistory restarting = before.afterRestart(restart, baseline);
+      if (stopsAfterBrokers(node, batch)) {
+        return restarting.after(new NodeEvent.StopDelayed());
+      }
+      return restarting;
     }
     if (action instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations)) {
       List<OriginalConfig> originals = new ArrayList<>();
@@ -425,6 +483,20 @@ public record RollHistory(
       return before.afterUpdate(now, baseline, originals);
     }
     return before;
+  }
+
+  /**
+   * A broker hands over its partitions through the quorum, so a controller on the same host keeps
+   * running until the broker is down.
+   */
+  private static boolean stopsAfterBrokers(NodeAssessment node, RollDecision.Execute batch) {
+    Optional<RestartReason.Reboot> reboot = batch.actionFor(node.nodeId()).reboot();
+    if (reboot.isEmpty() || !node.isController()) {
+      return false;
+    }
+    List<Integer> hostIds = reboot.get().nodeIds();
+    return batch.nodes().stream()
+        .anyMatch(other -> !other.isController() && hostIds.contains(other.nodeId()));
   }
 
   /**
@@ -461,7 +533,10 @@ public record RollHistory(
     if (node.hasPendingRestart() || node.lastRestart().isEmpty()) {
       return false;
     }
-    return node.isValidTrial(node.lastRestart().get());
+    boolean lacksHookOrReboot =
+        node.host() == HostMaintenance.POSTPONED
+            || (rebootsHosts() && node.host() != HostMaintenance.REBOOTED);
+    return !lacksHookOrReboot && node.isValidTrial(node.lastRestart().get());
   }
 
   /** Returns whether the node has passed a dynamic config update since the last retry. */

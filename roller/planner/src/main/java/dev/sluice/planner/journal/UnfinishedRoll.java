@@ -77,16 +77,25 @@ public record UnfinishedRoll(
         return Optional.of(prefix + ", but the node is now skipped or unknown");
       }
       for (MaintenanceStep step : node.getValue().owedSteps()) {
-        // A restart command also starts a stopped node.
-        boolean substituted =
-            step == MaintenanceStep.START && steps.contains(MaintenanceStep.RESTART);
-        if (!steps.contains(step) && !substituted) {
+        if (!steps.contains(step) && !isReplaced(step, node.getValue(), steps)) {
           return Optional.of(
               prefix + ", but the " + step.description() + " is no longer configured");
         }
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns whether another of a run's steps takes the place of a step that a node still needs. */
+  private static boolean isReplaced(
+      MaintenanceStep step, NodeChange state, List<MaintenanceStep> steps) {
+    if (step == MaintenanceStep.START) {
+      return steps.contains(MaintenanceStep.RESTART); // That command also starts a stopped node.
+    }
+    // An operator whose hook rebooted the host has switched to --reboot.
+    return step == MaintenanceStep.WHILE_STOPPED
+        && steps.contains(MaintenanceStep.REBOOT)
+        && !state.owedSteps().contains(MaintenanceStep.REBOOT);
   }
 
   private static String describe(int nodeId, NodeChange state) {

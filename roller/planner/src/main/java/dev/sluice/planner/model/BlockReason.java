@@ -384,6 +384,50 @@ public sealed interface BlockReason {
     }
   }
 
+  /** A reboot or a whileStopped hook could take down another node, which cannot stop now. */
+  record SharedHost(int otherId) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PLATFORM;
+    }
+
+    @Override
+    public String message() {
+      return "shares its host with node " + otherId + ", which cannot stop now";
+    }
+  }
+
+  /** Without the boot ID of a node, it is unknown which nodes a reboot or a hook takes down. */
+  record HostUnknown(int unknownId) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PLATFORM;
+    }
+
+    @Override
+    public String message() {
+      return "is blocked until the boot ID of node %d can be read, which shows the nodes that share its host"
+          .formatted(unknownId);
+    }
+  }
+
+  /**
+   * A whileStopped hook has restarted another node on its host, which has yet to recover.
+   *
+   * @param problem a clause that names that node
+   */
+  record HookAftermath(String problem) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.STARTING;
+    }
+
+    @Override
+    public String message() {
+      return "waits for a node that a whileStopped hook has taken down: " + problem;
+    }
+  }
+
   /** The operator excluded the node from the roll. */
   record Skipped() implements BlockReason {
     @Override

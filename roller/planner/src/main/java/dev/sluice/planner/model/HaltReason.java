@@ -256,6 +256,22 @@ public sealed interface HaltReason {
     }
   }
 
+  /**
+   * The roll could never reboot some hosts, however long it waited.
+   *
+   * @param problems for each such host, sentences that name the cause and the way out
+   */
+  record CannotReboot(List<String> problems) implements HaltReason {
+    public CannotReboot {
+      problems = List.copyOf(problems);
+    }
+
+    @Override
+    public String message() {
+      return String.join(" ", problems);
+    }
+  }
+
   /** The principal is not authorized to read what the safety checks need. */
   record MissingAcls(List<String> acls) implements HaltReason {
     public MissingAcls {

@@ -3,6 +3,7 @@ package dev.sluice.planner.model;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigOperation;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The action that brings a node to its desired state. */
@@ -19,6 +20,14 @@ public sealed interface RequiredAction {
       case Reconfigure _ -> "reconfigure";
       case Restart _ -> "restart";
     };
+  }
+
+  /** Returns the reboot that a restart is part of, if any. */
+  default Optional<RestartReason.Reboot> reboot() {
+    if (this instanceof Restart(List<RestartReason> reasons)) {
+      return RestartReason.Reboot.find(reasons);
+    }
+    return Optional.empty();
   }
 
   /** The node is up to date. */

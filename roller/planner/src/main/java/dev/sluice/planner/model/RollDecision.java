@@ -68,7 +68,9 @@ public sealed interface RollDecision {
       boolean needsLargerIsr = reason instanceof WaitReason.ClusterDegraded;
       if (reason instanceof WaitReason.AllBlocked(List<BlockedNode> blocked)) {
         for (BlockedNode node : blocked) {
-          needsLargerIsr |= !node.reason().examples().isEmpty();
+          needsLargerIsr |=
+              !node.reason().examples().isEmpty()
+                  || node.reason() instanceof BlockReason.HookAftermath;
           if (node.reason() instanceof BlockReason.ReassignmentInProgress(_, var lag)) {
             lag.ifPresent(awaited::add);
           }
@@ -156,7 +158,7 @@ public sealed interface RollDecision {
 
     @Override
     public String message() {
-      StringBuilder message = new StringBuilder(stage.description());
+      StringBuilder message = new StringBuilder(stage.describe(targets.values()));
       targets.forEach(
           (id, requiredAction) ->
               message.append("; node ").append(id).append(": ").append(requiredAction.message()));

@@ -1,5 +1,9 @@
 package dev.sluice.planner.model;
 
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
 /**
  * The stages of a roll in order of priority. Unhealthy nodes come first, so that a bad
  * configuration is detected before it affects a healthy node.
@@ -21,5 +25,23 @@ public enum RollStage {
 
   public String description() {
     return description;
+  }
+
+  /** Describes a batch of this stage, and names the hosts if it reboots any. */
+  public String describe(Collection<RequiredAction> actions) {
+    Set<String> hosts = new LinkedHashSet<>();
+    for (RequiredAction action : actions) {
+      action.reboot().ifPresent(reboot -> hosts.add(reboot.host()));
+    }
+    if (hosts.isEmpty()) {
+      return description;
+    }
+    String suffix = this == ACTIVE_CONTROLLER ? " with the active controller" : "";
+    return "reboot " + String.join(", ", hosts) + suffix;
+  }
+
+  /** Returns whether the stage restarts nodes that are healthy. */
+  public boolean stopsHealthyNodes() {
+    return this != NOT_RUNNING && this != NOT_READY && this != RECONFIGURE;
   }
 }

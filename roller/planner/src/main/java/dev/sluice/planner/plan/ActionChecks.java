@@ -14,6 +14,7 @@ import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.safety.QuorumSafety;
 import dev.sluice.planner.safety.SafetyChecks;
 import dev.sluice.planner.verify.ClientChecks;
+import dev.sluice.planner.verify.HealthTracker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,8 @@ final class ActionChecks {
   private final QuorumSafety quorum;
   private final SafetyChecks safety;
   private final StageAssigner stages;
+  private final HostChecks hostChecks;
+  private final HealthTracker health;
 
   ActionChecks(
       ClusterSnapshot snapshot,
@@ -39,7 +42,9 @@ final class ActionChecks {
       RollPolicy policy,
       QuorumSafety quorum,
       SafetyChecks safety,
-      StageAssigner stages) {
+      StageAssigner stages,
+      HostChecks hostChecks,
+      HealthTracker health) {
     this.snapshot = snapshot;
     this.nodes = nodes;
     this.history = history;
@@ -47,11 +52,20 @@ final class ActionChecks {
     this.quorum = quorum;
     this.safety = safety;
     this.stages = stages;
+    this.hostChecks = hostChecks;
+    this.health = health;
   }
 
-  /** Returns the rules that acting on each node alone would violate, before exemptions. */
+  /**
+   * Returns the rules that acting on each node alone, or rebooting its host, would violate, before
+   * exemptions.
+   */
   List<BlockedNode> checkEach(RollStage stage, List<NodeAssessment> candidates) {
-    return check(stage, candidates.stream().map(List::of).toList());
+    List<List<NodeAssessment>> batches = new ArrayList<>();
+    for (NodeAssessment node : hostChecks.onePerReboot(stage, candidates)) {
+      batches.add(hostChecks.withRebootedNodes(stage, List.of(node)));
+    }
+    return check(stage, batches);
   }
 
   /** Returns the rules that acting on all the nodes at once would violate, before exemptions. */
@@ -62,23 +76,45 @@ final class ActionChecks {
   private List<BlockedNode> check(RollStage stage, List<List<NodeAssessment>> batches) {
     List<BlockedNode> violations = new ArrayList<>();
     if (stage != RollStage.RECONFIGURE) {
-      violations.addAll(safety.checkStop(batches));
+      violations.addAll(hostChecks.checkStop(safety, stage, batches));
     }
+    Optional<BlockReason> hookAftermath = checkHookAftermath(stage);
+    List<NodeAssessment> candidates = new ArrayList<>();
     for (List<NodeAssessment> batch : batches) {
       for (NodeAssessment node : batch) {
-        for (BlockReason reason : checkRollerRules(stage, node)) {
-          violations.add(new BlockedNode(node.nodeId(), reason));
-        }
+        candidates.add(node);
+        List<BlockReason> reasons = checkRollerRules(stage, node, batch);
+        hookAftermath.ifPresent(reasons::add);
+        reasons.forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
       }
     }
+    violations.addAll(hostChecks.blockWholeHosts(stage, candidates, violations));
     return violations;
   }
 
-  private List<BlockReason> checkRollerRules(RollStage stage, NodeAssessment node) {
+  /**
+   * A node that a hook has taken down gets no checks of its own, and the rule for min ISR alone
+   * would let the next host stop while that node still catches up.
+   */
+  private Optional<BlockReason> checkHookAftermath(RollStage stage) {
+    if (!stage.stopsHealthyNodes()) {
+      return Optional.empty();
+    }
+    for (NodeAssessment node : hostChecks.findNodesTakenDownByHooks()) {
+      Optional<String> problem = health.findRegression(node);
+      if (problem.isPresent()) {
+        return Optional.of(new BlockReason.HookAftermath(problem.get()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private List<BlockReason> checkRollerRules(
+      RollStage stage, NodeAssessment node, List<NodeAssessment> batch) {
     List<BlockReason> reasons = new ArrayList<>();
     checkLockHeld(node).ifPresent(reasons::add);
-    if (stage == RollStage.ACTIVE_CONTROLLER) {
-      checkOtherControllersDone(node).ifPresent(reasons::add);
+    if (stage == RollStage.ACTIVE_CONTROLLER && node.isController()) {
+      checkOtherControllersDone(batch).ifPresent(reasons::add);
     }
     if (stage != RollStage.RECONFIGURE) {
       checkPlatform(node).ifPresent(reasons::add);
@@ -97,14 +133,15 @@ final class ActionChecks {
   }
 
   /** The active controller restarts after the other controllers, so that one election is enough. */
-  private Optional<BlockReason> checkOtherControllersDone(NodeAssessment activeController) {
-    // This node became the active controller after its beforeStop hook began. Let its restart
-    // finish, because the other nodes are waiting for it.
-    if (activeController.change().steps().awaitsBatch()) {
+  private Optional<BlockReason> checkOtherControllersDone(List<NodeAssessment> batch) {
+    // The controller became active after the steps of its batch began. Let that restart finish,
+    // because the other nodes are waiting for it.
+    if (batch.stream().anyMatch(node -> node.change().steps().awaitsBatch())) {
       return Optional.empty();
     }
     List<NodeAssessment> pending = new ArrayList<>(stages.candidatesFor(RollStage.CONTROLLER));
     pending.addAll(stages.candidatesFor(RollStage.COMBINED));
+    pending.removeIf(node -> !node.isController()); // A broker can be in those stages for a reboot.
     if (pending.isEmpty()) {
       return Optional.empty();
     }

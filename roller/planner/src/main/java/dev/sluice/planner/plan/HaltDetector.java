@@ -1,5 +1,6 @@
 package dev.sluice.planner.plan;
 
+import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
@@ -11,6 +12,7 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.HaltReason;
 import dev.sluice.planner.model.NodeAssessment;
 import dev.sluice.planner.model.NodeState;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.model.Remedy;
 import dev.sluice.planner.model.RequiredAction;
 import dev.sluice.planner.policy.RollPolicy;
@@ -70,11 +72,33 @@ public final class HaltDetector {
     if (!node.change().expectsDowntime()) {
       return failure;
     }
+    if (node.change().awaitedReboot().isPresent()) {
+      failure += describeHost(node, node.change().awaitedReboot().get());
+    }
     if (node.state() instanceof NodeState.NotRunning) {
       return "%s; node %d was left stopped".formatted(failure, node.nodeId());
     }
     return "%s; node %d was stopped by this roll and is now %s"
         .formatted(failure, node.nodeId(), node.state().message());
+  }
+
+  /** Returns clauses that say what has become of a host whose hook or reboot has failed. */
+  private static String describeHost(NodeAssessment owner, RestartReason.Reboot reboot) {
+    var clauses = new StringBuilder();
+    Restart restart = owner.change().pending().flatMap(Change::restart).orElseThrow();
+    if (restart.rebootRequest().isPresent()) {
+      boolean answers = owner.processStartedAt().isPresent();
+      clauses.append("; ").append(reboot.host());
+      clauses.append(answers ? " still has its old boot ID" : " has not come back");
+    }
+    List<Integer> otherIds = reboot.nodeIds().stream().filter(id -> id != owner.nodeId()).toList();
+    if (!otherIds.isEmpty()) {
+      clauses
+          .append("; the roll has also stopped ")
+          .append(PlannerMessageFormat.nodes(otherIds))
+          .append(" on that host");
+    }
+    return clauses.toString();
   }
 
   private Optional<HaltReason> checkRestartFailed(NodeAssessment node) {
@@ -132,6 +156,9 @@ public final class HaltDetector {
     if (lastRestart.isEmpty() || attemptsWereReset) {
       return Optional.empty();
     }
+    if (node.state().isServing() && awaitsHookOrReboot(node)) {
+      return Optional.empty(); // The hook that the last restart left out may deploy the change.
+    }
     for (RestartReason reason : reasonsForNextRestart(node)) {
       if (lastRestart.get().reasons().stream().anyMatch(reason::repeats)) {
         if (node.state().isServing() || node.state() instanceof NodeState.Unknown) {
@@ -141,6 +168,11 @@ public final class HaltDetector {
       }
     }
     return Optional.empty();
+  }
+
+  private static boolean awaitsHookOrReboot(NodeAssessment node) {
+    return node.requiredAction().reboot().isPresent()
+        || reasonsForNextRestart(node).contains(new RestartReason.PostponedHook());
   }
 
   private Optional<HaltReason> checkRestartLimit(NodeAssessment node) {

@@ -5,6 +5,7 @@ import dev.sluice.planner.change.Failure;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.classify.NodeClassifier;
 import dev.sluice.planner.journal.NodeHistory;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,7 +55,8 @@ import java.util.stream.Collectors;
  *
  * <p>A node gets into a batch in four steps: {@link StageAssigner} makes it a candidate of a stage,
  * {@link CandidateFilter} finds that no other node must go first, {@link ActionChecks} finds that
- * its action is safe, and {@link BatchSelector} picks it.
+ * its action is safe, and {@link BatchSelector} picks it. For a reboot, {@link HostChecks} adds the
+ * other nodes on its host.
  */
 public final class NextStepPlanner {
 
@@ -68,6 +71,7 @@ public final class NextStepPlanner {
   private final HealthTracker health;
   private final Obstacles obstacles;
   private final ActionChecks actionChecks;
+  private final HostChecks hostChecks;
   private final BatchSelector batchSelector;
 
   /**
@@ -88,7 +92,7 @@ public final class NextStepPlanner {
     this.snapshot = discardStale(observed, history, policy);
     var classifier = new NodeClassifier(snapshot, history, policy);
     this.nodes = classifier.assess();
-    Map<Integer, NodeAssessment> byId = new HashMap<>();
+    SortedMap<Integer, NodeAssessment> byId = new TreeMap<>();
     nodes.forEach(node -> byId.put(node.nodeId(), node));
     this.quorum = new QuorumSafety(snapshot.quorum(), byId);
     this.safety = new SafetyChecks(snapshot, byId, quorum, policy, Set.of());
@@ -98,7 +102,11 @@ public final class NextStepPlanner {
         new HealthTracker(
             snapshot, nodes, history, policy, classifier.followers(), classifier.hosts());
     this.obstacles = snapshot.obstacles();
-    this.actionChecks = new ActionChecks(snapshot, nodes, history, policy, quorum, safety, stages);
+    this.hostChecks =
+        new HostChecks(snapshot, byId, history, policy, classifier.hosts(), quorum, safety, stages);
+    this.actionChecks =
+        new ActionChecks(
+            snapshot, nodes, history, policy, quorum, safety, stages, hostChecks, health);
     this.batchSelector = new BatchSelector(nodes, history, policy.maxParallel(), quorum, safety);
   }
 
@@ -137,6 +145,10 @@ public final class NextStepPlanner {
     return actionChecks;
   }
 
+  public HostChecks hostChecks() {
+    return hostChecks;
+  }
+
   BatchSelector batchSelector() {
     return batchSelector;
   }
@@ -147,7 +159,8 @@ public final class NextStepPlanner {
 
   /** Returns whether a broker may be about to stop, or a changed node is being verified. */
   public boolean needsPartitions() {
-    return stages.restartsBrokers() || !nodesToWaitFor().isEmpty();
+    boolean mayStopHost = hostChecks.appliesToRoll() && !stages.isEmpty();
+    return stages.restartsBrokers() || mayStopHost || !nodesToWaitFor().isEmpty();
   }
 
   /** Returns why the desired configuration forbids every action, or empty if it is acceptable. */
@@ -173,7 +186,7 @@ public final class NextStepPlanner {
   private Optional<RollDecision> waitForRunningSteps() {
     SortedMap<Integer, MaintenanceStep> steps = new TreeMap<>();
     for (NodeAssessment node : nodes) {
-      if (node.change().isBusy()) {
+      if (node.change().isBusy() && !waitsForRebootByOtherNode(node)) {
         steps.put(node.nodeId(), node.change().steps().current());
       }
     }
@@ -181,6 +194,14 @@ public final class NextStepPlanner {
       return Optional.empty();
     }
     return Optional.of(waitFor(new WaitReason.MaintenanceInProgress(steps, findUnsafeStops())));
+  }
+
+  /** Such a node must not keep the roll from halting if the other node's hook or reboot fails. */
+  private static boolean waitsForRebootByOtherNode(NodeAssessment node) {
+    Optional<RestartReason.Reboot> reboot = node.change().awaitedReboot();
+    return reboot.isPresent()
+        && reboot.get().ownerId() != node.nodeId()
+        && node.change().steps().current() == MaintenanceStep.REBOOT;
   }
 
   /** Halts if a node has failed a step or a check, is down, or has used up its attempts. */
@@ -276,6 +297,10 @@ public final class NextStepPlanner {
     if (!stages.candidatesFor(RollStage.NOT_RUNNING).isEmpty()) {
       return Optional.empty(); // Start the stopped nodes first, which costs no availability.
     }
+    List<String> impossibleReboots = hostChecks.findImpossibleReboots();
+    if (!impossibleReboots.isEmpty()) {
+      return Optional.of(halt(new HaltReason.CannotReboot(impossibleReboots)));
+    }
     List<BlockedNode> blocked = withoutExempt(safety.checkEach(stages.nodesToStop()));
     return findPermanentBlocker(blocked).map(this::halt);
   }
@@ -298,7 +323,7 @@ public final class NextStepPlanner {
       List<NodeAssessment> candidates = new ArrayList<>(stages.candidatesFor(stage));
       candidates.removeIf(node -> filter.findReasonToDefer(stage, node).isPresent());
       List<BlockedNode> blockedInStage = withoutExempt(actionChecks.checkEach(stage, candidates));
-      blocked.addAll(blockedInStage);
+      addNew(blocked, blockedInStage);
       List<NodeAssessment> allowed = withoutBlocked(candidates, blockedInStage);
       if (allowed.isEmpty()) {
         continue;
@@ -312,6 +337,12 @@ public final class NextStepPlanner {
     return new BatchSearch(Optional.empty(), blocked, deferred);
   }
 
+  /** A node on a shared host is checked in the stage of each node on that host, but listed once. */
+  static void addNew(List<BlockedNode> blocked, List<BlockedNode> found) {
+    Set<BlockedNode> known = new HashSet<>(blocked);
+    found.stream().filter(known::add).forEach(blocked::add);
+  }
+
   /** A broker cannot become ready while most controllers are down and not allowed to start. */
   private static boolean mustWaitForControllers(NodeAssessment node, List<BlockedNode> blocked) {
     return !node.isController() && !blockedBy(SafetyRule.METADATA_LOG, blocked).isEmpty();
@@ -320,11 +351,13 @@ public final class NextStepPlanner {
   /** Builds a batch from nodes that are each safe to change alone. */
   private RollDecision.Execute createBatch(
       RollStage stage, List<NodeAssessment> allowed, List<BlockedNode> blocked) {
-    List<NodeAssessment> batch = batchSelector.select(stage, allowed);
+    List<NodeAssessment> selected =
+        batchSelector.select(stage, hostChecks.onePerReboot(stage, allowed));
+    List<NodeAssessment> batch = hostChecks.withRebootedNodes(stage, selected);
     List<BlockedNode> violations = actionChecks.checkBatch(stage, batch);
     boolean safeTogether = withoutExempt(violations).isEmpty();
     if (!safeTogether) {
-      batch = List.of(batch.getFirst());
+      batch = hostChecks.withRebootedNodes(stage, List.of(selected.getFirst()));
       violations = actionChecks.checkBatch(stage, batch);
     }
     // The batch violates only rules from which the operator has exempted its nodes. The decision
@@ -341,11 +374,26 @@ public final class NextStepPlanner {
       if (stage == RollStage.RECONFIGURE) {
         // The node may need a restart as well, which it gets in a later stage.
         targets.put(node.nodeId(), new RequiredAction.Reconfigure(node.operations().orElseThrow()));
-      } else {
+      } else if (stage.stopsHealthyNodes()) {
         targets.put(node.nodeId(), node.requiredAction());
+      } else {
+        targets.put(node.nodeId(), withoutReboot(node));
       }
     }
     return targets;
+  }
+
+  /** Returns the restart of a stopped or broken node, whose host reboots in a later stage. */
+  private static RequiredAction withoutReboot(NodeAssessment node) {
+    if (!(node.requiredAction() instanceof RequiredAction.Restart(var allReasons))) {
+      return node.requiredAction();
+    }
+    List<RestartReason> reasons = new ArrayList<>(allReasons);
+    reasons.removeIf(RestartReason.Reboot.class::isInstance);
+    if (reasons.isEmpty()) {
+      reasons.add(new RestartReason.NotServing(node.state().message()));
+    }
+    return new RequiredAction.Restart(reasons);
   }
 
   private List<AvailabilityWarning> availabilityWarnings(
@@ -406,12 +454,15 @@ public final class NextStepPlanner {
     return List.of();
   }
 
-  /** Returns whether a candidate is in the batch and, for an update, needs the same values. */
+  /** Returns whether a candidate is in the batch, and needs the same update or the same reboot. */
   private static boolean stillNeedsPlannedAction(
       NodeAssessment candidate, RollDecision.Execute decision) {
     RequiredAction planned = decision.targets().get(candidate.nodeId());
     if (planned instanceof RequiredAction.Reconfigure(var operations)) {
       return candidate.operations().equals(Optional.of(operations));
+    }
+    if (planned != null && planned.reboot().isPresent()) {
+      return planned.reboot().equals(candidate.requiredAction().reboot());
     }
     return planned != null;
   }

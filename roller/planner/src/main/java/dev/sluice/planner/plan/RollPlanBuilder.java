@@ -75,7 +75,9 @@ public final class RollPlanBuilder {
     if (nextDecision instanceof RollDecision.Execute next) {
       moveToFront(next);
     }
-    return new RollPlan(nextDecision, steps, blocked, hint, planner.health().warnings());
+    List<String> warnings = new ArrayList<>(planner.health().warnings());
+    warnings.addAll(planner.hostChecks().warnings());
+    return new RollPlan(nextDecision, steps, blocked, hint, warnings);
   }
 
   /**
@@ -224,25 +226,34 @@ public final class RollPlanBuilder {
     return batches;
   }
 
-  /** Returns the stage's candidates that may restart, and adds the rest to the blocked nodes. */
+  /**
+   * Returns the stage's candidates that may restart, and adds the rest to the blocked nodes. One
+   * node stands for each host that reboots.
+   */
   private List<NodeAssessment> setAsideBlocked(RollStage stage) {
     List<NodeAssessment> candidates = planner.stages().candidatesFor(stage);
-    var blockedInStage = new ArrayList<>(planner.withoutExempt(safety.checkEach(candidates)));
+    HostChecks hosts = planner.hostChecks();
+    List<List<NodeAssessment>> batches = candidates.stream().map(List::of).toList();
+    var blockedInStage =
+        new ArrayList<>(planner.withoutExempt(hosts.checkStop(safety, stage, batches)));
     for (NodeAssessment node : candidates) {
       Optional<BlockReason> reason = planner.actionChecks().checkPlatform(node);
       if (reason.isPresent()) {
         blockedInStage.add(new BlockedNode(node.nodeId(), reason.get()));
       }
     }
-    blocked.addAll(blockedInStage);
-    return NextStepPlanner.withoutBlocked(candidates, blockedInStage);
+    blockedInStage.addAll(hosts.blockWholeHosts(stage, candidates, blockedInStage));
+    NextStepPlanner.addNew(blocked, blockedInStage);
+    return hosts.onePerReboot(stage, NextStepPlanner.withoutBlocked(candidates, blockedInStage));
   }
 
   private void addStep(RollStage stage, List<NodeAssessment> nodes) {
     addStep(stage, nodes, List.of());
   }
 
-  private void addStep(RollStage stage, List<NodeAssessment> nodes, List<BatchConflict> conflicts) {
+  private void addStep(
+      RollStage stage, List<NodeAssessment> selected, List<BatchConflict> conflicts) {
+    List<NodeAssessment> nodes = planner.hostChecks().withRebootedNodes(stage, selected);
     List<Outage> outages = stage == RollStage.RECONFIGURE ? List.of() : safety.outages(nodes);
     steps.add(new Step(stage, NextStepPlanner.targets(stage, nodes), conflicts, outages));
   }

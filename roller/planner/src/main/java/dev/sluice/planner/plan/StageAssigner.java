@@ -2,6 +2,7 @@ package dev.sluice.planner.plan;
 
 import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.journal.RollHistory;
@@ -27,6 +28,7 @@ import java.util.Optional;
 final class StageAssigner {
 
   private final Instant now;
+  private final List<NodeAssessment> allNodes;
   private final RollHistory history;
   private final RollPolicy policy;
   private final QuorumSafety quorum;
@@ -42,6 +44,7 @@ final class StageAssigner {
       RollPolicy policy,
       QuorumSafety quorum) {
     this.now = now;
+    this.allNodes = nodes;
     this.history = history;
     this.policy = policy;
     this.quorum = quorum;
@@ -192,14 +195,29 @@ final class StageAssigner {
     block(node, new BlockReason.UnsafeState(node.state()));
   }
 
+  /**
+   * All nodes of a host that is to reboot share one stage, which a controller among them decides.
+   */
   private RollStage stageForReadyNode(NodeAssessment node) {
-    if (!node.isController()) {
+    Optional<RestartReason.Reboot> reboot = node.requiredAction().reboot();
+    List<NodeAssessment> together = List.of(node);
+    if (reboot.isPresent()) {
+      together =
+          allNodes.stream()
+              .filter(other -> reboot.get().nodeIds().contains(other.nodeId()))
+              .toList();
+    }
+    List<NodeAssessment> controllers =
+        together.stream().filter(NodeAssessment::isController).toList();
+    if (controllers.isEmpty()) {
       return RollStage.BROKER;
     }
-    if (quorum.leader().isPresent() && quorum.leader().getAsInt() == node.nodeId()) {
+    if (quorum.leader().isPresent()
+        && NodeAssessment.ids(controllers).contains(quorum.leader().getAsInt())) {
       return RollStage.ACTIVE_CONTROLLER;
     }
-    return node.isBroker() ? RollStage.COMBINED : RollStage.CONTROLLER;
+    boolean combined = controllers.stream().anyMatch(NodeAssessment::isBroker);
+    return combined ? RollStage.COMBINED : RollStage.CONTROLLER;
   }
 
   private void add(RollStage stage, NodeAssessment node) {

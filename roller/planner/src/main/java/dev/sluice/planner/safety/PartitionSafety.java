@@ -140,6 +140,28 @@ public final class PartitionSafety {
     return constraints.build(complete ? maxBatchSize : 1);
   }
 
+  /**
+   * Returns the partitions that could not spare the brokers together even with all replicas in
+   * sync.
+   */
+  public PartitionSet findPartitionsNeverSparing(List<Integer> brokerIds) {
+    if (brokerIds.size() <= 1) {
+      return PartitionSet.EMPTY;
+    }
+    int[] candidateIndexes = candidateIndexes(brokerIds);
+    return PartitionSet.of(partitions, partition -> neverSpares(partition, candidateIndexes));
+  }
+
+  private boolean neverSpares(PartitionCursor partition, int[] candidateIndexes) {
+    int stopping = 0;
+    for (int i = 0; i < partition.replicaCount(); i++) {
+      if (candidateIndexes[partition.nodeIndex(i)] >= 0) {
+        stopping++;
+      }
+    }
+    return stopping > 1 && partition.replicaCount() - stopping < requiredIsrSize(partition);
+  }
+
   public PartitionTable table() {
     return partitions;
   }

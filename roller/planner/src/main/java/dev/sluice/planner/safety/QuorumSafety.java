@@ -130,6 +130,19 @@ public final class QuorumSafety {
         && findVoter(status, node.nodeId()).isPresent();
   }
 
+  /** Returns the voters among the nodes if even a healthy quorum could not spare them together. */
+  public List<Integer> findVotersNeverSpared(List<Integer> nodeIds) {
+    if (!(quorum instanceof Known<QuorumStatus>(QuorumStatus status, _))) {
+      return List.of();
+    }
+    List<Integer> voterIds =
+        nodeIds.stream().filter(id -> findVoter(status, id).isPresent()).toList();
+    int voterCount = status.voters().size();
+    boolean keepsMajority = voterCount - voterIds.size() > voterCount / 2;
+    // One voter may always stop. If that costs a small quorum its majority, the roll announces it.
+    return voterIds.size() <= 1 || keepsMajority ? List.of() : voterIds;
+  }
+
   /** Blocks a voter unless a majority of the voters stays caught up without its batch. */
   private Optional<BlockReason> checkMajority(
       QuorumStatus status, NodeAssessment node, Set<Integer> batch) {

@@ -604,6 +604,14 @@ public final class HealthTracker {
     return problems;
   }
 
+  /** Describes how a node that the roll is involved with is less healthy than before, or may be. */
+  public Optional<String> findRegression(NodeAssessment node) {
+    if (partitions.isEmpty()) {
+      return Optional.of("the partitions of node " + node.nodeId() + " cannot be checked");
+    }
+    return findNodeRegression(node, partitions.get(), history.health().tolerated());
+  }
+
   /** A node that the roll is involved with must serve and be in sync, if it has ever done so. */
   private Optional<String> findNodeRegression(
       NodeAssessment node, PartitionTable table, ClusterHealth before) {

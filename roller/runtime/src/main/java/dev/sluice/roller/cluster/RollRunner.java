@@ -3,6 +3,8 @@ package dev.sluice.roller.cluster;
 import dev.sluice.planner.Planner;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Restart;
+import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.JournalReplay;
 import dev.sluice.planner.journal.RollDirection;
@@ -14,7 +16,9 @@ import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.model.StopCheckResult;
 import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.Hosts;
 import dev.sluice.planner.observe.Obstacles;
+import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.roller.ClusterStateSource;
 import dev.sluice.roller.CompositeRollListener;
@@ -40,9 +44,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -117,8 +124,9 @@ public final class RollRunner {
 
   /** Checks that the platform can manage the selected nodes. */
   public void verifyPlatform(RollOptions options) throws IOException, InterruptedException {
-    var skippedIds = new TreeSet<>(effectivePolicy(newRequest(options), options).skippedNodes());
     Optional<UnfinishedRoll> resumed = rollToResume(store.readUnfinishedRoll(), options);
+    RollRequest request = withWholeHosts(newRequest(options), resumed);
+    var skippedIds = new TreeSet<>(effectivePolicy(request, options).skippedNodes());
     if (resumed.isPresent()) {
       for (var node : resumed.get().history().inMaintenance().entrySet()) {
         // The host may be rebooting as part of the maintenance, so it need not be reachable.
@@ -137,9 +145,10 @@ public final class RollRunner {
     JournalReplay journal = store.readReplay();
     Optional<UnfinishedRoll> resumed = rollToResume(journal.unfinishedRoll(), options);
     RollRequest request = resumed.isPresent() ? resumed.get().request() : newRequest(options);
-    try (var cluster = new ClusterObserver(context.withRequest(request), clock);
+    RollRequest scope = withWholeHosts(request, resumed);
+    try (var cluster = new ClusterObserver(context.withRequest(scope), clock);
         var observer = withChecks(cluster, /* changesNodes= */ false)) {
-      var policy = effectivePolicy(request, options);
+      var policy = effectivePolicy(scope, options);
       var history =
           initialHistory(journal, options, basePolicy)
               .withSteps(maintenanceSteps())
@@ -335,13 +344,14 @@ public final class RollRunner {
       throw new IOException(refusal.get());
     }
 
-    try (var cluster = new ClusterObserver(context.withRequest(request), clock);
+    RollRequest scope = withWholeHosts(request, resumed);
+    try (var cluster = new ClusterObserver(context.withRequest(scope), clock);
         var checks = withChecks(cluster, /* changesNodes= */ true)) {
       var observer =
           new LockCheckingObserver(checks, () -> lock.flatMap(KafkaRollLock::whyNotHeld));
       RollLoop loop = newLoop(observer, journal, listener, config);
       cancellation.register(loop);
-      RollPolicy policy = effectivePolicy(request, options);
+      RollPolicy policy = effectivePolicy(scope, options);
       if (lock.isPresent()) {
         observeWhileAcquiring(
             lock.get(), checks, history.withManagedConfigs(journal.managedConfigs()), policy);
@@ -399,6 +409,40 @@ public final class RollRunner {
 
   private RollRequest newRequest(RollOptions options) {
     return new RollRequest(clock.instant(), options.reason(), options.nodeIds());
+  }
+
+  /**
+   * In a roll that reboots hosts, adds the nodes that share a host with a node in {@code --node}.
+   * The journal keeps the request as it was typed, so that the same command resumes the roll.
+   */
+  private RollRequest withWholeHosts(RollRequest request, Optional<UnfinishedRoll> resumed)
+      throws InterruptedException {
+    if (request.nodeIds().isEmpty() || !maintenanceSteps().contains(MaintenanceStep.REBOOT)) {
+      return request;
+    }
+    Hosts hosts = readHosts();
+    RollHistory history = resumed.map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+    Set<Integer> nodeIds = new TreeSet<>();
+    for (int id : request.nodeIds()) {
+      nodeIds.addAll(hosts.nodesOnHostOf(id));
+      // A host that is away reports no boot ID, but the journal knows its nodes.
+      Optional<RestartReason.Reboot> reboot =
+          history.forNode(id).pendingRestart().flatMap(Restart::reboot);
+      reboot.ifPresent(begun -> nodeIds.addAll(begun.nodeIds()));
+    }
+    return new RollRequest(request.requestedAt(), request.reason(), nodeIds);
+  }
+
+  private Hosts readHosts() throws InterruptedException {
+    Map<Integer, PlatformStatus> statuses =
+        PlatformStatuses.read(context.platform(), context.nodes(), context.timeout());
+    SortedMap<Integer, Hosts.Location> locations = new TreeMap<>();
+    for (RollNode node : context.nodes()) {
+      Optional<String> bootId =
+          Optional.ofNullable(statuses.get(node.id())).flatMap(PlatformStatus::bootId);
+      locations.put(node.id(), new Hosts.Location(context.platform().hostOf(node), bootId));
+    }
+    return new Hosts(locations);
   }
 
   /**

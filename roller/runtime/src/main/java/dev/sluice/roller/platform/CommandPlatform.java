@@ -1,6 +1,7 @@
 package dev.sluice.roller.platform;
 
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.observe.PlatformStatus;
 import dev.sluice.planner.observe.ProcessState;
 import dev.sluice.roller.Platform;
@@ -8,6 +9,7 @@ import dev.sluice.roller.RollNode;
 import dev.sluice.roller.StepExecutor;
 import dev.sluice.roller.platform.CommandPreflightCheck.StatusReader;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -21,9 +23,13 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /** Observes and restarts nodes by running the operator's commands. */
 public final class CommandPlatform implements Platform {
+
+  /** Where Linux shows the random ID of the current boot. */
+  static final String BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
 
   private static final String UNKNOWN_REVISION = "";
 
@@ -62,6 +68,7 @@ public final class CommandPlatform implements Platform {
    * @param statusTimeout the timeout of the status, revision and log commands
    * @param restartTimeout the timeout of each stop, start or restart command; must allow for a
    *     controlled shutdown
+   * @param optionalSteps the hooks, and the reboot command if the roll reboots hosts
    */
   public record Commands(
       Optional<CommandTemplate> stop,
@@ -71,10 +78,20 @@ public final class CommandPlatform implements Platform {
       Optional<CommandTemplate> log,
       Duration statusTimeout,
       Duration restartTimeout,
-      Map<MaintenanceStep, StepCommand> hooks) {
-
+      Map<MaintenanceStep, StepCommand> optionalSteps) {
     public Commands {
-      hooks = Map.copyOf(hooks);
+      optionalSteps = Map.copyOf(optionalSteps);
+    }
+
+    /** Returns a copy that reboots each host, which has {@code restartTimeout} to come back. */
+    public Commands withReboot(CommandTemplate reboot) {
+      Map<MaintenanceStep, StepCommand> steps = new HashMap<>(optionalSteps);
+      steps.put(MaintenanceStep.REBOOT, new StepCommand(reboot, restartTimeout));
+      return new Commands(stop, start, status, revision, log, statusTimeout, restartTimeout, steps);
+    }
+
+    Optional<StepCommand> reboot() {
+      return Optional.ofNullable(optionalSteps.get(MaintenanceStep.REBOOT));
     }
   }
 
@@ -118,7 +135,7 @@ public final class CommandPlatform implements Platform {
     commands.stop().ifPresent(templates::add);
     commands.revision().ifPresent(templates::add);
     commands.log().ifPresent(templates::add);
-    commands.hooks().values().forEach(hook -> templates.add(hook.template()));
+    commands.optionalSteps().values().forEach(hook -> templates.add(hook.template()));
     return templates.stream()
         .flatMap(template -> template.placeholders(node))
         .filter(name -> !values.containsKey(name))
@@ -134,7 +151,10 @@ public final class CommandPlatform implements Platform {
 
   String nameWithHooks(String method) {
     List<String> hooks =
-        commands.hooks().keySet().stream().sorted().map(MaintenanceStep::description).toList();
+        commands.optionalSteps().keySet().stream()
+            .sorted()
+            .map(MaintenanceStep::description)
+            .toList();
     return "using %s (%s)"
         .formatted(method, hooks.isEmpty() ? "no hooks" : String.join(", ", hooks));
   }
@@ -147,14 +167,48 @@ public final class CommandPlatform implements Platform {
 
   void verify(List<RollNode> nodes, Set<Integer> skippedIds, StatusReader reader)
       throws IOException, InterruptedException {
+    SortedMap<Integer, Optional<String>> bootIds = new ConcurrentSkipListMap<>();
     CommandPreflightCheck.run(
         nodes,
         skippedIds,
         node -> {
           StatusCommandOutput status = reader.read(node);
           stateChangeTimes.update(node.id(), status, Instant.now());
+          if (!skippedIds.contains(node.id())) {
+            bootIds.put(node.id(), status.bootId());
+          }
           return status;
         });
+    if (commands.reboot().isPresent()) {
+      checkBootIds(bootIds);
+    }
+  }
+
+  /**
+   * A reboot needs each host's boot ID, and must not take down the machine on which Sluice runs.
+   */
+  private static void checkBootIds(SortedMap<Integer, Optional<String>> bootIds)
+      throws IOException {
+    Optional<String> ownBootId = Optional.empty();
+    if (Files.isReadable(Path.of(BOOT_ID_FILE))) {
+      ownBootId = Optional.of(Files.readAllLines(Path.of(BOOT_ID_FILE)).getFirst());
+    }
+    List<Integer> localIds = new ArrayList<>();
+    for (var node : bootIds.entrySet()) {
+      if (node.getValue().isEmpty()) {
+        throw new IOException(
+            "--reboot needs a status command that prints bootId= with the content of %s, but it printed none for node %d."
+                .formatted(BOOT_ID_FILE, node.getKey()));
+      }
+      if (node.getValue().equals(ownBootId)) {
+        localIds.add(node.getKey());
+      }
+    }
+    if (!localIds.isEmpty()) {
+      throw new IOException(
+          "Sluice runs on the host of %s, and cannot reboot its own machine. Run it on a machine without Kafka nodes, or select only the nodes of other hosts with --node."
+              .formatted(PlannerMessageFormat.nodes(localIds)));
+    }
   }
 
   @Override
@@ -251,7 +305,7 @@ public final class CommandPlatform implements Platform {
   @Override
   public StepExecutor stepExecutor(List<RollNode> nodes) {
 
-    Map<MaintenanceStep, StepCommand> steps = new TreeMap<>(commands.hooks());
+    Map<MaintenanceStep, StepCommand> steps = new TreeMap<>(commands.optionalSteps());
     Duration timeout = commands.restartTimeout();
     if (commands.stop().isPresent()) {
       steps.put(MaintenanceStep.STOP, new StepCommand(commands.stop().get(), timeout));

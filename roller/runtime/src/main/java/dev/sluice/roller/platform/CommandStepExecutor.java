@@ -1,7 +1,9 @@
 package dev.sluice.roller.platform;
 
+import dev.sluice.planner.change.Change;
 import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeChange;
+import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.change.Steps;
 import dev.sluice.planner.model.PlannerMessageFormat;
@@ -21,8 +23,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 
-/** Runs the hooks and the stop and start commands of the command platform. */
+/** Runs the hooks and the stop, reboot and start commands of the command platform. */
 final class CommandStepExecutor implements StepExecutor {
+  /** The exit status of ssh if the connection fails, as when the host closes it for a reboot. */
+  private static final String SSH_CONNECTION_ERROR = "255";
+
   private final SortedMap<MaintenanceStep, StepCommand> commands;
   private final BiFunction<CommandTemplate, Integer, List<String>> expander;
   private final Path dir;
@@ -52,18 +57,31 @@ final class CommandStepExecutor implements StepExecutor {
 
   @Override
   public void start(int nodeId, NodeChange state) throws IOException {
-    List<List<String>> remaining;
+    Steps steps = state.steps();
+    List<String> arguments;
     try {
+      arguments = expander.apply(currentTemplate(state), nodeId);
       // Expanding the later steps too finds an undefined placeholder before the node is stopped.
-      remaining =
-          state.owedSteps().stream()
-              .map(step -> expander.apply(command(step).template(), nodeId))
-              .toList();
+      for (MaintenanceStep step : state.owedSteps()) {
+        if (commands.containsKey(step)) {
+          var _ = expander.apply(command(step).template(), nodeId);
+        }
+      }
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }
-    detachedCommand(nodeId, state.steps()).start(runId(state.steps()), remaining.getFirst());
+    detachedCommand(nodeId, steps).start(runId(steps), arguments);
     startedNodeIds.add(nodeId);
+  }
+
+  private CommandTemplate currentTemplate(NodeChange state) {
+    MaintenanceStep step = state.steps().current();
+    CommandTemplate template = command(step).template();
+    if (step != MaintenanceStep.REBOOT) {
+      return template;
+    }
+    Restart restart = state.pending().flatMap(Change::restart).orElseThrow();
+    return template.withRemoteArgument(restart.rebootRequest().orElseThrow().bootId());
   }
 
   @Override
@@ -72,7 +90,8 @@ final class CommandStepExecutor implements StepExecutor {
     DetachedCommand process = detachedCommand(nodeId, steps);
     Optional<StepResult> result = process.poll(runId(steps));
     Duration timeout = command(steps.current()).timeout();
-    if (result.isEmpty() && clock.instant().isAfter(steps.since().plus(timeout))) {
+    boolean overdue = clock.instant().isAfter(steps.since().plus(timeout));
+    if (result.isEmpty() && overdue) {
       process.kill(runId(steps));
       return Optional.of(
           process.failure("timed out after " + PlannerMessageFormat.duration(timeout)));
@@ -81,7 +100,24 @@ final class CommandStepExecutor implements StepExecutor {
     // killed it. Otherwise, an earlier roller may have died before it started the command.
     boolean noExitStatus = result.isPresent() && result.get() instanceof StepResult.Lost;
     if (noExitStatus && startedNodeIds.contains(nodeId)) {
-      return Optional.of(process.failure("was killed"));
+      result = Optional.of(process.failure("was killed"));
+    }
+    if (result.isEmpty() || result.get() instanceof StepResult.Lost) {
+      return result;
+    }
+    if (steps.current() == MaintenanceStep.REBOOT) {
+      // However the command has ended, only a new boot ID completes the step. The planner sees
+      // that.
+      String failure =
+          "led to no new boot ID within %s (it %s)"
+              .formatted(PlannerMessageFormat.duration(timeout), result.get().message());
+      return overdue ? Optional.of(new StepResult.Failed(failure)) : Optional.empty();
+    }
+    if (steps.current() == MaintenanceStep.WHILE_STOPPED
+        && process.exitStatus().equals(SSH_CONNECTION_ERROR)) {
+      String hint =
+          "; ssh exits with status 255 if the host closes the connection, so if the hook reboots the host, take the reboot out of the hook and pass --reboot instead";
+      return Optional.of(new StepResult.Failed(result.get().message() + hint));
     }
     return result;
   }
@@ -93,8 +129,12 @@ final class CommandStepExecutor implements StepExecutor {
   }
 
   private DetachedCommand detachedCommand(int nodeId, Steps steps) {
-    return new DetachedCommand(
-        dir.resolve("node-" + nodeId), steps.current().name().toLowerCase(Locale.ROOT) + ".log");
+    Path nodeDir = dir.resolve("node-" + nodeId);
+    if (steps.current() == MaintenanceStep.REBOOT) {
+      // This command may still wait on a dead connection when the start command is due.
+      nodeDir = nodeDir.resolve("reboot");
+    }
+    return new DetachedCommand(nodeDir, steps.current().name().toLowerCase(Locale.ROOT) + ".log");
   }
 
   private static String runId(Steps steps) {

@@ -5,6 +5,7 @@ import dev.sluice.roller.Placeholders;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -70,6 +71,15 @@ public record CommandTemplate(List<String> arguments, Map<NodeRole, List<String>
 
   private List<String> remoteCommand(RollNode node) {
     return remoteCommands.getOrDefault(node.requestRole(), List.of());
+  }
+
+  /**
+   * Returns a copy whose remote commands get one more argument. Any other command stays as it is.
+   */
+  CommandTemplate withRemoteArgument(String argument) {
+    Map<NodeRole, List<String>> longer = new HashMap<>(remoteCommands);
+    longer.replaceAll((_, words) -> Stream.concat(words.stream(), Stream.of(argument)).toList());
+    return new CommandTemplate(arguments, longer);
   }
 
   Stream<String> placeholders(RollNode node) {

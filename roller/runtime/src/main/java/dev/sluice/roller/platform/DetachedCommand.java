@@ -126,7 +126,8 @@ final class DetachedCommand {
     }
   }
 
-  private String exitStatus() throws IOException {
+  /** Returns the exit status of the latest command, or an empty string if it has left none. */
+  String exitStatus() throws IOException {
     return Files.exists(exitFile) ? Files.readString(exitFile).strip() : "";
   }
 

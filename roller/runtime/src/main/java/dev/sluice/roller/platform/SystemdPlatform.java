@@ -50,6 +50,7 @@ public final class SystemdPlatform implements Platform {
   private final CommandPlatform commandPlatform;
   private final SharedSshLogins logins;
   private final Duration timeout;
+  private final Optional<StepCommand> reboot;
 
   /** Creates the platform for a unit, whose stop and start commands must be among the commands. */
   public SystemdPlatform(
@@ -62,6 +63,7 @@ public final class SystemdPlatform implements Platform {
     this.unit = unit;
     this.commandPlatform = new CommandPlatform(commands, variables, stateDir);
     this.timeout = commands.statusTimeout();
+    this.reboot = commands.reboot();
   }
 
   @Override
@@ -74,6 +76,8 @@ public final class SystemdPlatform implements Platform {
       throws IOException, InterruptedException {
     SortedMap<Integer, Map<String, String>> deniedByNode = new ConcurrentSkipListMap<>();
     SortedMap<Integer, UnitFiles> unitFilesByNode = new ConcurrentSkipListMap<>();
+    boolean rebootsWithSystemctl = reboot.isPresent() && reboot.get().template().isRemote();
+    List<String> extraRights = rebootsWithSystemctl ? List.of("reboot") : List.of();
     commandPlatform.verify(
         nodes,
         skippedIds,
@@ -81,12 +85,12 @@ public final class SystemdPlatform implements Platform {
           StatusCommandOutput status = readStatus(node);
           if (!skippedIds.contains(node.id())) {
             deniedByNode.put(
-                node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", List.of())));
+                node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", extraRights)));
             unitFilesByNode.put(node.id(), status.unitFiles());
           }
           return status;
         });
-    List<String> required = describeDenied(deniedByNode, "stop", "start");
+    List<String> required = describeDenied(deniedByNode, "stop", "start", "reboot");
     List<String> optional = describeDenied(deniedByNode, "journal");
     if (!optional.isEmpty()) {
       LOG.warn(
@@ -95,10 +99,12 @@ public final class SystemdPlatform implements Platform {
     }
     if (!required.isEmpty()) {
       throw new IOException(
-          "The SSH user is not allowed to stop and start Kafka. Allow these commands in sudoers, with NOPASSWD:\n  "
+          "The SSH user lacks sudo rights that this roll needs. Allow these commands in sudoers, with NOPASSWD:\n  "
               + String.join("\n  ", required));
     }
-    checkUnitFiles(unitFilesByNode);
+    if (reboot.isEmpty()) {
+      checkUnitFiles(unitFilesByNode); // A reboot loads the unit files anyway.
+    }
   }
 
   private static void checkUnitFiles(SortedMap<Integer, UnitFiles> unitFilesByNode)

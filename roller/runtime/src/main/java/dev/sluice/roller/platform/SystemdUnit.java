@@ -75,6 +75,16 @@ public record SystemdUnit(
   }
 
   /**
+   * Returns the reboot command, whose remote part takes the host's boot ID as a further argument.
+   * It does nothing if the host has another ID, so repeating it cannot cause a second reboot.
+   */
+  public CommandTemplate reboot() {
+    String script =
+        "read -r current <\"$1\" && if [ \"$current\" = \"$2\" ]; then $sudo systemctl reboot; fi";
+    return ssh(_ -> shell(SELECT_SUDO + script, CommandPlatform.BOOT_ID_FILE));
+  }
+
+  /**
    * Runs a hook under a lock and a timeout on the host, because killing the ssh client does not end
    * it. {@code timeout} kills the hook's whole process group.
    */

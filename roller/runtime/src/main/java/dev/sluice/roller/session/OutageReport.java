@@ -6,16 +6,11 @@ import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.PlannerMessageFormat;
 import dev.sluice.planner.observe.NodeRole;
-import dev.sluice.planner.observe.Observed.Known;
 import dev.sluice.planner.observe.PlatformStatus;
-import dev.sluice.roller.Platform;
 import dev.sluice.roller.RollNode;
-import dev.sluice.roller.cluster.client.ParallelProbeRunner;
+import dev.sluice.roller.cluster.PlatformStatuses;
 import java.io.IOException;
-import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,7 +40,8 @@ record OutageReport(
       List<RollNode> nodes = components.listKnownNodes();
       Map<Integer, PlatformStatus> statuses = Map.of();
       if (config.hasPlatform()) {
-        statuses = readStatuses(components.createPlatform(), nodes, config.observationTimeout());
+        statuses =
+            PlatformStatuses.read(components.createPlatform(), nodes, config.observationTimeout());
       }
       Optional<UnfinishedRoll> roll = Optional.empty();
       if (clusterId.isPresent()) {
@@ -53,27 +49,6 @@ record OutageReport(
       }
       return new OutageReport(
           nodes, statuses, roll.map(UnfinishedRoll::history).orElse(RollHistory.EMPTY));
-    }
-  }
-
-  private static Map<Integer, PlatformStatus> readStatuses(
-      Platform platform, List<RollNode> nodes, Duration timeout) throws InterruptedException {
-    try (var runner = new ParallelProbeRunner(Clock.systemUTC(), timeout)) {
-      long deadlineNanos = runner.newDeadlineNanos();
-      var probes =
-          nodes.stream()
-              .map(
-                  node ->
-                      runner.submit(
-                          "node " + node.id(), deadlineNanos, () -> platform.status(node)))
-              .toList();
-      Map<Integer, PlatformStatus> statuses = new HashMap<>();
-      for (int i = 0; i < nodes.size(); i++) {
-        if (probes.get(i).await() instanceof Known<PlatformStatus>(var status, _)) {
-          statuses.put(nodes.get(i).id(), status);
-        }
-      }
-      return statuses;
     }
   }
 

@@ -141,7 +141,9 @@ public final class JournalCodec {
     @JsonSubTypes.Type(value = RestartReason.Requested.class, name = "requested"),
     @JsonSubTypes.Type(value = RestartReason.NotServing.class, name = "not_serving"),
     @JsonSubTypes.Type(value = RestartReason.Repair.class, name = "repair"),
-    @JsonSubTypes.Type(value = RestartReason.Rollback.class, name = "rollback")
+    @JsonSubTypes.Type(value = RestartReason.Rollback.class, name = "rollback"),
+    @JsonSubTypes.Type(value = RestartReason.Reboot.class, name = "reboot"),
+    @JsonSubTypes.Type(value = RestartReason.PostponedHook.class, name = "postponed_hook")
   })
   private interface RestartReasonTypes {}
 

@@ -94,11 +94,13 @@ log() {
   } | sort -n -u | sed 's/^[0-9]*./log=/' | cut -c 1-1000
 }
 
-# Prints each command that a roll needs, but that the user may not run.
+# Prints each command that a roll needs, but that the user may not run. Takes "reboot" if the roll
+# reboots the host.
 permissions() {
   [ "$(id -u)" != 0 ] || return 0
   sudo_allows systemctl stop "$unit" || needs stop systemctl stop "$unit"
   sudo_allows systemctl start "$unit" || needs start systemctl start "$unit"
+  [ "${1:-}" != reboot ] || sudo_allows systemctl reboot || needs reboot systemctl reboot
   user_can_read_journal || sudo_allows journalctl -u "$unit" $journal_options ||
     needs journal journalctl -u "$unit" $journal_options
 }

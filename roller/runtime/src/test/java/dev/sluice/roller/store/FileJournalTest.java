@@ -21,6 +21,7 @@ import dev.sluice.planner.config.NodeConfigFingerprint;
 import dev.sluice.planner.config.OriginalConfig;
 import dev.sluice.planner.journal.ClusterHealth;
 import dev.sluice.planner.journal.HealthHistory;
+import dev.sluice.planner.journal.HostMaintenance;
 import dev.sluice.planner.journal.JournalEntry;
 import dev.sluice.planner.journal.ManagedConfigs;
 import dev.sluice.planner.journal.NodeHistory;
@@ -77,10 +78,13 @@ class FileJournalTest {
               new RestartReason.Requested(RestartTrigger.CERTIFICATE, "ca", NOW),
               new RestartReason.NotServing("silent"),
               new RestartReason.Repair(),
-              new RestartReason.Rollback()),
+              new RestartReason.Rollback(),
+              new RestartReason.Reboot("host a", List.of(1, 101)),
+              new RestartReason.PostponedHook()),
           true,
           true,
-          List.of(MaintenanceStep.values()));
+          List.of(MaintenanceStep.values()),
+          Optional.of(new Restart.RebootRequest(NOW, "boot")));
   private static final Failure FAILURE =
       new Failure(
           Failure.Type.STORAGE_LOST,
@@ -125,7 +129,8 @@ class FileJournalTest {
               new OriginalConfig(
                   "log.cleanup.policy", ConfigUpdateMode.PER_BROKER, Optional.of(""), false),
               new OriginalConfig(
-                  "min.insync.replicas", ConfigUpdateMode.CLUSTER_WIDE, Optional.empty(), false)));
+                  "min.insync.replicas", ConfigUpdateMode.CLUSTER_WIDE, Optional.empty(), false)),
+          HostMaintenance.REBOOTED);
   private static final ClusterHealth BASELINE =
       new ClusterHealth(
           Set.of(1, 2),

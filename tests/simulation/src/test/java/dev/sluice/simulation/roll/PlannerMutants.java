@@ -13,6 +13,7 @@ import dev.sluice.planner.config.ConfigDiff;
 import dev.sluice.planner.config.ConfigOperation;
 import dev.sluice.planner.config.ConfigUpdateMode;
 import dev.sluice.planner.journal.HealthHistory;
+import dev.sluice.planner.journal.HostMaintenance;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollDirection;
 import dev.sluice.planner.journal.RollHistory;
@@ -453,7 +454,8 @@ final class PlannerMutants {
                             node.startup(),
                             node.lastRestart(),
                             node.reverted(),
-                            List.of()))),
+                            List.of(),
+                            HostMaintenance.NONE))),
         new Mutant<>(
             "notices no correction for a node that is down",
             Set.of(RollInvariant.CORRECTION_IS_ENOUGH),
@@ -478,7 +480,8 @@ final class PlannerMutants {
                             node.startup(),
                             node.lastRestart(),
                             false,
-                            node.originalConfigs()))),
+                            node.originalConfigs(),
+                            HostMaintenance.NONE))),
         new Mutant<>(
             "accepts a loss when the command is repeated",
             Set.of(RollInvariant.SUCCESS_MEANS_NO_LOST_RECORDS),
@@ -646,7 +649,8 @@ final class PlannerMutants {
             Progress.NONE,
             Optional.of(restart),
             false,
-            List.of());
+            List.of(),
+            HostMaintenance.NONE);
     RollHistory history = input.history();
     SortedMap<Integer, NodeHistory> nodes = new TreeMap<>(history.nodes());
     input.snapshot().nodes().keySet().forEach(id -> nodes.putIfAbsent(id, passed));

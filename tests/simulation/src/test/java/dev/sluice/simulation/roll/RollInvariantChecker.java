@@ -278,6 +278,8 @@ final class RollInvariantChecker {
               || !isBeforeRaceWindow(node.processStartedAt);
       case RestartReason.Repair _ -> outcomeChecker.isUnderRepair(node.id);
       case RestartReason.Rollback _ -> outcomeChecker.isUnderRepair(node.id);
+      // Each node has a host of its own, and no roll reboots it.
+      case RestartReason.Reboot _, RestartReason.PostponedHook _ -> false;
     };
   }
 

@@ -59,6 +59,7 @@ final class SimCommands {
     } else {
       steps.addAll(List.of(MaintenanceStep.values()));
       steps.remove(REPLACE_POD);
+      steps.remove(MaintenanceStep.REBOOT); // HostSimulation covers reboots.
       steps.removeAll(random.oneIn(3) ? List.of(STOP, WHILE_STOPPED, START) : List.of(RESTART));
       boolean noHooks = random.oneIn(3);
       steps.removeIf(

@@ -5,6 +5,7 @@ import dev.sluice.planner.change.Progress;
 import dev.sluice.planner.change.Restart;
 import dev.sluice.planner.change.RestartReason;
 import dev.sluice.planner.config.ConfigDiff;
+import dev.sluice.planner.journal.HostMaintenance;
 import dev.sluice.planner.journal.NodeHistory;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.observe.ClusterSnapshot;
@@ -77,7 +78,8 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
             Progress.NONE,
             Optional.of(restart),
             false,
-            List.of());
+            List.of(),
+            HostMaintenance.NONE);
     return RollHistory.EMPTY.withNodes(Map.of(0, passed), Optional.empty());
   }
 

@@ -1,0 +1,10 @@
+package dev.sluice.planner.journal;
+
+/** What a roll has done to a node's host, or still owes it. The names are journaled. */
+public enum HostMaintenance {
+  NONE,
+  /** The node was started without its whileStopped hook or the reboot, which are still due. */
+  POSTPONED,
+  /** The roll has rebooted the host, and does not reboot it again. */
+  REBOOTED
+}
