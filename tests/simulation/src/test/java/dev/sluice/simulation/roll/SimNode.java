@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** The actual state of a simulated node. */
@@ -124,6 +125,11 @@ final class SimNode {
 
   /** Whether it has ever crashed too shortly before a stop for the roller to notice. */
   boolean crashedJustBeforeStop;
+
+  /** How the platform identifies its host. Empty if it has a host of its own. */
+  Optional<String> bootId = Optional.empty();
+
+  Optional<String> hostName = Optional.empty();
 
   SimNode(int id, boolean broker, boolean controller, Instant now) {
     this.id = id;

@@ -244,7 +244,7 @@ final class SimObserver {
             Optional.empty(),
             node.processStartedAt,
             recoveryCpuTime(node, now),
-            Optional.empty()),
+            node.bootId),
         now);
   }
 
@@ -330,7 +330,7 @@ final class SimObserver {
             lag.lagOf(node.id),
             lag.lagBehind(node.id),
             Observed.known(true, now)),
-        Optional.empty());
+        node.hostName);
   }
 
   /**

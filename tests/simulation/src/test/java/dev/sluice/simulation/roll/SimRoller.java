@@ -304,7 +304,7 @@ final class SimRoller {
         }
         NodeAssessment node = next.get().node();
         outcomeChecker.afterAssessment(node, policy);
-        history = history.afterObservation(List.of(node), time.now());
+        history = history.afterObservation(next.get().observed(), time.now());
         journalEvent(node.nodeId(), next.get().event());
         outcomeChecker.afterObservationJournaled(List.of(node));
         if (maybeCrash()) {

@@ -1,0 +1,163 @@
+package dev.sluice.simulation.roll;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.planner.journal.HostMaintenance;
+import dev.sluice.planner.journal.NodeHistory;
+import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.observe.ClusterSnapshot;
+import dev.sluice.planner.observe.NodeStatus;
+import dev.sluice.planner.observe.Observed;
+import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.simulation.Mutant;
+import dev.sluice.simulation.SeedRunner;
+import dev.sluice.simulation.roll.PlannerUnderTest.Input;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests reboots, and hooks on shared hosts, in seeded simulations. */
+class HostSimulationTest {
+  private static final long FIRST_SEED_COUNT = 20;
+  private static final long SEED_COUNT = 500;
+  private static final long ACCEPTANCE_SEED_COUNT = 10_000;
+
+  private final SeedRunner<HostSimulation> runner =
+      new SeedRunner<>(seed -> new HostSimulation(seed, PlannerUnderTest.REAL));
+
+  @Test
+  void shouldKeepInvariantsForFirstSeeds() {
+    runner.runAll(LongStream.range(0, FIRST_SEED_COUNT));
+  }
+
+  @Test
+  @Tag("integration")
+  void shouldKeepInvariantsAndReachEachKindOfSetback() {
+    Set<String> outcomes = ConcurrentHashMap.newKeySet();
+
+    LongStream.range(FIRST_SEED_COUNT, SEED_COUNT)
+        .forEach(seed -> outcomes.addAll(runner.run(seed).outcomes()));
+
+    assertThat(outcomes)
+        .contains(
+            "STOP Postponed",
+            "WHILE_STOPPED Postponed",
+            "REBOOT Postponed",
+            "REBOOT Failed",
+            "REBOOT Lost");
+  }
+
+  @Test
+  @Tag("acceptance")
+  void shouldKeepInvariantsForManySeeds() {
+    runner.runAll(SeedRunner.acceptanceSeeds(ACCEPTANCE_SEED_COUNT));
+  }
+
+  @ParameterizedTest
+  @MethodSource("mutants")
+  @Tag("integration")
+  void shouldDetectMutant(Mutant<PlannerUnderTest> mutant) {
+    mutant.assertDetected(SEED_COUNT, seed -> new HostSimulation(seed, mutant.logic()).run());
+  }
+
+  static List<Mutant<PlannerUnderTest>> mutants() {
+    return List.of(
+        new Mutant<>(
+            "gives each node a host of its own for a hook",
+            HostInvariant.CLUSTER_CAN_SPARE_WHAT_STOPS,
+            input -> input.history().rebootsHosts() ? input : separateHosts(input)),
+        new Mutant<>(
+            "gives each node a host of its own for a reboot",
+            HostInvariant.REBOOT_FOLLOWS_STOPS_AND_HOOK,
+            HostSimulationTest::separateHosts),
+        new Mutant<>(
+            "forgets a reboot on resuming",
+            HostInvariant.NO_SECOND_REBOOT,
+            forgetsOnResume(HostMaintenance.REBOOTED)),
+        new Mutant<>(
+            "forgets a postponed hook on resuming",
+            HostInvariant.SUCCESS_MEANS_MAINTAINED,
+            forgetsOnResume(HostMaintenance.POSTPONED)));
+  }
+
+  private static Input separateHosts(Input input) {
+    ClusterSnapshot actual = input.snapshot();
+    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>(actual.nodes());
+    nodes.replaceAll((_, node) -> onOwnHost(node));
+    var snapshot =
+        new ClusterSnapshot(
+            actual.now(),
+            nodes,
+            actual.quorum(),
+            actual.partitions(),
+            actual.reassignments(),
+            actual.obstacles());
+    return new Input(snapshot, input.history(), input.policy());
+  }
+
+  private static NodeStatus onOwnHost(NodeStatus node) {
+    Observed<PlatformStatus> platform =
+        node.platform()
+            .map(
+                status ->
+                    new PlatformStatus(
+                        status.processState(),
+                        status.since(),
+                        status.ready(),
+                        status.reason(),
+                        status.runningRevision(),
+                        status.desiredRevision(),
+                        status.restartRequests(),
+                        status.forbiddenReason(),
+                        status.localSince(),
+                        status.recoveryCpuTime(),
+                        status.bootId().map(bootId -> bootId + " of node " + node.id())));
+    return new NodeStatus(
+        node.id(),
+        node.roles(),
+        platform,
+        node.recovery(),
+        node.responsive(),
+        node.fenced(),
+        node.configDiff(),
+        node.server(),
+        node.startupConfig(),
+        node.checks(),
+        Optional.empty());
+  }
+
+  private static PlannerUnderTest forgetsOnResume(HostMaintenance forgotten) {
+    return new PlannerUnderTest() {
+      @Override
+      public Input mutate(Input input) {
+        return input;
+      }
+
+      @Override
+      public RollHistory recover(RollHistory journaled) {
+        Map<Integer, NodeHistory> nodes = new TreeMap<>(journaled.nodes());
+        nodes.values().removeIf(node -> node.host() != forgotten);
+        nodes.replaceAll(
+            (_, node) ->
+                new NodeHistory(
+                    node.change(),
+                    node.attempts(),
+                    node.startup(),
+                    node.lastRestart(),
+                    node.reverted(),
+                    node.originalConfigs(),
+                    HostMaintenance.NONE));
+        return journaled.withNodes(nodes, journaled.lastActionAt());
+      }
+    };
+  }
+}
