@@ -79,8 +79,16 @@ final class HostCluster implements AutoCloseable {
   /** Starts the nodes, with additional lines for their properties files. */
   static HostCluster start(KafkaVersion version, List<HostNode> nodes, String... properties)
       throws Exception {
+    return start(TestHosts.DEBIAN_13, version, nodes, properties);
+  }
+
+  /** Starts the nodes on hosts that run the given Debian release. */
+  static HostCluster start(
+      String release, KafkaVersion version, List<HostNode> nodes, String... properties)
+      throws Exception {
     var hosts =
         TestHosts.boot(
+            release,
             Map.of(
                 "/opt/jdk", Path.of(System.getProperty("java.home")),
                 "/opt/kafka/bin", TestHosts.SCRIPTS.resolve("kafka"),

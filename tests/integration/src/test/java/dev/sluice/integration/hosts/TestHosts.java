@@ -20,6 +20,9 @@ final class TestHosts implements AutoCloseable {
 
   static final Path SCRIPTS = Path.of("../../tools/hosts").toAbsolutePath().normalize();
 
+  static final String DEBIAN_12 = "bookworm";
+  static final String DEBIAN_13 = "trixie";
+
   private final Process process;
   private final Path dir;
 
@@ -38,14 +41,17 @@ final class TestHosts implements AutoCloseable {
   /**
    * Boots the hosts.
    *
+   * @param release {@link #DEBIAN_13} or {@link #DEBIAN_12}
    * @param mounts the directories of this machine that every host can read, by path on the host
    */
-  static TestHosts boot(Map<String, Path> mounts) throws IOException {
+  static TestHosts boot(String release, Map<String, Path> mounts) throws IOException {
     var command = new ArrayList<>(List.of(SCRIPTS.resolve("up").toString()));
     mounts.forEach((target, source) -> command.add(source.toAbsolutePath() + ":" + target));
     var errors = Files.createTempFile("hosts", ".err");
     try {
-      var process = new ProcessBuilder(command).redirectError(errors.toFile()).start();
+      var builder = new ProcessBuilder(command).redirectError(errors.toFile());
+      builder.environment().put("DEBIAN_RELEASE", release);
+      var process = builder.start();
       String dir = process.inputReader().readLine();
       if (dir == null) {
         process.getOutputStream().close();

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Rolls hosts that each run a broker and a dedicated controller, under every kind of unit. */
+/**
+ * Rolls hosts that each run a broker and a dedicated controller, under every kind of unit. These
+ * hosts run Debian 12, and those of the other tests Debian 13.
+ */
 @OnHosts
 class UnitKindsRollIT {
 
@@ -32,7 +35,7 @@ class UnitKindsRollIT {
 
   @Test
   void shouldRollBrokersAndControllersWithDifferentUnitsAndReportCertificates() throws Exception {
-    try (var cluster = HostCluster.start(KafkaVersion.V3_9, NODES)) {
+    try (var cluster = HostCluster.start(TestHosts.DEBIAN_12, KafkaVersion.V3_9, NODES)) {
       var operator = cluster.operator();
       operator.write("roll.yaml", RollTestHarness.POLICY);
       assertThat(mainProgram(cluster.host(1))).isEqualTo("java");
