@@ -83,7 +83,7 @@ nav:
           - Production checklist: roller/production.md
       - Operate:
           - Change the configuration: roller/config-changes.md
-          - Patch or reboot hosts: roller/maintenance.md
+          - Patch and reboot hosts: roller/maintenance.md
           - Upgrade Kafka: roller/upgrades.md
           - Roll a large cluster: roller/large-clusters.md
           - Ansible and scripts: roller/scripts.md

@@ -37,6 +37,7 @@ final class HostCluster implements AutoCloseable {
 
   static final String GETTING_STARTED = "docs/roller/getting-started.md";
   static final String SECURED_CLUSTERS = "docs/roller/secured-clusters.md";
+  static final String MAINTENANCE = "docs/roller/maintenance.md";
 
   /** The options with which {@code sluice roll} reaches the cluster. */
   static final String KAFKA_OPTIONS =
@@ -285,6 +286,7 @@ final class HostCluster implements AutoCloseable {
       host.run(setUp);
       host.as(OPERATOR).write(".ssh/authorized_keys", publicKey + "\n");
       host.write("/etc/sudoers.d/" + node.unit(), sudoers.replace("kafka", node.unit()) + "\n");
+      host.write("/etc/sudoers.d/reboot", GuidePage.findBlock(MAINTENANCE, "NOPASSWD") + "\n");
     }
   }
 

@@ -61,6 +61,24 @@ record HostShell(Path hostsDir, String name, String user) {
     assertThat(result.exitStatus()).as(result.output()).isZero();
   }
 
+  /** Returns how often the host has booted, including its first boot. */
+  int bootCount() throws IOException {
+    return Files.readAllLines(hostsDir.resolve(name, "boots")).size();
+  }
+
+  /** Keeps the host away after its next reboot, until {@link #powerOn}. */
+  void stayAwayAfterReboot() throws IOException {
+    Files.createFile(hostsDir.resolve(name, "powered-off"));
+  }
+
+  void powerOn() throws IOException {
+    Files.deleteIfExists(hostsDir.resolve(name, "powered-off"));
+  }
+
+  boolean isAway() {
+    return !Files.exists(hostsDir.resolve(name, "pid"));
+  }
+
   /** Returns the path at which the test can access a file that has an absolute path on the host. */
   Path machinePath(String hostPath) throws IOException {
     return Path.of(systemdProcDir(), "root", hostPath);

@@ -83,8 +83,25 @@ class RollGuideIT {
 
     operator.write("controller.properties", "security.protocol=PLAINTEXT");
     runNext(SECURED_CLUSTERS, "Next: restart", NO_RESTARTS);
-    dryRunNext("docs/roller/maintenance.md");
+
     dryRunNext("docs/roller/upgrades.md");
+  }
+
+  @Test
+  void shouldRebootHostOfCombinedNode() throws Exception {
+    int boots = cluster.host(3).bootCount();
+
+    String output =
+        operator.run(
+            "sluice roll run"
+                + KAFKA_OPTIONS
+                + " -c policy.yaml --ssh --systemd-unit kafka --reason patch --reboot --node 3");
+
+    assertThat(output)
+        .contains("host kafka-3 has rebooted", "OK in")
+        .doesNotContain("Not verified");
+    assertThat(cluster.host(3).bootCount()).isEqualTo(boots + 1);
+    assertThat(cluster.startsSince(initialStarts)).isEqualTo(Map.of(3, 1));
   }
 
   @Test

@@ -1,0 +1,281 @@
+package dev.sluice.integration.hosts;
+
+import static dev.sluice.integration.hosts.HostCluster.KAFKA_OPTIONS;
+import static dev.sluice.integration.hosts.UnitKind.FAILS_ON_STOP;
+import static dev.sluice.integration.hosts.UnitKind.RESTART_ALWAYS;
+import static dev.sluice.integration.hosts.UnitKind.SIMPLE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.integration.docs.GuidePage;
+import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.RollTestHarness;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/**
+ * Reboots three hosts that each run a broker and a dedicated controller, under writes with
+ * acks=all.
+ */
+@OnHosts
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RebootIT {
+  private static final int HALTED = 3;
+  private static final List<HostNode> NODES =
+      List.of(
+          HostNode.controller(101, 1, SIMPLE),
+          HostNode.controller(102, 2, SIMPLE),
+          HostNode.controller(103, 3, RESTART_ALWAYS),
+          HostNode.broker(1, SIMPLE),
+          HostNode.broker(2, SIMPLE),
+          HostNode.broker(3, FAILS_ON_STOP));
+  private static final String CONTROLLER_OPTIONS =
+      " --bootstrap-controller kafka-1:9093,kafka-2:9093,kafka-3:9093 --controller-command-config controller.properties";
+  private static final String OPTIONS =
+      KAFKA_OPTIONS
+          + CONTROLLER_OPTIONS
+          + " -c roll.yaml --ssh --systemd-unit kafka --controller-systemd-unit kafka-controller --reason patch";
+  private static final String RUN = "exec sluice roll run" + OPTIONS;
+
+  /** A roller that was killed keeps its lock in Kafka for a while. */
+  private static final String RUN_WITHOUT_LOCK = RUN + " --no-lock";
+
+  private final List<Future<RecordMetadata>> sends =
+      Collections.synchronizedList(new ArrayList<>());
+  private HostCluster cluster;
+  private HostShell operator;
+  private KafkaProducer<String, String> producer;
+  private ScheduledExecutorService writer;
+  private List<Integer> initialBoots = List.of();
+
+  @BeforeAll
+  void startCluster() throws Exception {
+    cluster = HostCluster.start(KafkaVersion.V4_4, NODES);
+    operator = cluster.operator();
+    operator.write("controller.properties", "security.protocol=PLAINTEXT\n");
+    producer = cluster.producer(Map.of("acks", "all", "delivery.timeout.ms", 300_000));
+    writer = Executors.newSingleThreadScheduledExecutor();
+    var record = new ProducerRecord<String, String>(HostCluster.TOPIC, "payment");
+    var _ =
+        writer.scheduleWithFixedDelay(
+            () -> sends.add(producer.send(record)), 0, 100, TimeUnit.MILLISECONDS);
+  }
+
+  @AfterAll
+  void stopCluster() throws IOException {
+    writer.shutdownNow();
+    producer.close(Duration.ZERO);
+    cluster.close();
+  }
+
+  @BeforeEach
+  void awaitHealthyCluster() throws Exception {
+    operator.run("rm -rf .local/state");
+    operator.write("roll.yaml", RollTestHarness.POLICY);
+    await()
+        .atMost(HostCluster.TIMEOUT)
+        .untilAsserted(() -> operator.run("sluice roll plan --reboot" + OPTIONS));
+    initialBoots = bootCounts();
+    sends.clear();
+  }
+
+  @AfterEach
+  void assertNoSendFailed() throws Exception {
+    assertThat(sends).isNotEmpty();
+    for (Future<RecordMetadata> send : List.copyOf(sends)) {
+      send.get();
+    }
+  }
+
+  @Test
+  void shouldRebootEachHostOnceWithGuidesCommand() throws Exception {
+    String command =
+        GuidePage.findBlock(HostCluster.MAINTENANCE, "--reboot").strip()
+            + CONTROLLER_OPTIONS
+            + " -c roll.yaml";
+    var starts = cluster.startCounts();
+
+    assertThat(operator.run(command.replace("roll run", "roll plan")))
+        .containsPattern("reboot host kafka-1.*: node 1, node 101");
+    String output = operator.run(command);
+
+    System.out.println(output);
+    assertThat(output)
+        .contains("3 batches", "No partition was seen below min.insync.replicas.")
+        .containsPattern("host kafka-2 has rebooted, and was away for at most \\d")
+        .doesNotContain("Not verified", "Warning", "postponed", "another roll");
+    assertThat(reboots()).containsExactly(1, 1, 1);
+    assertThat(cluster.startsSince(starts))
+        .isEqualTo(Map.of(1, 1, 2, 1, 3, 1, 101, 1, 102, 1, 103, 1));
+  }
+
+  @Test
+  void shouldRebootNoHostThatClusterNeedsWhileBrokerIsInLogRecovery() throws Exception {
+    HostShell broker = cluster.host(3);
+    // A log recovery thread reads this file, and blocks on a pipe as on a disk that hangs.
+    String checkpoint = "/var/lib/kafka/" + HostCluster.TOPIC + "-0/leader-epoch-checkpoint";
+    broker.run(
+        "systemctl stop kafka; rm -f %1$s /var/lib/kafka/.kafka_cleanshutdown; sudo -u kafka mkfifo %1$s; systemctl start kafka"
+            .formatted(checkpoint));
+    try {
+      broker.run("until grep -qs ^log-recovery- /proc/*/task/*/comm; do sleep 0.5; done");
+      operator.write("roll.yaml", RollTestHarness.policyWith("blockedTimeout: 5s"));
+      var starts = cluster.startCounts();
+
+      for (String option : List.of(" --while-stopped 'sudo -n systemctl reboot'", " --reboot")) {
+        assertThat(operator.run(RUN + option, HALTED))
+            .contains(
+                "node 101 shares its host with node 1", "node 103 shares its host with node 3");
+      }
+
+      assertThat(reboots()).containsExactly(0, 0, 0);
+      assertThat(cluster.startsSince(starts)).isEmpty();
+    } finally {
+      broker.run("rm " + checkpoint + "; systemctl kill -s KILL kafka; systemctl restart kafka");
+    }
+  }
+
+  @Test
+  void shouldRebootOnceIfRollerIsKilledBeforeDuringAndAfterReboot() throws Exception {
+    HostShell host = cluster.host(2);
+    host.run("systemctl disable kafka kafka-controller");
+    host.as(operator.user()).run("mkfifo gate");
+    host.stayAwayAfterReboot();
+    String command =
+        RUN_WITHOUT_LOCK
+            + " --verbose --node 2 --reboot --while-stopped 'echo >> hook-runs; cat gate'";
+    try {
+      try (var roll = operator.start(command)) {
+        host.run("until [ -e ~sluice/hook-runs ]; do sleep 0.2; done");
+        roll.kill();
+      }
+      host.run("echo > ~sluice/gate");
+      try (var roll = operator.start(command)) {
+        await().atMost(HostCluster.TIMEOUT).until(host::isAway);
+        roll.kill();
+      }
+      try (var roll = operator.start(command)) {
+        roll.awaitOutput("Resuming");
+        host.powerOn();
+        roll.awaitOutput("has rebooted");
+        roll.kill();
+      }
+
+      System.out.println(operator.run(command));
+
+      assertThat(reboots()).containsExactly(0, 1, 0);
+      assertThat(host.run("wc -l < ~sluice/hook-runs")).isEqualTo("1");
+    } finally {
+      host.powerOn();
+    }
+    host.run("systemctl is-active kafka kafka-controller; systemctl enable kafka kafka-controller");
+  }
+
+  @Test
+  void shouldHaltForHostThatStaysAwayOrLacksItsVolumeAndFinishAfterRepair() throws Exception {
+    // The active controller's host comes last, so the host that fails must be another one.
+    int first = activeController() == 101 ? 2 : 1;
+    HostShell host = cluster.host(first);
+    // Once the broker has stopped, only an empty mount point is left of its volume.
+    host.write(
+        "/etc/systemd/system/kafka.service.d/volume.conf",
+        "[Service]\nExecStopPost=+/bin/sh -c 'test -e /srv/volume || { mv /var/lib/kafka /srv/volume; install -d -o kafka /var/lib/kafka; }'\n");
+    host.run("systemctl daemon-reload");
+    host.stayAwayAfterReboot();
+    String command = RUN + " --reboot --node " + first + "," + (activeController() - 100);
+    String shortTimeout = "platform: { command: { restartTimeout: 40s } }\n";
+    operator.write("roll.yaml", RollTestHarness.POLICY + shortTimeout);
+    try {
+      assertThat(operator.run(command, HALTED))
+          .contains("host kafka-" + first + " has not come back");
+    } finally {
+      host.powerOn();
+    }
+    operator.write("roll.yaml", RollTestHarness.POLICY);
+
+    assertThat(operator.run(command, HALTED))
+        .contains("node " + first + " failed", "meta.properties");
+    assertThat(reboots()).containsOnlyOnce(1);
+
+    host.run("rm /etc/systemd/system/kafka.service.d/volume.conf; systemctl daemon-reload");
+    host.run("rm -r /var/lib/kafka; mv /srv/volume /var/lib/kafka");
+    System.out.println(operator.run(command));
+    assertThat(reboots()).containsExactlyInAnyOrder(0, 1, 1);
+  }
+
+  @Test
+  void shouldFinishWithOptionAfterHookHasRebootedHostAndLostItsConnection() throws Exception {
+    String command = RUN + " --node 103";
+    String hook = " --while-stopped 'sudo -n systemctl reboot; sleep 600'";
+
+    assertThat(operator.run(command + hook, HALTED)).contains("pass --reboot instead");
+
+    await().atMost(HostCluster.TIMEOUT).untilAsserted(() -> operator.run("ssh kafka-3 true"));
+    System.out.println(operator.run(command + " --reboot"));
+    assertThat(reboots()).containsExactly(0, 0, 2);
+  }
+
+  @Test
+  void shouldRefuseOwnMachineAndNameMissingPermission() throws Exception {
+    var starts = cluster.startCounts();
+    HostShell onBroker = cluster.host(1).as(operator.user());
+    cluster.writeClientProperties(onBroker);
+    for (String file :
+        List.of(".ssh/id_ed25519", ".ssh/known_hosts", "roll.yaml", "controller.properties")) {
+      onBroker.write(file, operator.run("cat " + file) + "\n");
+    }
+    onBroker.run("chmod 600 .ssh/id_ed25519");
+
+    assertThat(onBroker.run(RUN + " --reboot", 1))
+        .contains("Sluice runs on the host of nodes 1, 101");
+
+    cluster.host(2).run("mv /etc/sudoers.d/reboot .");
+    try {
+      assertThat(operator.run("sluice roll plan --reboot" + OPTIONS, 1))
+          .contains("/usr/bin/systemctl reboot (nodes 2, 102)");
+    } finally {
+      cluster.host(2).run("mv reboot /etc/sudoers.d");
+    }
+    assertThat(cluster.startsSince(starts)).isEmpty();
+  }
+
+  private int activeController() throws Exception {
+    try (var admin = cluster.admin()) {
+      return admin.describeMetadataQuorum().quorumInfo().get().leaderId();
+    }
+  }
+
+  /** Returns how often each host has rebooted during the current test. */
+  private List<Integer> reboots() throws IOException {
+    List<Integer> reboots = bootCounts();
+    for (int i = 0; i < reboots.size(); i++) {
+      reboots.set(i, reboots.get(i) - initialBoots.get(i));
+    }
+    return reboots;
+  }
+
+  private List<Integer> bootCounts() throws IOException {
+    List<Integer> counts = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      counts.add(cluster.host(id).bootCount());
+    }
+    return counts;
+  }
+}
