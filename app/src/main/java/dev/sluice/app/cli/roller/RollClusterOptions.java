@@ -48,7 +48,8 @@ final class RollClusterOptions {
   @Option(
       names = "--bootstrap-controller",
       paramLabel = "HOST:PORT",
-      description = "Controllers to connect to in addition to the brokers, separated by commas.")
+      description =
+          "Controllers to connect to, separated by commas. By default, Sluice tries the addresses that the cluster reports.")
   private @Nullable String bootstrapControllers;
 
   @Option(

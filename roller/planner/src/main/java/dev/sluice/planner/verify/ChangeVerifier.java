@@ -535,7 +535,8 @@ public final class ChangeVerifier {
     if (actual.isPresent()) {
       return Optional.of("it runs Kafka " + actual.get() + " instead of " + expected.get());
     }
-    String hint = node.isBroker() ? "" : " without --bootstrap-controller";
+    String hint =
+        node.isBroker() ? "" : " without a connection to the controllers (--bootstrap-controller)";
     return Optional.of("its version cannot be read" + hint);
   }
 

@@ -14,6 +14,7 @@ import dev.sluice.roller.cluster.partition.PartitionProbe;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -33,11 +34,12 @@ import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.utils.Utils;
 
 /** Asks Kafka for its nodes. An instance is used for one discovery. */
 public final class NodeDiscovery {
 
-  private static final Pattern VOTER = Pattern.compile("(\\d{1,10})@\\[?(.+?)]?:\\d+");
+  private static final Pattern VOTER = Pattern.compile("(\\d{1,10})@\\[?(.+?)]?:(\\d{1,5})");
 
   /**
    * Kafka's default fetch timeout. The leader lists an observer for five minutes after it is gone.
@@ -54,7 +56,7 @@ public final class NodeDiscovery {
   private final Set<Integer> voterIds = new TreeSet<>();
   private final Set<Integer> laggingVoterIds = new TreeSet<>();
   private final Set<Integer> observerIds = new TreeSet<>();
-  private final Map<Integer, String> controllerHosts = new TreeMap<>();
+  private final Map<Integer, Node> controllerListeners = new TreeMap<>();
 
   private volatile boolean authenticationFailed;
 
@@ -84,6 +86,37 @@ public final class NodeDiscovery {
     }
   }
 
+  /**
+   * Like {@link #discover}, and then connects to any dedicated controllers, if that is possible.
+   */
+  public static DiscoveredNodes discoverAndConnect(
+      AdminClients adminClients,
+      String clusterId,
+      Duration timeout,
+      List<RollNode> configured,
+      List<RollNode> saved)
+      throws IOException, InterruptedException {
+    var discovery = new NodeDiscovery(adminClients, clusterId, timeout);
+    DiscoveredNodes result;
+    try (var runner = new ParallelProbeRunner(Clock.systemUTC(), timeout)) {
+      result = discovery.run(runner, configured, saved);
+    }
+    if (!result.nodes().stream().allMatch(RollNode::isBroker)) {
+      adminClients.tryControllers(discovery.voterAddresses(), clusterId);
+    }
+    return result;
+  }
+
+  private List<String> voterAddresses() {
+    List<String> addresses = new ArrayList<>();
+    for (Node listener : controllerListeners.values()) {
+      if (voterIds.contains(listener.id())) {
+        addresses.add(Utils.formatAddress(listener.host(), listener.port()));
+      }
+    }
+    return addresses;
+  }
+
   private DiscoveredNodes run(
       ParallelProbeRunner runner, List<RollNode> configured, List<RollNode> saved)
       throws IOException, InterruptedException {
@@ -103,14 +136,14 @@ public final class NodeDiscovery {
       addQuorum(info);
     }
     if (pendingControllers.await() instanceof Known<Map<Integer, Node>>(var controllers, _)) {
-      controllers.forEach((id, node) -> addControllerHost(id, node.host()));
+      controllers.values().forEach(this::addControllerListener);
     }
     ClusterTopology topology =
         switch (brokers) {
           case Missing<Brokers>(var reason) ->
               topology(new Brokers(Map.of(), false), Optional.of(reason));
           case Known<Brokers>(var registered, _) -> {
-            if (voterIds.isEmpty() || !controllerHosts.keySet().containsAll(voterIds)) {
+            if (voterIds.isEmpty() || !controllerListeners.keySet().containsAll(voterIds)) {
               addStaticVoters(registered);
             }
             Optional<String> brokerListError = Optional.empty();
@@ -151,6 +184,8 @@ public final class NodeDiscovery {
   }
 
   private ClusterTopology topology(Brokers brokers, Optional<String> brokerListError) {
+    Map<Integer, String> controllerHosts = new TreeMap<>();
+    controllerListeners.forEach((id, listener) -> controllerHosts.put(id, listener.host()));
     return new ClusterTopology(
         brokers.byId(),
         brokers.includesFenced(),
@@ -217,7 +252,7 @@ public final class NodeDiscovery {
     }
     for (var node : quorum.nodes().entrySet()) {
       for (var endpoint : node.getValue().endpoints()) {
-        addControllerHost(node.getKey(), endpoint.host());
+        addControllerListener(new Node(node.getKey(), endpoint.host(), endpoint.port()));
       }
     }
   }
@@ -238,12 +273,12 @@ public final class NodeDiscovery {
       try {
         var config = NodeConfigProbe.describe(adminClients.brokers(), broker.id(), attemptTimeout);
         var entry = config.get(DesiredConfig.VOTERS_KEY);
-        Map<Integer, String> hosts =
+        Map<Integer, Node> voters =
             parseVoters(entry == null ? "" : Objects.toString(entry.value(), ""));
-        hosts.forEach(this::addControllerHost);
+        voters.values().forEach(this::addControllerListener);
         if (voterIds.isEmpty()) {
-          voterIds.addAll(hosts.keySet());
-          laggingVoterIds.addAll(hosts.keySet());
+          voterIds.addAll(voters.keySet());
+          laggingVoterIds.addAll(voters.keySet());
         }
         return;
       } catch (ExecutionException | TimeoutException | NumberFormatException _) {
@@ -252,20 +287,21 @@ public final class NodeDiscovery {
     }
   }
 
-  static Map<Integer, String> parseVoters(String voters) {
-    Map<Integer, String> hosts = new TreeMap<>();
+  static Map<Integer, Node> parseVoters(String voters) {
+    Map<Integer, Node> listeners = new TreeMap<>();
     for (String voter : voters.split(",", -1)) {
       var matcher = VOTER.matcher(voter.strip());
       if (matcher.matches()) {
-        hosts.put(Integer.valueOf(matcher.group(1)), matcher.group(2));
+        int id = Integer.parseInt(matcher.group(1));
+        listeners.put(id, new Node(id, matcher.group(2), Integer.parseInt(matcher.group(3))));
       }
     }
-    return hosts;
+    return listeners;
   }
 
-  private void addControllerHost(int id, String host) {
-    if (DiscoveredNodes.isSafeHost(host)) {
-      controllerHosts.putIfAbsent(id, host);
+  private void addControllerListener(Node listener) {
+    if (DiscoveredNodes.isSafeHost(listener.host())) {
+      controllerListeners.putIfAbsent(listener.id(), listener);
     }
   }
 

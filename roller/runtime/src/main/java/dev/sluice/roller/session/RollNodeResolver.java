@@ -54,7 +54,7 @@ public final class RollNodeResolver {
   public DiscoveredNodes discover(AdminClients adminClients)
       throws IOException, InterruptedException {
     var discovered =
-        NodeDiscovery.discover(
+        NodeDiscovery.discoverAndConnect(
             adminClients, clusterId, config.observationTimeout(), config.nodes(), savedNodes());
     try {
       save(discovered.nodes());

@@ -112,7 +112,7 @@ class DiscoveredNodesTest {
   @Test
   void shouldParseStaticVoters() {
     assertThat(NodeDiscovery.parseVoters("1@a:9093, 2@[::1]:9093"))
-        .isEqualTo(Map.of(1, "a", 2, "::1"));
+        .isEqualTo(Map.of(1, new Node(1, "a", 9093), 2, new Node(2, "::1", 9093)));
   }
 
   @Test

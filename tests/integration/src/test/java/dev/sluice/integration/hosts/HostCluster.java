@@ -186,6 +186,7 @@ final class HostCluster implements AutoCloseable {
   private void install(HostNode node, String extraProperties) throws Exception {
     var host = host(node.id());
     installCertificate(node, Duration.ofDays(7));
+    host.write("/etc/kafka/ca.pem", authority.root().toPem());
     host.write(node.propertiesFile(), properties(node) + extraProperties + "\n");
     host.write(
         "/etc/systemd/system/" + node.unit() + ".service",

@@ -46,11 +46,24 @@ class RebootIT {
           HostNode.broker(1, SIMPLE),
           HostNode.broker(2, SIMPLE),
           HostNode.broker(3, FAILS_ON_STOP));
-  private static final String CONTROLLER_OPTIONS =
-      " --bootstrap-controller kafka-1:9093,kafka-2:9093,kafka-3:9093 --controller-command-config controller.properties";
+
+  /**
+   * Lets the operator's client settings work for the controllers too. The nodes log in with PLAIN.
+   */
+  private static final String SECURED_CONTROLLERS =
+      """
+      listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:PLAINTEXT,CONTROLLER:SASL_SSL
+      sasl.mechanism.controller.protocol=PLAIN
+      listener.name.controller.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
+      listener.name.controller.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="secret" user_node="secret";
+      listener.name.controller.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
+      ssl.truststore.type=PEM
+      ssl.truststore.location=/etc/kafka/ca.pem
+      super.users=User:ANONYMOUS;User:node
+      """;
+
   private static final String OPTIONS =
       KAFKA_OPTIONS
-          + CONTROLLER_OPTIONS
           + " -c roll.yaml --ssh --systemd-unit kafka --controller-systemd-unit kafka-controller --reason patch";
   private static final String RUN = "exec sluice roll run" + OPTIONS;
 
@@ -67,9 +80,9 @@ class RebootIT {
 
   @BeforeAll
   void startCluster() throws Exception {
-    cluster = HostCluster.start(KafkaVersion.V4_4, NODES);
+    cluster = HostCluster.start(KafkaVersion.V4_4, NODES, SECURED_CONTROLLERS);
     operator = cluster.operator();
-    operator.write("controller.properties", "security.protocol=PLAINTEXT\n");
+
     producer = cluster.producer(Map.of("acks", "all", "delivery.timeout.ms", 300_000));
     writer = Executors.newSingleThreadScheduledExecutor();
     var record = new ProducerRecord<String, String>(HostCluster.TOPIC, "payment");
@@ -107,9 +120,7 @@ class RebootIT {
   @Test
   void shouldRebootEachHostOnceWithGuidesCommand() throws Exception {
     String command =
-        GuidePage.findBlock(HostCluster.MAINTENANCE, "--reboot").strip()
-            + CONTROLLER_OPTIONS
-            + " -c roll.yaml";
+        GuidePage.findBlock(HostCluster.MAINTENANCE, "--reboot").strip() + " -c roll.yaml";
     var starts = cluster.startCounts();
 
     assertThat(operator.run(command.replace("roll run", "roll plan")))
@@ -237,8 +248,7 @@ class RebootIT {
     var starts = cluster.startCounts();
     HostShell onBroker = cluster.host(1).as(operator.user());
     cluster.writeClientProperties(onBroker);
-    for (String file :
-        List.of(".ssh/id_ed25519", ".ssh/known_hosts", "roll.yaml", "controller.properties")) {
+    for (String file : List.of(".ssh/id_ed25519", ".ssh/known_hosts", "roll.yaml")) {
       onBroker.write(file, operator.run("cat " + file) + "\n");
     }
     onBroker.run("chmod 600 .ssh/id_ed25519");

@@ -54,6 +54,8 @@ class UnitKindsRollIT {
       assertThat(output).contains("6 batches", "No partition was seen below min.insync.replicas.");
       assertThat(output)
           .contains("CLIENT: new on nodes 1, 2; unchanged on node 3.", "needs renewal on node 3 (");
+      // The controllers' listener has no TLS, so the brokers' client settings do not work for it.
+      assertThat(output).containsOnlyOnce("Cannot connect to the dedicated controllers");
       assertThat(cluster.startsSince(before))
           .isEqualTo(Map.of(1, 1, 2, 1, 3, 1, 101, 1, 102, 1, 103, 1));
       assertThat(cluster.host(3).run("journalctl UNIT=kafka.service"))

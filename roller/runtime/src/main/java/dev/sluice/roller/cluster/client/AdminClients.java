@@ -30,20 +30,27 @@ import org.slf4j.LoggerFactory;
 public final class AdminClients implements AutoCloseable {
 
   public static final String NO_CONTROLLER_CLIENT =
-      "access to a dedicated controller needs --bootstrap-controller or kafka.bootstrapControllers, and metadata.version 3.7 or later";
+      "access to a dedicated controller needs a connection to its listener (--bootstrap-controller and --controller-command-config), and metadata.version 3.7 or later";
 
   private static final Logger LOG = LoggerFactory.getLogger(AdminClients.class);
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration PROTOCOL_CHECK_DELAY = Duration.ofSeconds(2);
 
+  /** Outlasts the request timeout, so that one frozen controller does not fail the attempt. */
+  private static final Duration CONTROLLER_TRIAL_TIMEOUT = Duration.ofSeconds(5);
+
   private final ReloadableAdmin brokers;
   private final ReloadableAdmin controllers;
   private volatile boolean controllersResponded;
 
+  /** Whether the operator has named the controllers, or their discovered addresses were tried. */
+  private boolean triedControllers;
+
   private AdminClients(ReloadableAdmin brokers, ReloadableAdmin controllers) {
     this.brokers = brokers;
     this.controllers = controllers;
+    this.triedControllers = controllers.admin().isPresent();
   }
 
   /**
@@ -96,6 +103,57 @@ public final class AdminClients implements AutoCloseable {
         nodes.stream().filter(RollNode::isBroker).flatMap(node -> node.address().stream()).toList();
     if (brokers.addBootstrapAddresses(addresses)) {
       var _ = brokersRespond(timeout);
+    }
+  }
+
+  /**
+   * Connects to the controllers at the addresses that the cluster reports, unless the operator has
+   * named others. Tries only once, and warns if that fails. Blocks for up to ten seconds.
+   *
+   * @param addresses the controller listeners, as {@code host:port}
+   */
+  public synchronized void tryControllers(List<String> addresses, String clusterId)
+      throws InterruptedException {
+    if (triedControllers || addresses.isEmpty()) {
+      return;
+    }
+    triedControllers = true;
+    controllers.enable(addresses);
+    Optional<String> problem = findControllerProblem(clusterId);
+    if (problem.isEmpty()) {
+      onControllerResponse();
+      return;
+    }
+    controllers.closeAdmin(Duration.ZERO);
+    LOG.warn(
+        "Cannot connect to the dedicated controllers at {}, so their storage and listeners are not verified: {}. Pass --controller-command-config if their listener needs other client settings than the brokers, or --bootstrap-controller if they have other addresses.",
+        String.join(",", addresses),
+        problem.get());
+  }
+
+  /**
+   * The controller listener may map the client to another principal, so this tests its ACLs too.
+   */
+  private Optional<String> findControllerProblem(String clusterId) throws InterruptedException {
+    if (controllers().isEmpty()) {
+      return Optional.of("the addresses do not resolve");
+    }
+    Admin admin = controllers().get();
+    try {
+      String actualId = get(admin.describeCluster().clusterId(), CONTROLLER_TRIAL_TIMEOUT);
+      if (!actualId.equals(clusterId)) {
+        return Optional.of("they belong to cluster " + actualId);
+      }
+      get(admin.describeMetadataQuorum().quorumInfo(), CONTROLLER_TRIAL_TIMEOUT);
+      return Optional.empty();
+    } catch (TimeoutException _) {
+      return Optional.of(
+          "no response within " + PlannerMessageFormat.duration(CONTROLLER_TRIAL_TIMEOUT));
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof UnsupportedVersionException) {
+        return Optional.of("that needs metadata.version 3.7 or later");
+      }
+      return Optional.of(ParallelProbeRunner.errorMessage(e));
     }
   }
 

@@ -125,6 +125,12 @@ final class ReloadableAdmin {
     return true;
   }
 
+  /** Creates the Admin client for a config that has had no addresses so far. */
+  synchronized void enable(List<String> discoveredAddresses) {
+    enabled = true;
+    var _ = addBootstrapAddresses(discoveredAddresses);
+  }
+
   /**
    * Switches to changed credentials, unless they are unusable or Kafka rejects them. A Secret often
    * changes before the brokers know of it, so the next call tries them again.
