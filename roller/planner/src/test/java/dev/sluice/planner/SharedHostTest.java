@@ -79,7 +79,7 @@ class SharedHostTest {
     assertThat(plan().warnings())
         .singleElement()
         .asString()
-        .contains("never spare all nodes on host kafka-1");
+        .contains("all nodes on host kafka-1 together");
     assertThat(beginBatch()).containsExactly(101);
   }
 
@@ -111,7 +111,9 @@ class SharedHostTest {
   void shouldRebootNoHostWhileServingNodeCouldBeOnAnyOfThem() {
     cluster.brokers(4).onHost("other", 4).platformUnavailable(4);
 
-    assertThat(decide().message()).startsWith("waiting").contains("boot ID of node 4");
+    assertThat(decide().message())
+        .startsWith("waiting")
+        .contains("status of node 4 shows a boot ID");
   }
 
   @Test
@@ -149,7 +151,7 @@ class SharedHostTest {
   void shouldNotCountRebootByHandAfterFailedHook() {
     stopFirstHost();
     end(1, new StepResult.Failed("exited with status 100"));
-    assertThat(decide().message()).startsWith("halted").contains("also stopped node 101");
+    assertThat(decide().message()).startsWith("halted").contains("has stopped nodes 1, 101 there");
 
     cluster.bootId("by-hand", 1, 101);
     history = history.afterRetry();

@@ -111,8 +111,8 @@ final class RollPlatformOptions {
     var platform =
         root.at("/platform/command") instanceof ObjectNode existing ? existing : root.objectNode();
     platform.remove(List.of("restart", "log"));
-    // The schema requires these commands. applyTo replaces them with commands that use ssh, which a
-    // document cannot hold because they differ by role.
+    // These stand-ins only satisfy the schema. applyTo replaces them with the ssh commands, which
+    // differ for brokers and controllers, and so have no form in the configuration file.
     for (String command : List.of("status", "stop", "start")) {
       platform.putArray(command).add(command).add("{id}");
     }

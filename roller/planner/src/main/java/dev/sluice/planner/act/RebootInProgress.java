@@ -154,7 +154,9 @@ final class RebootInProgress {
       return Optional.empty();
     }
     return Optional.of(
-        PlannerMessageFormat.nodes(missingIds) + " on the same host could not be stopped");
+        "the stop of "
+            + PlannerMessageFormat.nodes(missingIds)
+            + " on the same host has failed or was postponed");
   }
 
   /** Returns whether no node of the host has finished a step for the given time. */

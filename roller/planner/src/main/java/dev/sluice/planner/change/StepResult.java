@@ -8,7 +8,7 @@ public sealed interface StepResult {
     return switch (this) {
       case Succeeded _ -> "succeeded";
       case Failed(String reason) -> reason;
-      case Postponed(String reason) -> "is postponed, because " + reason;
+      case Postponed(String reason) -> "is postponed to a later batch, because " + reason;
       case Lost _ -> "was interrupted";
       case NotNeeded _ -> "is not needed because the node has already restarted";
     };

@@ -393,7 +393,9 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "shares its host with node " + otherId + ", which cannot stop now";
+      return "shares its host with node "
+          + otherId
+          + ", which is blocked and which a reboot or hook could take down too";
     }
   }
 
@@ -406,7 +408,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is blocked until the boot ID of node %d can be read, which shows the nodes that share its host"
+      return "is blocked until the status of node %d shows a boot ID, because Sluice cannot tell otherwise which host that node is on"
           .formatted(unknownId);
     }
   }
@@ -424,7 +426,9 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "waits for a node that a whileStopped hook has taken down: " + problem;
+      return "is blocked because "
+          + problem
+          + " after another node's whileStopped hook ran on its host";
     }
   }
 

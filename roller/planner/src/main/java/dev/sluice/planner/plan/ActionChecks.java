@@ -93,8 +93,9 @@ final class ActionChecks {
   }
 
   /**
-   * A node that a hook has taken down gets no checks of its own, and the rule for min ISR alone
-   * would let the next host stop while that node still catches up.
+   * Holds back the next batch until each node that another node's hook has taken down is in sync
+   * again. The roll does not verify such a node, and the rule for min ISR alone would let the next
+   * host stop while the node still catches up.
    */
   private Optional<BlockReason> checkHookAftermath(RollStage stage) {
     if (!stage.stopsHealthyNodes()) {

@@ -73,7 +73,7 @@ public final class HaltDetector {
       return failure;
     }
     if (node.change().awaitedReboot().isPresent()) {
-      failure += describeHost(node, node.change().awaitedReboot().get());
+      return describeFailedReboot(node, node.change().awaitedReboot().get(), failure);
     }
     if (node.state() instanceof NodeState.NotRunning) {
       return "%s; node %d was left stopped".formatted(failure, node.nodeId());
@@ -82,23 +82,20 @@ public final class HaltDetector {
         .formatted(failure, node.nodeId(), node.state().message());
   }
 
-  /** Returns clauses that say what has become of a host whose hook or reboot has failed. */
-  private static String describeHost(NodeAssessment owner, RestartReason.Reboot reboot) {
-    var clauses = new StringBuilder();
+  /** Leads with what has become of the host, because that decides what the operator must do. */
+  private static String describeFailedReboot(
+      NodeAssessment owner, RestartReason.Reboot reboot, String failure) {
+    String stopped =
+        "; this roll has stopped %s there".formatted(PlannerMessageFormat.nodes(reboot.nodeIds()));
     Restart restart = owner.change().pending().flatMap(Change::restart).orElseThrow();
-    if (restart.rebootRequest().isPresent()) {
-      boolean answers = owner.processStartedAt().isPresent();
-      clauses.append("; ").append(reboot.host());
-      clauses.append(answers ? " still has its old boot ID" : " has not come back");
+    if (restart.rebootRequest().isEmpty()) {
+      return "on " + reboot.host() + ", " + failure + stopped;
     }
-    List<Integer> otherIds = reboot.nodeIds().stream().filter(id -> id != owner.nodeId()).toList();
-    if (!otherIds.isEmpty()) {
-      clauses
-          .append("; the roll has also stopped ")
-          .append(PlannerMessageFormat.nodes(otherIds))
-          .append(" on that host");
+    if (owner.state() instanceof NodeState.Unknown(String reason)) {
+      return "%s has not come back from its reboot (%s)%s"
+          .formatted(reboot.host(), reason, stopped);
     }
-    return clauses.toString();
+    return reboot.host() + " still has its old boot ID: " + failure + stopped;
   }
 
   private Optional<HaltReason> checkRestartFailed(NodeAssessment node) {

@@ -40,8 +40,9 @@ import java.util.function.Predicate;
  * other nodes too. If the cluster could never spare them, the roll refuses to reboot the host, and
  * checks only a hook's own node.
  *
- * <p>A stopped or broken node does not wait for its host, because two such nodes on different hosts
- * could block each other. It is restarted first, and its hook or reboot follows later if necessary.
+ * <p>A stopped or broken node is restarted even if the cluster needs the other nodes on its host.
+ * Otherwise, two such nodes on different hosts could block each other. The reboot, or a hook that
+ * could not run, follows in a later batch.
  */
 public final class HostChecks {
   private final ClusterSnapshot snapshot;
@@ -204,8 +205,9 @@ public final class HostChecks {
    */
   private List<BlockedNode> checkDuringBatch(
       NodeAssessment node, List<NodeAssessment> stopping, List<NodeAssessment> atRisk) {
-    // A cluster with one or two controllers cannot be observed during the outage that was
-    // announced.
+    // With one or two controllers, the batch itself can take the quorum down, as the roll has
+    // warned.
+    // Kafka then answers no request, so the checks would fail until the batch has ended.
     long controllerCount = nodes.values().stream().filter(NodeAssessment::isController).count();
     boolean announced =
         history.forNode(node.nodeId()).pendingRestart().orElseThrow().causesOutage();
@@ -298,7 +300,7 @@ public final class HostChecks {
       List<Integer> nodeIds = hosts.nodesOnHostOf(node.nodeId());
       if (nodeIds.size() > 1 && !canEverSpare(nodeIds)) {
         warnings.add(
-            "the cluster can never spare all nodes on %s at once, so Sluice checks only the node that it stops. The whileStopped hook must not reboot that host or stop its other nodes."
+            "stopping all nodes on %s together would always break min ISR or the quorum, so Sluice checks only that each node can stop alone. The whileStopped hook must not reboot that host or stop its other nodes."
                 .formatted(hosts.describeHostOf(node.nodeId())));
       }
     }
