@@ -30,6 +30,11 @@ public record ListenerReport(
   public static final ListenerReport EMPTY =
       new ListenerReport(List.of(), Optional.empty(), Optional.empty());
 
+  /** The report for a dedicated controller if this run has no connection to the controllers. */
+  public static final ListenerReport NO_CONNECTION =
+      unlisted(
+          "access to a dedicated controller needs a connection to its listener (--bootstrap-controller and --controller-command-config), and metadata.version 3.7 or later");
+
   public ListenerReport {
     checks = List.copyOf(checks);
     certificates = List.copyOf(certificates);

@@ -65,6 +65,13 @@ public final class ClientChecks {
     this.policy = policy;
   }
 
+  /** Returns whether the run that changed a controller could connect to it, and this run cannot. */
+  static boolean hasLostConnection(NodeStatus node, Change change) {
+    Optional<ListenerReport> report = node.checks().listeners().toOptional();
+    return !change.baseline().listeners().isEmpty()
+        && report.equals(Optional.of(ListenerReport.NO_CONNECTION));
+  }
+
   /** Checks that every listener still does what it was confirmed to do before the change. */
   CheckResult listeners() {
     List<ListenerProperty> expected = new ArrayList<>(change.baseline().listeners());
@@ -257,6 +264,9 @@ public final class ClientChecks {
    */
   SortedMap<Check, String> findMissingOptions() {
     SortedMap<Check, String> missing = new TreeMap<>();
+    if (hasLostConnection(node, change)) {
+      missing.put(Check.LISTENERS, "a connection to the controllers");
+    }
     if (change.nodeServedBefore()) {
       Set<String> missingCanaries = new TreeSet<>(change.baseline().canaries().keySet());
       node.checks().canaries().forEach(canary -> missingCanaries.remove(canary.name()));

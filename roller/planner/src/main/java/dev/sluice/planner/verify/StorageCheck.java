@@ -71,6 +71,10 @@ final class StorageCheck {
     if (before.directories().isEmpty()) {
       return new CheckResult.NotVerifiable(before.findGap().orElseThrow());
     }
+    if (ClientChecks.hasLostConnection(node, change)) {
+      // The report then lists no directory, which must not pass for a loss.
+      return new CheckResult.Unconfirmed("its storage cannot be read without a connection to it");
+    }
     Observed<StorageReport> observed = node.checks().storage();
     if (observed instanceof Missing<StorageReport>(String reason)) {
       return new CheckResult.Unconfirmed("its storage cannot be read: " + reason);

@@ -231,7 +231,7 @@ final class ListenerMonitor implements AutoCloseable {
     RollNode node = target.node();
     Optional<Admin> admin = adminClients.forNode(node);
     if (admin.isEmpty()) {
-      return new Result(ListenerReport.unlisted(AdminClients.NO_CONTROLLER_CLIENT), Map.of());
+      return new Result(ListenerReport.NO_CONNECTION, Map.of());
     }
     Collection<ConfigEntry> configEntries;
     try {

@@ -1,6 +1,7 @@
 package dev.sluice.roller.cluster.client;
 
 import dev.sluice.planner.model.PlannerMessageFormat;
+import dev.sluice.planner.observe.ListenerReport;
 import dev.sluice.roller.RollNode;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class AdminClients implements AutoCloseable {
 
   public static final String NO_CONTROLLER_CLIENT =
-      "access to a dedicated controller needs a connection to its listener (--bootstrap-controller and --controller-command-config), and metadata.version 3.7 or later";
+      ListenerReport.NO_CONNECTION.obstacle().orElseThrow();
 
   private static final Logger LOG = LoggerFactory.getLogger(AdminClients.class);
 
