@@ -11,13 +11,17 @@ import dev.sluice.planner.change.MaintenanceStep;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.change.Steps;
+import dev.sluice.planner.journal.HostMaintenance;
 import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.planner.journal.RollRequest;
+import dev.sluice.planner.journal.UnfinishedRoll;
 import dev.sluice.planner.model.RollDecision;
 import dev.sluice.planner.model.RollPlan;
 import dev.sluice.planner.observe.PlatformStatus.RestartTrigger;
 import dev.sluice.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -192,6 +196,42 @@ class SharedHostTest {
 
     assertThat(beginBatch()).containsExactly(3);
     assertThat(steps(3).remaining()).containsExactly(STOP, START);
+  }
+
+  @Test
+  void shouldLeaveNodeStoppedIfFailedHookCannotRunAgain() {
+    history = RollHistory.EMPTY.withSteps(HOOK);
+    assertThat(beginBatch()).containsExactly(101);
+    finishStop(101);
+    end(101, new StepResult.Failed("exited with status 100"));
+    cluster.isr("orders", 1, 2);
+
+    history = history.afterRetry();
+    history = history.after(decide());
+    cluster.advanceTime(policy.timeouts().checkTimeout());
+
+    assertThat(decide().message()).contains("cannot run again", "node 101 was left stopped");
+  }
+
+  @Test
+  void shouldRefuseRunsThatWouldSkipOrRepeatReboots() {
+    stopFirstHost();
+    end(1, new StepResult.Succeeded());
+    end(1, new StepResult.Failed("led to no new boot ID"));
+    assertThat(unfinishedRoll().canBeAbandoned()).isFalse();
+
+    cluster.bootId("new", 1, 101);
+    decide();
+
+    assertThat(unfinishedRoll().findConflictWithRun(HOOK, Set.of(1, 101)).orElseThrow())
+        .contains("without --reboot");
+    assertThat(history.withoutNodes(Set.of(1)).forNode(1).host())
+        .isEqualTo(HostMaintenance.REBOOTED);
+  }
+
+  private UnfinishedRoll unfinishedRoll() {
+    var request = new RollRequest(MockCluster.START, Optional.of("patch"), Set.of());
+    return new UnfinishedRoll(request, history, cluster.now, Optional.empty());
   }
 
   private void stopFirstHost() {

@@ -7,6 +7,7 @@ import dev.sluice.planner.change.NodeChange;
 import dev.sluice.planner.change.NodeEvent;
 import dev.sluice.planner.change.StepResult;
 import dev.sluice.planner.change.Steps;
+import dev.sluice.planner.journal.HostMaintenance;
 import dev.sluice.planner.journal.RollHistory;
 import dev.sluice.planner.model.BlockedNode;
 import dev.sluice.planner.model.HaltReason;
@@ -164,7 +165,14 @@ public final class StepScheduler {
     if (wasHealthy && now.isBefore(deadline)) {
       return Optional.empty();
     }
-    return postpone("it could take down the host, and " + BlockedNode.summarize(blocked));
+    String reason = "it could take down the host, and " + BlockedNode.summarize(blocked);
+    if (history.forNode(node.nodeId()).host() == HostMaintenance.HOOK_FAILED) {
+      // The host may be half patched, so Kafka must not start there.
+      return Optional.of(
+          new NodeEvent.StepEnded(
+              now, new StepResult.Failed("cannot run again, because " + reason)));
+    }
+    return postpone(reason);
   }
 
   private Optional<NodeEvent> postpone(String reason) {

@@ -5,6 +5,8 @@ public enum HostMaintenance {
   NONE,
   /** The node was started without its whileStopped hook or the reboot, which are still due. */
   POSTPONED,
+  /** The whileStopped hook has failed, so the host may be half patched. */
+  HOOK_FAILED,
   /** The roll has rebooted the host, and does not reboot it again. */
   REBOOTED
 }

@@ -157,6 +157,11 @@ public record NodeHistory(
     return new NodeHistory(change, attempts, startup, lastRestart, value, originalConfigs, host);
   }
 
+  NodeHistory withHost(HostMaintenance value) {
+    return new NodeHistory(
+        change, attempts, startup, lastRestart, reverted, originalConfigs, value);
+  }
+
   NodeHistory withUpdates(int updates, Optional<Instant> updatedAt) {
     return with(new Attempts(attempts.restarts(), updates, updatedAt));
   }
@@ -183,10 +188,14 @@ public record NodeHistory(
     if (event instanceof NodeEvent.StepEnded(_, StepResult.Postponed _)) {
       return HostMaintenance.POSTPONED;
     }
-    boolean hookSucceeded =
-        event instanceof NodeEvent.StepEnded(_, StepResult.Succeeded _)
-            && change.steps().current() == MaintenanceStep.WHILE_STOPPED;
-    return hookSucceeded ? HostMaintenance.NONE : host;
+    if (!(event instanceof NodeEvent.StepEnded(_, StepResult result))
+        || change.steps().current() != MaintenanceStep.WHILE_STOPPED) {
+      return host;
+    }
+    if (result instanceof StepResult.Succeeded) {
+      return HostMaintenance.NONE;
+    }
+    return HostMaintenance.HOOK_FAILED;
   }
 
   /** Returns the history that includes an observation of the node. */

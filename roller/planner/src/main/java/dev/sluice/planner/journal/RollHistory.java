@@ -177,7 +177,9 @@ public record RollHistory(
       Optional<Change> pending = forNode(nodeId).change().pending();
       boolean lostStorage = pending.isPresent() && pending.get().hasLostStorage();
       if (!lostStorage) {
-        forgotten.put(nodeId, NodeHistory.EMPTY.withReverted(forNode(nodeId).reverted()));
+        NodeHistory node = forNode(nodeId);
+        forgotten.put(
+            nodeId, NodeHistory.EMPTY.withReverted(node.reverted()).withHost(node.host()));
       }
     }
     return withNodes(forgotten, lastActionAt);

@@ -45,7 +45,8 @@ public record UnfinishedRoll(
     for (var node : history.inMaintenance().entrySet()) {
       NodeChange state = node.getValue();
       boolean hasHookLeft = state.steps().remaining().stream().anyMatch(MaintenanceStep::isHook);
-      boolean mustFinish = state.steps().isRunning() || hasHookLeft;
+      boolean mustFinish =
+          state.steps().isRunning() || hasHookLeft || state.awaitedReboot().isPresent();
       if (mustFinish && !abandonedIds.contains(node.getKey())) {
         return Optional.of(describe(node.getKey(), state) + ", so a new roll cannot start");
       }
@@ -82,6 +83,12 @@ public record UnfinishedRoll(
               prefix + ", but the " + step.description() + " is no longer configured");
         }
       }
+    }
+    boolean hasRebooted =
+        history.nodes().values().stream().anyMatch(node -> node.host() == HostMaintenance.REBOOTED);
+    if (hasRebooted && !steps.contains(MaintenanceStep.REBOOT)) {
+      return Optional.of(
+          "The unfinished roll reboots hosts, so it would skip the remaining reboots without --reboot");
     }
     return Optional.empty();
   }

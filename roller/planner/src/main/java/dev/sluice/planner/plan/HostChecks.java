@@ -17,6 +17,7 @@ import dev.sluice.planner.observe.Hosts;
 import dev.sluice.planner.policy.RollPolicy;
 import dev.sluice.planner.safety.QuorumSafety;
 import dev.sluice.planner.safety.SafetyChecks;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -152,17 +153,14 @@ public final class HostChecks {
     return Optional.empty();
   }
 
-  /**
-   * Finds a node that answers Kafka requests, and that could be on any host without the roll
-   * knowing.
-   */
+  /** Finds a node that could be on any host without the roll knowing. */
   private Optional<BlockReason> checkAllHostsKnown() {
     for (NodeAssessment node : nodes.values()) {
       int id = node.nodeId();
-      // A hook rarely reboots, so it does not wait for a node that the roll leaves alone.
-      boolean matters = node.selected() || history.rebootsHosts();
-      boolean unlocated = snapshot.node(id).responds() && hosts.mayBeOnAnyHost(id);
-      if (matters && unlocated && !policy.isExempt(id, SafetyRule.UNKNOWN)) {
+      // An operator skips a node whose host is gone, and may have no access to other nodes' hosts.
+      // So a node that the roll leaves alone holds up only a reboot, and only while it answers.
+      boolean matters = node.selected() || (history.rebootsHosts() && snapshot.node(id).responds());
+      if (matters && hosts.mayBeOnAnyHost(id) && !policy.isExempt(id, SafetyRule.UNKNOWN)) {
         return Optional.of(new BlockReason.HostUnknown(id));
       }
     }
@@ -243,14 +241,23 @@ public final class HostChecks {
         continue;
       }
       for (NodeAssessment other : nodesOnHostOf(node)) {
-        boolean processChanged =
-            snapshot.node(other.nodeId()).processChangedAfter(restart.get().startedAt());
-        if (other.nodeId() != node.nodeId() && processChanged) {
+        if (other.nodeId() != node.nodeId() && wentDownAfter(other, restart.get().startedAt())) {
           takenDown.add(other);
         }
       }
     }
     return takenDown;
+  }
+
+  /**
+   * Returns whether the node is down or has a new process, unless the roll has verified it since.
+   */
+  private boolean wentDownAfter(NodeAssessment node, Instant time) {
+    Optional<Restart> ownRestart = history.forNode(node.nodeId()).lastPassedRestart(node);
+    if (ownRestart.isPresent() && ownRestart.get().startedAt().isAfter(time)) {
+      return false;
+    }
+    return !node.state().isServing() || snapshot.node(node.nodeId()).processChangedAfter(time);
   }
 
   /** Says for each host that is due for a reboot why waiting could never allow that reboot. */

@@ -102,13 +102,10 @@ public final class SystemdPlatform implements Platform {
           "The SSH user lacks sudo rights that this roll needs. Allow these commands in sudoers, with NOPASSWD:\n  "
               + String.join("\n  ", required));
     }
-    if (reboot.isEmpty()) {
-      checkUnitFiles(unitFilesByNode); // A reboot loads the unit files anyway.
-    }
+    checkUnitFiles(unitFilesByNode);
   }
 
-  private static void checkUnitFiles(SortedMap<Integer, UnitFiles> unitFilesByNode)
-      throws IOException {
+  private void checkUnitFiles(SortedMap<Integer, UnitFiles> unitFilesByNode) throws IOException {
     List<Integer> editedIds = new ArrayList<>();
     List<Integer> unknownIds = new ArrayList<>();
     for (var node : unitFilesByNode.entrySet()) {
@@ -117,6 +114,15 @@ public final class SystemdPlatform implements Platform {
       } else if (node.getValue() == UnitFiles.UNKNOWN) {
         unknownIds.add(node.getKey());
       }
+    }
+    if (reboot.isPresent()) {
+      // A reboot loads the unit files anyway, but the repair of a rebooted host does not.
+      if (!editedIds.isEmpty()) {
+        LOG.warn(
+            "systemd has not loaded the edited unit files of {}. A reboot loads them, but if that host has already rebooted in this roll, run 'systemctl daemon-reload' there as root.",
+            PlannerMessageFormat.nodes(editedIds));
+      }
+      return;
     }
     if (!editedIds.isEmpty()) {
       throw new IOException(

@@ -150,10 +150,11 @@ class RebootIT {
       operator.write("roll.yaml", RollTestHarness.policyWith("blockedTimeout: 5s"));
       var starts = cluster.startCounts();
 
+      // The active controller has another reason to wait.
+      int other = activeController() == 101 ? 2 : 1;
       for (String option : List.of(" --while-stopped 'sudo -n systemctl reboot'", " --reboot")) {
         assertThat(operator.run(RUN + option, HALTED))
-            .contains(
-                "node 101 shares its host with node 1", "node 103 shares its host with node 3");
+            .contains("node %d shares its host with node %d".formatted(100 + other, other));
       }
 
       assertThat(reboots()).containsExactly(0, 0, 0);

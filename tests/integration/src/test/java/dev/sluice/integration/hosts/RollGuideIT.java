@@ -88,14 +88,18 @@ class RollGuideIT {
   }
 
   @Test
-  void shouldRebootHostOfCombinedNode() throws Exception {
+  void shouldRebootHostOfCombinedNodeWithOwnCommand() throws Exception {
     int boots = cluster.host(3).bootCount();
+    operator.write(
+        "own.yaml",
+        "platform: { command: { reboot: [ssh, '{host}', sudo, -n, systemctl, reboot] } }\n"
+            + RollTestHarness.POLICY);
 
     String output =
         operator.run(
             "sluice roll run"
                 + KAFKA_OPTIONS
-                + " -c policy.yaml --ssh --systemd-unit kafka --reason patch --reboot --node 3");
+                + " -c own.yaml --ssh --systemd-unit kafka --reason patch --reboot --node 3");
 
     assertThat(output)
         .contains("host kafka-3 has rebooted", "OK in")
