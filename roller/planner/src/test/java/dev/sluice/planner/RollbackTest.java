@@ -78,7 +78,10 @@ class RollbackTest {
       RollHistory.EMPTY.withSteps(
           List.copyOf(
               EnumSet.complementOf(
-                  EnumSet.of(MaintenanceStep.RESTART, MaintenanceStep.REPLACE_POD))));
+                  EnumSet.of(
+                      MaintenanceStep.RESTART,
+                      MaintenanceStep.REPLACE_POD,
+                      MaintenanceStep.REBOOT))));
 
   static Stream<Arguments> defects() {
     return Stream.of(

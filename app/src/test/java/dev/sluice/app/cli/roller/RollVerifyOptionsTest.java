@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.planner.change.MaintenanceStep;
+import dev.sluice.planner.observe.NodeRole;
 import dev.sluice.planner.policy.VerifyPolicy;
+import dev.sluice.roller.RollNode;
 import dev.sluice.roller.platform.StepCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -14,7 +16,9 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -81,7 +85,8 @@ class RollVerifyOptionsTest {
             "--systemd-unit=kafka",
             "--rollback-command=undo");
 
-    assertThat(rollbackHook(config).template().arguments())
+    var node = new RollNode(1, Set.of(NodeRole.BROKER), Optional.of("kafka:9092"));
+    assertThat(rollbackHook(config).template().expand(node, Map.of()))
         .startsWith("ssh")
         .last()
         .asString()

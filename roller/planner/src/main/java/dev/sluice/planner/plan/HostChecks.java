@@ -86,10 +86,23 @@ public final class HostChecks {
    * Leaves out all but the first node of each host that is to reboot, so that a limit counts hosts.
    */
   List<NodeAssessment> onePerReboot(RollStage stage, List<NodeAssessment> candidates) {
-    Set<RestartReason.Reboot> seen = new HashSet<>();
+    return firstOfEachHost(candidates, node -> reboots(stage, node));
+  }
+
+  /**
+   * Like {@link #onePerReboot}, and also keeps one node's hook from running under another's
+   * restart.
+   */
+  List<NodeAssessment> onePerAffectedHost(RollStage stage, List<NodeAssessment> candidates) {
+    return firstOfEachHost(candidates, node -> affectsHost(stage, node));
+  }
+
+  private List<NodeAssessment> firstOfEachHost(
+      List<NodeAssessment> candidates, Predicate<NodeAssessment> takesHostDown) {
+    Set<List<Integer>> seenHosts = new HashSet<>();
     List<NodeAssessment> kept = new ArrayList<>();
     for (NodeAssessment node : candidates) {
-      if (!reboots(stage, node) || seen.add(node.requiredAction().reboot().orElseThrow())) {
+      if (!takesHostDown.test(node) || seenHosts.add(hosts.nodesOnHostOf(node.nodeId()))) {
         kept.add(node);
       }
     }

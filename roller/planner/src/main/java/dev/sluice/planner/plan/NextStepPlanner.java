@@ -352,7 +352,7 @@ public final class NextStepPlanner {
   private RollDecision.Execute createBatch(
       RollStage stage, List<NodeAssessment> allowed, List<BlockedNode> blocked) {
     List<NodeAssessment> selected =
-        batchSelector.select(stage, hostChecks.onePerReboot(stage, allowed));
+        batchSelector.select(stage, hostChecks.onePerAffectedHost(stage, allowed));
     List<NodeAssessment> batch = hostChecks.withRebootedNodes(stage, selected);
     List<BlockedNode> violations = actionChecks.checkBatch(stage, batch);
     boolean safeTogether = withoutExempt(violations).isEmpty();

@@ -102,7 +102,7 @@ class CommandPlatformTest {
 
     assertThat(template.expand(NODE, Map.of("a", "{id}$1")))
         .containsExactly("rm /data/${id}/3 ${KAFKA_HOME} ${a:-3}", "awk '{print}' {id} {id}$1");
-    assertThat(template.placeholders()).containsExactly("id", "id", "a");
+    assertThat(template.placeholders(NODE)).containsExactly("id", "id", "a");
   }
 
   @Test

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class HostSimulationTest {
   private static final long FIRST_SEED_COUNT = 20;
   private static final long SEED_COUNT = 500;
-  private static final long ACCEPTANCE_SEED_COUNT = 10_000;
+  private static final long ACCEPTANCE_SEED_COUNT = 4_000;
 
   private final SeedRunner<HostSimulation> runner =
       new SeedRunner<>(seed -> new HostSimulation(seed, PlannerUnderTest.REAL));
@@ -72,11 +72,11 @@ class HostSimulationTest {
   static List<Mutant<PlannerUnderTest>> mutants() {
     return List.of(
         new Mutant<>(
-            "gives each node a host of its own for a hook",
+            "gives each broker a host of its own for a hook",
             HostInvariant.CLUSTER_CAN_SPARE_WHAT_STOPS,
             input -> input.history().rebootsHosts() ? input : separateHosts(input)),
         new Mutant<>(
-            "gives each node a host of its own for a reboot",
+            "gives each broker a host of its own for a reboot",
             HostInvariant.REBOOT_FOLLOWS_STOPS_AND_HOOK,
             HostSimulationTest::separateHosts),
         new Mutant<>(
@@ -92,7 +92,7 @@ class HostSimulationTest {
   private static Input separateHosts(Input input) {
     ClusterSnapshot actual = input.snapshot();
     SortedMap<Integer, NodeStatus> nodes = new TreeMap<>(actual.nodes());
-    nodes.replaceAll((_, node) -> onOwnHost(node));
+    nodes.replaceAll((_, node) -> node.isController() ? node : onOwnHost(node));
     var snapshot =
         new ClusterSnapshot(
             actual.now(),

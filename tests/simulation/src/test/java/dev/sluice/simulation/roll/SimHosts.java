@@ -90,6 +90,12 @@ final class SimHosts {
       cluster.partitions.removeIf(partition -> Integer.bitCount(partition.replicas & mask) > 1);
       cluster.trace.append("host with " + host.nodes);
     }
+    if (!reboots) {
+      // A hook announces no outage for the other nodes on its host, so such an outage halts the
+      // roll.
+      cluster.partitions.removeIf(
+          partition -> !partition.hasSpareReplica(SimKafkaCluster.ALL_NODES));
+    }
     steps.addAll(
         List.of(
             MaintenanceStep.BEFORE_STOP,
