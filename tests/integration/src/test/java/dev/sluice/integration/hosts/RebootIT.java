@@ -27,6 +27,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.TestInstance;
  * acks=all.
  */
 @OnHosts
+@Order(2)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RebootIT {
   private static final int HALTED = 3;
@@ -131,7 +133,11 @@ class RebootIT {
     assertThat(output)
         .contains("3 batches", "No partition was seen below min.insync.replicas.")
         .containsPattern("host kafka-2 has rebooted, and was away for at most \\d")
-        .doesNotContain("Not verified", "Warning", "postponed", "another roll");
+        .doesNotContain("Not verified", "postponed", "another roll");
+    // The test's certificates are valid for a week.
+    assertThat(output.lines())
+        .filteredOn(line -> line.contains("Warning"))
+        .allMatch(line -> line.contains("needs renewal"));
     assertThat(reboots()).containsExactly(1, 1, 1);
     assertThat(cluster.startsSince(starts))
         .isEqualTo(Map.of(1, 1, 2, 1, 3, 1, 101, 1, 102, 1, 103, 1));
