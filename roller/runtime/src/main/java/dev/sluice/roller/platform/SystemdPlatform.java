@@ -76,6 +76,7 @@ public final class SystemdPlatform implements Platform {
       throws IOException, InterruptedException {
     SortedMap<Integer, Map<String, String>> deniedByNode = new ConcurrentSkipListMap<>();
     SortedMap<Integer, UnitFiles> unitFilesByNode = new ConcurrentSkipListMap<>();
+    SortedMap<Integer, String> wrongUnits = new ConcurrentSkipListMap<>();
     boolean rebootsWithSystemctl = reboot.isPresent() && reboot.get().template().isRemote();
     List<String> extraRights = rebootsWithSystemctl ? List.of("reboot") : List.of();
     commandPlatform.verify(
@@ -87,9 +88,15 @@ public final class SystemdPlatform implements Platform {
             deniedByNode.put(
                 node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", extraRights)));
             unitFilesByNode.put(node.id(), status.unitFiles());
+            findWrongUnit(node).ifPresent(problem -> wrongUnits.put(node.id(), problem));
           }
           return status;
         });
+    if (!wrongUnits.isEmpty()) {
+      throw new IOException(
+          "Sluice would stop the wrong process, because %s. Check --systemd-unit and --controller-systemd-unit, and the node's host."
+              .formatted(wrongUnits.firstEntry().getValue()));
+    }
     List<String> required = describeDenied(deniedByNode, "stop", "start", "reboot");
     List<String> optional = describeDenied(deniedByNode, "journal");
     if (!optional.isEmpty()) {
@@ -103,6 +110,18 @@ public final class SystemdPlatform implements Platform {
               + String.join("\n  ", required));
     }
     checkUnitFiles(unitFilesByNode);
+  }
+
+  /** Describes a unit that is known to run another node, whose stop would be unchecked. */
+  private Optional<String> findWrongUnit(RollNode node) throws IOException, InterruptedException {
+    String actualId = StatusCommandOutput.parsePairs(ask(node, "node_id", List.of())).get("nodeId");
+    if (actualId == null || actualId.equals(Integer.toString(node.id()))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the unit %s on %s runs node %s, not node %d"
+            .formatted(
+                expand(unit.nameFor(node), node), expand("{host}", node), actualId, node.id()));
   }
 
   private void checkUnitFiles(SortedMap<Integer, UnitFiles> unitFilesByNode) throws IOException {

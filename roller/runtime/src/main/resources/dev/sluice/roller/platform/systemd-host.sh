@@ -57,6 +57,18 @@ log_recovery() {
     END { if (found) printf "recoveryCpuMs=%.0f\n", ticks * 10 }'
 }
 
+# Prints the node ID of the unit's Kafka process, if the user can read that process's properties file.
+node_id() {
+  properties=$(systemctl show "$unit" -p MainPID,ControlGroup)
+  for pid in $(unit_processes 2>/dev/null | sort -u); do
+    arguments=$(tr '\0' '\n' 2>/dev/null </proc/"$pid"/cmdline | sed '1,/^kafka[.]Kafka$/d')
+    case $arguments in
+      *node.id=*) ;; # --override replaces the file's value.
+      /*) sed -n 's/^node[.]id *= *\([0-9][0-9]*\) *$/nodeId=\1/p' "$(echo "$arguments" | head -n 1)" 2>/dev/null | tail -n 1 ;;
+    esac
+  done
+}
+
 # Takes log directories, and prints INDEX=DIRECTORY_ID for each one whose meta.properties it can read.
 directory_ids() {
   index=0

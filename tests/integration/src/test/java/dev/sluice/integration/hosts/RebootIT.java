@@ -251,7 +251,7 @@ class RebootIT {
   }
 
   @Test
-  void shouldRefuseOwnMachineAndNameMissingPermission() throws Exception {
+  void shouldRefuseOwnMachineSwappedUnitsAndMissingPermission() throws Exception {
     var starts = cluster.startCounts();
     HostShell onBroker = cluster.host(1).as(operator.user());
     cluster.writeClientProperties(onBroker);
@@ -262,6 +262,12 @@ class RebootIT {
 
     assertThat(onBroker.run(RUN + " --reboot", 1))
         .contains("Sluice runs on the host of nodes 1, 101");
+
+    String swapped =
+        RUN.replace("-unit kafka --", "-unit kafka-controller --")
+            .replace("kafka-controller --reason", "kafka --reason");
+    assertThat(operator.run(swapped, 1))
+        .contains("the unit kafka-controller on kafka-1 runs node 101, not node 1");
 
     cluster.host(2).run("mv /etc/sudoers.d/reboot .");
     try {
