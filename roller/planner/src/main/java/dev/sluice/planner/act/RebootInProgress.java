@@ -114,7 +114,10 @@ final class RebootInProgress {
     }
     for (NodeAssessment other : waiting) {
       if (!isStopping(other) && process(other) == ObservedProcess.REPLACED) {
-        return Optional.of("node " + other.nodeId() + " was started outside this roll");
+        boolean hasHook = history.steps().contains(MaintenanceStep.WHILE_STOPPED);
+        String starter =
+            hasHook ? "by the whileStopped hook or outside this roll" : "outside this roll";
+        return Optional.of("node " + other.nodeId() + " was started " + starter);
       }
     }
     return findDropout();

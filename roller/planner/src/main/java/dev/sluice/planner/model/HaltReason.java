@@ -225,6 +225,10 @@ public sealed interface HaltReason {
   record TooManyRestarts(int nodeId, RestartReason reason, int restarts) implements HaltReason {
     @Override
     public String message() {
+      if (reason instanceof RestartReason.Reboot reboot) {
+        return "the reboot of %s was postponed %d times, and the lines above say why; if they say that a node was started, check that the whileStopped hook does not start Kafka"
+            .formatted(reboot.host(), restarts);
+      }
       return "node %d still needs a restart after %d attempts: %s"
           .formatted(nodeId, restarts, reason.message());
     }

@@ -72,6 +72,7 @@ final class CommandPreflightCheck {
           .formatted(node.host().orElse("HOST"));
     }
     return ("Check that the status command works without a prompt; for SSH, try 'ssh %2$s true'."
+            + " If a roll has rebooted the host, wait until it is back."
             + " To roll without node %1$d, add { id: %1$d, skip: true } under 'nodes', or select the other nodes with --node."
             + " If it has left the cluster for good, see 'sluice roll forget --help'.")
         .formatted(node.id(), node.host().orElse("HOST"));
