@@ -353,13 +353,14 @@ public final class RollTable {
   /** Formats the last lines of a run. */
   public static List<String> formatSummary(RollOutcome outcome, RollReport report) {
     var message = outcome.message();
-    if (!(outcome instanceof RollOutcome.Finished) || report.batches().isEmpty()) {
+    if (!(outcome instanceof RollOutcome.Finished(var done)) || report.batches().isEmpty()) {
       return List.of(message);
     }
     String batches = formatBatchCount(report.batches().size());
     String duration = PlannerMessageFormat.duration(report.duration());
     List<String> lines = new ArrayList<>();
-    lines.add("%s in %s. %s".formatted(batches, duration, describeAvailability(report)));
+    lines.add(
+        "%s in %s. %s".formatted(batches, duration, describeAvailability(report, done.waivers())));
     for (Incident trouble : report.unrelatedTrouble()) {
       lines.add("Not caused by this roll: " + trouble.message());
     }
@@ -367,7 +368,7 @@ public final class RollTable {
     return lines;
   }
 
-  private static String describeAvailability(RollReport report) {
+  private static String describeAvailability(RollReport report, List<String> waivers) {
     if (!report.underMinIsr().isEmpty()) {
       return "Partitions seen below min.insync.replicas: "
           + String.join(", ", report.underMinIsr());
@@ -378,6 +379,9 @@ public final class RollTable {
     }
     if (report.batches().stream().anyMatch(batch -> !batch.outages().isEmpty())) {
       return "No outage was seen other than those announced above.";
+    }
+    if (!waivers.isEmpty()) {
+      return "No partition was seen below min.insync.replicas since the roll resumed.";
     }
     return "No partition was seen below min.insync.replicas.";
   }
