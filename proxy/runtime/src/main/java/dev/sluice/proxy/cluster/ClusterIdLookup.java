@@ -11,6 +11,7 @@ import dev.sluice.proxy.net.NettyFutures;
 import dev.sluice.proxy.net.ProxyContext;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.upstream.GatewayAddresses;
 import dev.sluice.proxy.upstream.UpstreamCluster;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -58,7 +59,15 @@ public final class ClusterIdLookup {
         tls ->
             toStage(
                 new UpstreamCluster(
-                        config, identity, List.of(), tls, Optional.empty(), probes, proxy, _ -> {})
+                        config,
+                        identity,
+                        List.of(),
+                        GatewayAddresses.NONE,
+                        tls,
+                        Optional.empty(),
+                        probes,
+                        proxy,
+                        _ -> {})
                     .discover(TIMEOUT, Optional.empty()));
     return toStage(
             NettyFutures.runBlocking(

@@ -42,6 +42,7 @@ import dev.sluice.proxy.tls.PeerVerifier;
 import dev.sluice.proxy.upstream.Admission;
 import dev.sluice.proxy.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.upstream.ClusterIdentity;
+import dev.sluice.proxy.upstream.GatewayAddresses;
 import dev.sluice.proxy.upstream.LoginTrial;
 import dev.sluice.proxy.upstream.SharedProbes;
 import dev.sluice.proxy.upstream.UpstreamCluster;
@@ -230,7 +231,11 @@ final class GenerationFactory {
     begin("loading the logins");
     var logins = new LoginRegistry(config, serving.map(Generation::logins), proxy.clock());
     onFailure(logins::close);
-    var upstream = onControlThread(() -> createUpstream(tls, credentials, probes));
+    begin("resolving the bind addresses");
+    var endpoints =
+        await(() -> toStage(GatewayEndpoints.resolve(gateways, proxy.controlExecutor())));
+    var ownGateways = GatewayAddresses.of(config.gateways(), endpoints.exclusiveAddresses());
+    var upstream = onControlThread(() -> createUpstream(ownGateways, tls, credentials, probes));
 
     var filterNames = config.filters().stream().map(FilterConfig::name).toList();
     begin("initializing the filters " + TruncatedListFormat.format(filterNames));
@@ -240,9 +245,6 @@ final class GenerationFactory {
     onFailure(filters::close);
     var context = createContext(tls, filters, upstream, logins);
 
-    begin("resolving the bind addresses");
-    var endpoints =
-        await(() -> toStage(GatewayEndpoints.resolve(gateways, proxy.controlExecutor())));
     verifyPortsKeepTheirBrokers(context);
 
     begin("checking the certificates of open connections");
@@ -256,6 +258,7 @@ final class GenerationFactory {
 
     begin("discovering the brokers");
     await(() -> toStage(upstream.discover(discoveryTimeout(), servingRouting)));
+    verifyNoNewLoop(upstream);
     await(this::afterEarlierTenants);
     var targetError = onControlThread(() -> claimTargetOrFindError(context));
     if (targetError.isPresent()) {
@@ -510,12 +513,16 @@ final class GenerationFactory {
   }
 
   private UpstreamCluster createUpstream(
-      TlsContexts tls, Optional<ClientProperties> credentials, SharedProbes.Subscription probes) {
+      GatewayAddresses ownGateways,
+      TlsContexts tls,
+      Optional<ClientProperties> credentials,
+      SharedProbes.Subscription probes) {
     var upstream =
         new UpstreamCluster(
             config,
             identity,
             dryRun ? List.of() : gateways, // Discovery would assign and log their ports.
+            ownGateways,
             tls,
             credentials,
             probes,
@@ -542,6 +549,20 @@ final class GenerationFactory {
         cluster.logLimiter(),
         cluster.removedApiLogger(),
         cluster.reconnectBarrier());
+  }
+
+  /** Fails if a broker advertises the virtual cluster's own gateway. */
+  private void verifyNoNewLoop(UpstreamCluster upstream) throws InitializationException {
+    var loop = upstream.findLoop();
+    if (loop.isEmpty()) {
+      return;
+    }
+    // Reject only a new loop, so that an existing one does not block an unrelated change.
+    boolean existsAlready =
+        isServingSameBootstrapServers() && serving.get().upstream().findLoop().isPresent();
+    if (!existsAlready) {
+      throw loop.get();
+    }
   }
 
   /** Fails if a port that clients know as one broker's would lead to another broker. */

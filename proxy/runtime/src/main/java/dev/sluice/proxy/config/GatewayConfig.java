@@ -248,15 +248,27 @@ public record GatewayConfig(
     return !bypassServers.isEmpty();
   }
 
-  /** Returns whether the address is one at which the gateway may expose the node. */
-  public boolean isOwnAddress(int nodeId, Endpoint address) {
-    return address.host().equalsIgnoreCase(advertisedBrokerHost(nodeId))
-        && switch (nodeRouting) {
+  /** Returns whether clients use the address to reach this gateway, to bootstrap or for a node. */
+  public boolean advertises(Endpoint address) {
+    var bootstrap = advertisedBootstrapAddress();
+    if (address.port() == bootstrap.port() && address.host().equalsIgnoreCase(bootstrap.host())) {
+      return true;
+    }
+    boolean isNodePort =
+        switch (nodeRouting) {
           case NodeRouting.BySniHost(int port) -> address.port() == port;
           case NodeRouting.ByPort ports ->
               address.port() >= ports.advertisedStartPort()
                   && address.port() < ports.advertisedStartPort() + nodePortCount();
         };
+    return isNodePort && isNodeHost(address.host());
+  }
+
+  private boolean isNodeHost(String host) {
+    if (advertisedBrokerAddressPattern.contains(SniHostPattern.NODE_ID_PLACEHOLDER)) {
+      return SniHostPattern.of(this).match(host).isPresent();
+    }
+    return host.equalsIgnoreCase(advertisedBrokerAddressPattern);
   }
 
   /** Returns whether the gateway accepts a PROXY protocol header from a socket's peer. */

@@ -22,8 +22,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The endpoints of all gateways of one generation. Immutable once resolved. */
@@ -116,6 +118,14 @@ public final class GatewayEndpoints {
 
   public Collection<GatewayEndpoint> all() {
     return byKey.values();
+  }
+
+  /** Returns the local addresses that lead only to these gateways, which excludes SNI ports. */
+  public Set<InetSocketAddress> exclusiveAddresses() {
+    return all().stream()
+        .filter(endpoint -> endpoint.sniHosts().isEmpty())
+        .map(GatewayEndpoint::localAddress)
+        .collect(Collectors.toSet());
   }
 
   SortedMap<ListenerKey, String> gatewayNames() {

@@ -60,15 +60,20 @@ public final class BrokerConnector {
   private final ProxyContext proxy;
   private final Consumer<LimitType> onLimitReached;
   private final TlsContexts tlsContexts;
+  private final GatewayAddresses ownGateways;
   private final AtomicReference<@Nullable SslContext> requiredTrust;
 
   /** Whether a broker has presented a key that BoringSSL does not support. */
   private final AtomicBoolean jdkEngineRequired;
 
   public BrokerConnector(
-      ProxyContext proxy, TlsContexts tlsContexts, Consumer<LimitType> onLimitReached) {
+      ProxyContext proxy,
+      TlsContexts tlsContexts,
+      GatewayAddresses ownGateways,
+      Consumer<LimitType> onLimitReached) {
     this.proxy = proxy;
     this.tlsContexts = tlsContexts;
+    this.ownGateways = ownGateways;
     this.onLimitReached = onLimitReached;
     this.requiredTrust = new AtomicReference<>();
     this.jdkEngineRequired = new AtomicBoolean();
@@ -82,6 +87,7 @@ public final class BrokerConnector {
     this.proxy = first.proxy;
     this.tlsContexts = new TlsContexts(Map.of(), context);
     this.onLimitReached = first.onLimitReached;
+    this.ownGateways = first.ownGateways;
     this.requiredTrust = first.requiredTrust;
     this.jdkEngineRequired = first.jdkEngineRequired;
   }
@@ -103,6 +109,10 @@ public final class BrokerConnector {
   boolean isRestricted() {
     var context = requiredTrust.get();
     return context != null && !context.equals(tlsContexts.upstreamContext());
+  }
+
+  GatewayAddresses ownGateways() {
+    return ownGateways;
   }
 
   boolean usesTls() {
@@ -186,6 +196,11 @@ public final class BrokerConnector {
 
   /** Connects to one address. The error message does not name it. */
   Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
+    if (ownGateways.contains(endpoint, address)) {
+      return eventLoop.newFailedFuture(
+          new ConnectException(
+              "this address is the virtual cluster's own gateway, so the proxy would connect to itself; correct the broker's advertised.listeners, or name another listener in targetCluster.bootstrapServers"));
+    }
     return open(endpoint, address, jdkEngineRequired.get(), eventLoop);
   }
 

@@ -584,7 +584,8 @@ final class BrokerDiscovery {
       onComplete.run();
       return;
     }
-    var plaintext = new BrokerConnector(proxy, TlsContexts.PLAINTEXT, _ -> {});
+    var plaintext =
+        new BrokerConnector(proxy, TlsContexts.PLAINTEXT, connector.ownGateways(), _ -> {});
     var eventLoop = proxy.workerGroup().next();
     var attempt =
         new BrokerProber(brokers, identity, plaintext, shared, proxy)

@@ -200,7 +200,9 @@ final class BrokerProber {
    */
   @Nullable Run<Future<InetAddress>> nextProbe(
       Endpoint endpoint, @Nullable Run<?> previous, Duration interval) {
-    boolean sharing = canShare();
+    // Do not share the probes of an address that may be this virtual cluster's gateway. Other
+    // virtual clusters are allowed to connect there, and their success would hide the loop.
+    boolean sharing = canShare() && !connector.ownGateways().mayContain(endpoint);
     var latest = shared.probes().latestHealth(endpoint);
     if (sharing
         && latest != null

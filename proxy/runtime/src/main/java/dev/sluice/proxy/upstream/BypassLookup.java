@@ -107,7 +107,7 @@ public final class BypassLookup {
 
   private Future<Map<Integer, Endpoint>> verifyBroker(int nodeId, Endpoint address) {
     if (upstream.identity().config().gateways().stream()
-        .anyMatch(gateway -> gateway.isOwnAddress(nodeId, address))) {
+        .anyMatch(gateway -> gateway.advertises(address))) {
       return fail(
           "broker %d still advertises the proxy (%s); restore its advertised.listeners first"
               .formatted(nodeId, address));

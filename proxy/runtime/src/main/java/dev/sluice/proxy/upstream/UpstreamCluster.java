@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -70,6 +71,7 @@ public final class UpstreamCluster {
       VirtualClusterConfig config,
       ClusterIdentity identity,
       List<NodeAddressMapping> gateways,
+      GatewayAddresses ownGateways,
       TlsContexts tlsContexts,
       Optional<ClientProperties> credentials,
       SharedProbes.Subscription shared,
@@ -78,7 +80,7 @@ public final class UpstreamCluster {
     this.proxy = proxy;
     this.bootstrapServers = config.bootstrapServers();
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
-    this.connector = new BrokerConnector(proxy, tlsContexts, onLimitReached);
+    this.connector = new BrokerConnector(proxy, tlsContexts, ownGateways, onLimitReached);
     this.identity = identity;
     this.shared = shared;
     this.credentials = credentials;
@@ -217,6 +219,22 @@ public final class UpstreamCluster {
     return wrongCluster(
         "the new bootstrap servers do not report their cluster ID without a login. Set targetCluster.clusterId, which is %s for the current cluster, or set discovery credentials"
             .formatted(currentId.get()));
+  }
+
+  /**
+   * Returns an error if a known broker advertises one of the virtual cluster's own gateways.
+   * Thread-safe, and may block to resolve host names.
+   */
+  public Optional<InitializationException> findLoop() {
+    for (var broker : new TreeMap<>(brokers.liveBrokers()).entrySet()) {
+      if (connector.ownGateways().resolveAndCheck(broker.getValue())) {
+        var message =
+            "Broker %d advertises %s, which is this virtual cluster's own gateway, so the proxy would connect to itself. Set targetCluster.bootstrapServers to a listener for which advertised.listeners has the brokers' own addresses."
+                .formatted(broker.getKey(), broker.getValue());
+        return Optional.of(new InitializationException("target_loop", message));
+      }
+    }
+    return Optional.empty();
   }
 
   private static Optional<InitializationException> wrongCluster(String problem) {

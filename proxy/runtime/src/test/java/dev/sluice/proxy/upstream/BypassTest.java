@@ -109,7 +109,7 @@ class BypassTest {
   void shouldRefuseMistypedBootstrapServer() throws Exception {
     try (var proxy = start(config)) {
       assertRefused(proxy, bypassed(unused), unused + ": connection refused");
-      assertRefused(proxy, bypassed(proxy.bootstrap()), "still advertises the proxy");
+      assertRefused(proxy, bypassed(proxy.bootstrap()), "own gateway");
       assertRefused(proxy, bypassed(proxyListener.address()), "the listener that the proxy uses");
       first.clusterId = "other";
       assertRefused(proxy, bypassed(first.address()), "does not belong to Kafka cluster own");
@@ -129,7 +129,7 @@ class BypassTest {
       advertise(Map.of(1, first.address(), 2, proxy.node(2)));
       assertRefused(proxy, next, "broker 2 still advertises the proxy");
       advertise(Map.of(1, first.address(), 2, new Endpoint("localhost", proxy.node(2).port())));
-      assertRefused(proxy, next, "leads to a proxy or another listener");
+      assertRefused(proxy, next, "own gateway");
     }
   }
 

@@ -9,6 +9,7 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.net.TlsContexts;
 import dev.sluice.proxy.net.Transport;
 import dev.sluice.proxy.upstream.BrokerConnector;
+import dev.sluice.proxy.upstream.GatewayAddresses;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.Channel;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -32,6 +33,7 @@ class ClientInfoTest {
           new BrokerConnector(
                   TestNetworkContexts.create(transport, eventLoopGroup, new SimpleMeterRegistry()),
                   TlsContexts.PLAINTEXT,
+                  GatewayAddresses.NONE,
                   _ -> {})
               .connect(peer.endpoint(), eventLoopGroup.next());
 
