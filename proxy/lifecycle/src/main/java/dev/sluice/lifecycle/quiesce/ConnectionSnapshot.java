@@ -41,6 +41,16 @@ public record ConnectionSnapshot(
     return requestsInFlight == 0 && unwrittenAcksZero == 0;
   }
 
+  /**
+   * Returns whether the only request in flight is a JoinGroup or SyncGroup that the broker holds.
+   */
+  boolean waitsOnlyForGroup() {
+    return requestsInFlight == 1
+        && unwrittenAcksZero == 0
+        && waiting.isPresent()
+        && waiting.get().kind() == RequestKind.GROUP_WAIT;
+  }
+
   /** Returns whether closing now would interrupt no request. */
   boolean isIdle() {
     return hasNothingInFlight() && atFrameBoundary;

@@ -5,7 +5,8 @@ package dev.sluice.lifecycle.quiesce;
  * They are pure functions.
  *
  * <p>The switch happens when nothing is in flight, so each request and its response are handled by
- * one generation.
+ * one generation. The exception is a JoinGroup or SyncGroup that waits for other members, which can
+ * take minutes. Answering it early would make its client rejoin, so it may stay in flight.
  */
 public sealed interface SwitchState {
 
@@ -23,7 +24,7 @@ public sealed interface SwitchState {
    */
   record AwaitingResponses(long since) implements SwitchState {}
 
-  /** Nothing is in flight, and the switch must happen now. */
+  /** The switch must happen now. */
   record Ready() implements SwitchState {}
 
   /**
@@ -35,20 +36,30 @@ public sealed interface SwitchState {
    * Returns the next step. Call after any traffic, and at {@link Step#wakeAt}.
    *
    * @param connecting whether the new broker connection is still being opened
+   * @param canKeepGroupWait whether the response to a waiting JoinGroup or SyncGroup may arrive
+   *     after the switch
    */
-  default Step<SwitchState> advance(ConnectionSnapshot connection, boolean connecting) {
+  default Step<SwitchState> advance(
+      ConnectionSnapshot connection, boolean connecting, boolean canKeepGroupWait) {
     var alarm = new Alarm(connection);
     return switch (this) {
-      case Connecting state -> whileConnecting(state, connection, connecting, alarm);
-      case AwaitingResponses state -> whileAwaitingResponses(state, connection, connecting, alarm);
+      case Connecting state ->
+          whileConnecting(state, connection, connecting, canKeepGroupWait, alarm);
+      case AwaitingResponses state ->
+          whileAwaitingResponses(state, connection, connecting, canKeepGroupWait, alarm);
       case Ready _, TimedOut _ -> alarm.step(this, /* respondEarly= */ false);
     };
   }
 
   private static Step<SwitchState> whileConnecting(
-      Connecting state, ConnectionSnapshot connection, boolean connecting, Alarm alarm) {
+      Connecting state,
+      ConnectionSnapshot connection,
+      boolean connecting,
+      boolean canKeepGroupWait,
+      Alarm alarm) {
     if (!connecting || alarm.isPast(state.until())) {
-      return new AwaitingResponses(connection.now()).advance(connection, connecting);
+      return new AwaitingResponses(connection.now())
+          .advance(connection, connecting, canKeepGroupWait);
     }
     if (alarm.isPast(connection.deadline().end())) {
       return alarm.step(new TimedOut(), /* respondEarly= */ false);
@@ -57,8 +68,13 @@ public sealed interface SwitchState {
   }
 
   private static Step<SwitchState> whileAwaitingResponses(
-      AwaitingResponses state, ConnectionSnapshot connection, boolean connecting, Alarm alarm) {
-    if (!connecting && connection.hasNothingInFlight()) {
+      AwaitingResponses state,
+      ConnectionSnapshot connection,
+      boolean connecting,
+      boolean canKeepGroupWait,
+      Alarm alarm) {
+    boolean keepsGroupWait = canKeepGroupWait && connection.waitsOnlyForGroup();
+    if (!connecting && (connection.hasNothingInFlight() || keepsGroupWait)) {
       return alarm.step(new Ready(), /* respondEarly= */ false);
     }
     if (alarm.isPast(connection.deadline().end())) {

@@ -15,6 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +43,9 @@ public final class FilterChain {
   private final ApiSelector executorOnly;
 
   private final AtomicBoolean closed = new AtomicBoolean();
+
+  /** Counts the generation until {@link #close}, and each {@link #retain} until its release. */
+  private final AtomicInteger users = new AtomicInteger(1);
 
   private final ThreadPoolExecutor executor;
   private final ThreadPoolExecutor taskExecutor;
@@ -135,6 +139,14 @@ public final class FilterChain {
     return selector.matchesResponse(apiKey, version);
   }
 
+  /** Returns the filters that select a response. */
+  public List<FilterConfig> interceptingResponse(short apiKey, short version) {
+    return entries.stream()
+        .filter(entry -> entry.selector().matchesResponse(apiKey, version))
+        .map(Entry::config)
+        .toList();
+  }
+
   /** Returns the filters that select any SASL request or response. */
   public List<FilterConfig> interceptingLogins() {
     return entries.stream()
@@ -188,9 +200,21 @@ public final class FilterChain {
     return Optional.empty();
   }
 
-  /** Closes the filters on a separate thread, because they may block. Idempotent. */
+  /** Delays the effect of {@link #close} until {@link #release}, unless the filters have closed. */
+  public void retain() {
+    users.updateAndGet(count -> count > 0 ? count + 1 : count);
+  }
+
+  /** Closes the filters once no connection retains them. Idempotent. */
   public void close() {
-    if (!closed.getAndSet(true) && !entries.isEmpty()) {
+    if (!closed.getAndSet(true)) {
+      release();
+    }
+  }
+
+  /** Undoes a {@link #retain}. The filters close on a separate thread, because they may block. */
+  public void release() {
+    if (users.decrementAndGet() == 0 && !entries.isEmpty()) {
       Thread.ofVirtual().name("filter-close").start(() -> entries.forEach(FilterChain::close));
     }
   }

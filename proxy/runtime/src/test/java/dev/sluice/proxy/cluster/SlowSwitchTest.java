@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.filter.ApiSelector;
+import dev.sluice.filter.RequestFilterResult;
 import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.lifecycle.VirtualClusterState;
 import dev.sluice.localcluster.ports.FreePorts;
@@ -15,6 +16,7 @@ import dev.sluice.proxy.ProxyOperations;
 import dev.sluice.proxy.ScriptedFilter;
 import dev.sluice.proxy.StubBroker;
 import dev.sluice.proxy.TestLimits;
+import dev.sluice.proxy.config.DrainConfig;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
@@ -22,7 +24,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -32,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SlowSwitchTest {
 
   private final CountDownLatch mayRespond = new CountDownLatch(1);
+  private final CountDownLatch received = new CountDownLatch(1);
   private final ScriptedFilter filter = newFilter();
   private final StubBroker broker =
       new StubBroker(
@@ -105,6 +110,62 @@ class SlowSwitchTest {
   }
 
   @ParameterizedTest
+  @EnumSource(
+      value = ApiKeys.class,
+      names = {"JOIN_GROUP", "SYNC_GROUP"})
+  void shouldKeepGroupWaitWhenFilterIsAdded(ApiKeys api) throws Exception {
+    var kept = new ScriptedFilter(ApiSelector.NONE.withRequests(api).withResponses(api));
+    var added =
+        new ScriptedFilter(ApiSelector.NONE.withRequests(ApiKeys.HEARTBEAT))
+            .onRequest((_, _) -> RequestFilterResult.close("denied"));
+    var response = KafkaFrames.response(api, 4, 1, api.messageType.newResponse());
+    try (var coordinator = coordinator(response);
+        var proxy = ProxyFixture.serving(coordinator, kept);
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.request(api, 4, 1, api.messageType.newRequest()));
+      received.await();
+      var running = proxy.status().config();
+
+      reload(proxy, ScriptedFilter.addTo(running, kept, added));
+      assertThat(kept.closeCount).as("filters closed before their response").hasValue(0);
+      mayRespond.countDown();
+
+      assertThat(client.readFrame()).isEqualTo(response);
+      assertThat(kept.responseIds).containsExactly(1);
+      await().untilAsserted(() -> assertThat(kept.closeCount).hasValue(1));
+      assertThat(client.write(KafkaFrames.heartbeat(2)).tryReadFrame())
+          .as("denied by the new filter")
+          .isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldEndGroupWaitEarlyOnlyIfNewFilterSelectsItsResponse(boolean selects) throws Exception {
+    var api = ApiKeys.JOIN_GROUP;
+    var added =
+        new ScriptedFilter(ApiSelector.NONE.withResponses(selects ? api : ApiKeys.CREATE_TOPICS));
+    var response = KafkaFrames.response(api, 4, 1, new JoinGroupResponseData());
+    try (var coordinator = coordinator(response);
+        var proxy =
+            ProxyFixture.servingWithDrain(
+                coordinator, DrainConfig.ofTimeout(Duration.ofSeconds(3)));
+        var client = proxy.connect()) {
+      client.write(KafkaFrames.request(api, 4, 1, api.messageType.newRequest()));
+      received.await();
+
+      reload(proxy, ScriptedFilter.addTo(proxy.status().config(), added));
+      mayRespond.countDown();
+
+      var body =
+          new JoinGroupResponseData(
+              KafkaFrames.responseBody(api, 4, client.readFrame()), (short) 4);
+      assertThat(Errors.forCode(body.errorCode()))
+          .isEqualTo(selects ? Errors.NOT_COORDINATOR : Errors.NONE);
+    }
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {0, 1})
   void shouldNotWaitForRequestThatClientHasAbandoned(int acks) throws Exception {
     try (var echo =
@@ -126,6 +187,17 @@ class SlowSwitchTest {
 
       proxy.awaitState(NAME, VirtualClusterState.Stopped.class);
     }
+  }
+
+  /** Returns a broker that holds the first request, as during a rebalance. */
+  private StubBroker coordinator(byte[] response) {
+    return new StubBroker(
+        client -> {
+          client.readFrame();
+          received.countDown();
+          mayRespond.await();
+          client.write(response).readToEnd();
+        });
   }
 
   private static ScriptedFilter newFilter() {

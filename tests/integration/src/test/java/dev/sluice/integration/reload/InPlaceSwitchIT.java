@@ -3,21 +3,33 @@ package dev.sluice.integration.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.filter.Settings;
+import dev.sluice.filters.audit.AuditLogFilterFactory;
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.ReloadFixtures;
 import dev.sluice.integration.fixture.ReloadTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
+import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.LocalCluster;
+import dev.sluice.proxy.ConfigOverrides;
+import dev.sluice.proxy.config.FilterConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.MemberDescription;
 import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Switches connections in place while their Fetch requests wait at the brokers. */
+/** Switches connections in place while their Fetch or JoinGroup requests wait at the brokers. */
 @ExtendWith(SharedClusterExtension.class)
 @Tag("integration")
 class InPlaceSwitchIT {
@@ -66,5 +78,59 @@ class InPlaceSwitchIT {
         consumer.close(CloseOptions.timeout(Duration.ZERO));
       }
     }
+  }
+
+  @Test
+  void shouldAddFilterWithoutInterruptingRebalance(LocalCluster kafka) throws Exception {
+    var directClients = new JavaClients(kafka.bootstrapServers());
+    var topic = directClients.createTopic(2, 3);
+    var config =
+        Map.<String, Object>of(
+            ConsumerConfig.GROUP_PROTOCOL_CONFIG, "classic",
+            ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false,
+            ConsumerConfig.ENABLE_METRICS_PUSH_CONFIG, false);
+    try (var harness = new ReloadTestHarness(kafka);
+        var admin = directClients.admin();
+        var slow = directClients.consumer(topic, config);
+        var joining = new JavaClients(harness.bootstrap().toString()).consumer(topic, config)) {
+      slow.subscribe(List.of(topic));
+      pollUntil(() -> !slow.assignment().isEmpty(), slow);
+      // The rebalance lasts until the slow member polls again.
+      joining.subscribe(List.of(topic));
+      pollUntil(() -> memberIds(admin, topic).size() == 2, joining);
+      var members = memberIds(admin, topic);
+
+      var factory = new AuditLogFilterFactory();
+      var auditLog =
+          new FilterConfig(
+              "audit", factory, Settings.of(factory.settings(), Map.of()), JavaClients.TIMEOUT);
+      var filtered = ConfigOverrides.withFilters(harness.orders(), List.of(auditLog));
+      var report = ReloadFixtures.reload(harness.proxy().proxy(), filtered);
+
+      ReloadFixtures.assertSwitched(report, ReloadTestHarness.ORDERS, SwitchMode.IN_PLACE);
+      assertThat(harness.ordersStatus().requestsInFlight()).as("the JoinGroup").isPositive();
+      pollUntil(() -> !joining.assignment().isEmpty(), slow, joining);
+      assertThat(memberIds(admin, topic)).isEqualTo(members);
+    }
+  }
+
+  private static Set<String> memberIds(Admin admin, String group) throws Exception {
+    var groups = JavaClients.getResult(admin.describeConsumerGroups(List.of(group)).all());
+    return groups.values().iterator().next().members().stream()
+        .map(MemberDescription::consumerId)
+        .collect(Collectors.toSet());
+  }
+
+  private static void pollUntil(Callable<Boolean> condition, Consumer<?, ?>... consumers) {
+    await()
+        .atMost(JavaClients.TIMEOUT)
+        .pollInSameThread()
+        .until(
+            () -> {
+              for (var consumer : consumers) {
+                consumer.poll(Duration.ofMillis(50));
+              }
+              return condition.call();
+            });
   }
 }

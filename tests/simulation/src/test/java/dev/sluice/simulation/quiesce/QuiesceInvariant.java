@@ -23,8 +23,10 @@ enum QuiesceInvariant {
   SILENT_CLIENTS_ARE_CLOSED,
   /** A busy {@code acks=0} producer is half-closed right after a request, not by a timer. */
   HALF_CLOSE_FOLLOWS_ACKS_ZERO_REQUEST,
-  /** The switch happens with no requests in flight. */
+  /** The switch happens with no requests in flight, except for a group wait that may be kept. */
   NOTHING_IN_FLIGHT_AT_SWITCH,
+  /** A switch does not answer a JoinGroup that it could have kept in flight. */
+  NO_AVOIDABLE_REJOIN,
   /**
    * However late the new broker connection is, the old one gets no request after the grace period.
    */

@@ -147,22 +147,47 @@ final class QuiesceMutants {
             new QuiesceUnderTest() {
               @Override
               public Step<SwitchState> advance(
-                  SwitchState state, ConnectionSnapshot connection, boolean connecting) {
+                  SwitchState state,
+                  ConnectionSnapshot connection,
+                  boolean connecting,
+                  boolean canKeepGroupWait) {
                 return connecting
                     ? new Step<>(state, false, connection.deadline().end())
-                    : state.advance(connection, false);
+                    : state.advance(connection, false, canKeepGroupWait);
               }
             }),
+        new Mutant<>(
+            "keeps every group wait",
+            QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH,
+            keepingGroupWaits(true)),
+        new Mutant<>(
+            "keeps no group wait", QuiesceInvariant.NO_AVOIDABLE_REJOIN, keepingGroupWaits(false)),
         new Mutant<>(
             "switches at once",
             QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH,
             new QuiesceUnderTest() {
               @Override
               public Step<SwitchState> advance(
-                  SwitchState state, ConnectionSnapshot connection, boolean connecting) {
+                  SwitchState state,
+                  ConnectionSnapshot connection,
+                  boolean connecting,
+                  boolean canKeepGroupWait) {
                 return new Step<>(new SwitchState.Ready(), false, connection.now());
               }
             }));
+  }
+
+  private static QuiesceUnderTest keepingGroupWaits(boolean keeps) {
+    return new QuiesceUnderTest() {
+      @Override
+      public Step<SwitchState> advance(
+          SwitchState state,
+          ConnectionSnapshot connection,
+          boolean connecting,
+          boolean canKeepGroupWait) {
+        return state.advance(connection, connecting, keeps);
+      }
+    };
   }
 
   private static QuiesceUnderTest forwarding(Predicate<CloseState> forwards) {

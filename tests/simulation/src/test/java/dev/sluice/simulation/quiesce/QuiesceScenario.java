@@ -145,7 +145,7 @@ record QuiesceScenario(
         workload,
         !random.oneIn(4),
         false,
-        false,
+        random.oneIn(2),
         Duration.ofSeconds(10),
         random.durationMs(100, 900),
         false);

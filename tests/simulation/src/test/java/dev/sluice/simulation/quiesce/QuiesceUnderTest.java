@@ -37,7 +37,10 @@ interface QuiesceUnderTest {
   }
 
   default Step<SwitchState> advance(
-      SwitchState state, ConnectionSnapshot connection, boolean connecting) {
-    return state.advance(connection, connecting);
+      SwitchState state,
+      ConnectionSnapshot connection,
+      boolean connecting,
+      boolean canKeepGroupWait) {
+    return state.advance(connection, connecting, canKeepGroupWait);
   }
 }

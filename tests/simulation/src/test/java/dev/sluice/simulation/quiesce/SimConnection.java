@@ -59,6 +59,7 @@ final class SimConnection {
   private @Nullable CloseState closeState;
   private @Nullable SwitchState switchState;
   private long connectedAt;
+  private boolean canKeepGroupWait;
   private long graceEnd;
   private boolean closed;
   private long timerId;
@@ -92,6 +93,7 @@ final class SimConnection {
       connectTime = Duration.ofNanos((graceEnd + deadline.end()) / 2 - now()); // A late login.
     }
     connectedAt = now() + connectTime.toNanos();
+    canKeepGroupWait = simulation.random().oneIn(2);
     time.schedule(connectTime, this::advance);
     advance();
   }
@@ -232,7 +234,11 @@ final class SimConnection {
       enter(closeStep.state());
       step = closeStep;
     } else if (switchState != null) {
-      var switchStep = logic.advance(switchState, snapshot(), now() < connectedAt);
+      var switchStep =
+          logic.advance(switchState, snapshot(), now() < connectedAt, canKeepGroupWait);
+      QuiesceInvariant.NO_AVOIDABLE_REJOIN.require(
+          !(switchStep.respondEarly() && hasOnlyKeptGroupWait() && now() >= connectedAt),
+          () -> snapshot().toString());
       enter(switchStep.state());
       step = switchStep;
     } else {
@@ -256,7 +262,8 @@ final class SimConnection {
     switchState = next;
     if (next instanceof SwitchState.Ready) {
       QuiesceInvariant.NOTHING_IN_FLIGHT_AT_SWITCH.require(
-          !hasInFlight() && now() >= connectedAt, () -> snapshot().toString());
+          (!hasInFlight() || hasOnlyKeptGroupWait()) && now() >= connectedAt,
+          () -> snapshot().toString());
       switchState = null;
       read();
     } else if (next instanceof SwitchState.TimedOut) {
@@ -319,6 +326,15 @@ final class SimConnection {
         !isAnonymous() || (!forced && now() <= latest), () -> snapshot().toString());
     QuiesceInvariant.NO_AVOIDABLE_TIMEOUT.require(
         !forced || scenario.type() == QuiesceScenario.Type.FAULTS, () -> snapshot().toString());
+  }
+
+  private boolean hasOnlyKeptGroupWait() {
+    return canKeepGroupWait
+        && unwrittenAcksZero == 0
+        && partial == null
+        && writtenPosition == requests.size() - 1
+        && respondedPosition == writtenPosition
+        && requests.getLast().type().kind() == RequestKind.GROUP_WAIT;
   }
 
   private boolean hasInFlight() {

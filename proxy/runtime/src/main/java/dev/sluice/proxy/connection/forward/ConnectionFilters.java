@@ -81,6 +81,9 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   /** Invocations that await a response, by request position. */
   private @Nullable Map<Long, FilterChainInvocation> invocations;
 
+  /** The filters of an earlier generation, while the next response has yet to pass them. */
+  private @Nullable FilterChain retainedChain;
+
   // Removed from the executor on close, so that closed connections cannot accumulate in its queue.
   private @Nullable DecodeTask requestTask;
   private @Nullable DecodeTask responseTask;
@@ -229,6 +232,31 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
     return bytes >= MIN_COUNTED_BYTES ? bytes : 0;
   }
 
+  /**
+   * Called before a switch while one request is in flight. The old generation's filters stay open
+   * and handle that request's response, because only they know what they did to the request.
+   */
+  void retainForNextResponse() {
+    long position = inFlight.respondedPosition();
+    if (retainedChain != null || !needsResponse(position)) {
+      return;
+    }
+    var invocation = takeInvocation(position);
+    if (invocations == null) {
+      invocations = new HashMap<>();
+    }
+    invocations.put(position, invocation);
+    retainedChain = chain();
+    retainedChain.retain();
+  }
+
+  private void releaseRetainedChain() {
+    if (retainedChain != null) {
+      retainedChain.release();
+      retainedChain = null;
+    }
+  }
+
   /** Forgets a request whose response the filters are not going to see. */
   void abandon(long position) {
     if (invocations != null) {
@@ -346,6 +374,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
         filtered -> {
           reads.setFilteringResponse(false);
           responseTask = null;
+          releaseRetainedChain();
           callback.accept(filtered);
           reads.resumeResponses();
         };
@@ -542,6 +571,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
       responseTask = null;
     }
     invocations = null;
+    releaseRetainedChain();
     filteringRequest = false;
     reads.setFilteringResponse(false);
   }

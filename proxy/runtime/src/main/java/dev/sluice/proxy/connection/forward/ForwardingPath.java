@@ -223,11 +223,15 @@ public final class ForwardingPath {
   }
 
   /**
-   * Continues with the settings of another generation. Nothing may be in flight.
+   * Continues with the settings of another generation. At most one request may be in flight, and
+   * only if it {@linkplain #isWaitingForBroker waits for the broker} on a connection that is kept.
    *
    * @param brokerChannel the new connection to the broker, or null to keep the current one
    */
   public void switchContext(SharedConnectionContext next, @Nullable SocketChannel brokerChannel) {
+    if (inFlight.hasPendingResponse()) {
+      filters.retainForNextResponse();
+    }
     state.switchContext(next, Objects.requireNonNull(next.matchingGateway(state.gateway())));
     if (responseHandler != null) {
       responseHandler.onContextSwitched();

@@ -112,8 +112,7 @@ final class ResponseFrameReader {
   }
 
   /**
-   * Discards the previous context's rewriter. Only responses that will be dropped may be
-   * outstanding.
+   * Discards the previous context's rewriter. Only a response that is dropped may be partly read.
    */
   void onContextSwitched() {
     releaseRewriter();

@@ -149,7 +149,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   @Override
   Step<?> advance(ConnectionSnapshot snapshot) {
     boolean connecting = isConnecting();
-    var step = state.advance(snapshot, connecting);
+    var step = state.advance(snapshot, connecting, canKeepRequestInFlight());
     logTransition("Switching", state, step.state());
     state = step.state();
     var channel = usableNewBroker();
@@ -175,6 +175,22 @@ public final class GenerationSwitch extends ConnectionQuiescer {
       case SwitchState.TimedOut _ -> listener.onSwitchTimedOut();
     }
     return step;
+  }
+
+  /**
+   * Returns whether the oldest request's response may arrive after the switch. The broker
+   * connection must stay the same, and the response must not avoid a new filter that selects it.
+   */
+  private boolean canKeepRequestInFlight() {
+    if (newBroker != null || !path.isWaitingForBroker()) {
+      return false;
+    }
+    var inFlight = path.inFlight();
+    long position = inFlight.respondedPosition();
+    return !successor
+        .context()
+        .hasNewResponseFilter(
+            connection.context(), inFlight.apiKey(position), inFlight.version(position));
   }
 
   private boolean isConnecting() {

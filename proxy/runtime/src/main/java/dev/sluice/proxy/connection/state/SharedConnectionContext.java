@@ -85,6 +85,12 @@ public record SharedConnectionContext(
     return !earlier.config.filters().containsAll(filters.interceptingLogins());
   }
 
+  /** Returns whether a filter that an earlier generation lacks selects a response. */
+  public boolean hasNewResponseFilter(
+      SharedConnectionContext earlier, short apiKey, short version) {
+    return !earlier.config.filters().containsAll(filters.interceptingResponse(apiKey, version));
+  }
+
   /**
    * Returns whether this generation may deny a request that an earlier one has admitted. What a
    * filter or another listener denies is unknown, so any new one counts.
