@@ -3,6 +3,7 @@ package dev.sluice.proxy.cluster;
 import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -80,11 +81,18 @@ public enum ConfigSection {
           List.of(
               config.gateways().stream().map(gateway -> gateway.withTls(Optional.empty())).toList(),
               tlsByGateway(config, TlsConfig::protocolFingerprint));
-      case AUTHENTICATION -> tlsByGateway(config, TlsConfig::clientAuth);
+      case AUTHENTICATION -> clientAuthByGateway(config);
       case NAMES ->
           config.filters().stream().filter(filter -> filter.factory().rewritesNames()).toList();
       case OTHER -> List.of();
     };
+  }
+
+  /** Omits the gateways that ask for no client certificate, whether or not they have TLS. */
+  private static Map<String, Object> clientAuthByGateway(VirtualClusterConfig config) {
+    var values = tlsByGateway(config, TlsConfig::clientAuth);
+    values.values().removeIf(ClientAuth.NONE::equals);
+    return values;
   }
 
   private static Map<String, Object> tlsByGateway(

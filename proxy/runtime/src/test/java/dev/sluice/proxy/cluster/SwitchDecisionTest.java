@@ -98,6 +98,15 @@ class SwitchDecisionTest {
         .containsExactly(ConfigSection.OTHER);
   }
 
+  @Test
+  void shouldNotReportAddedTlsAsChangeOfAuthentication() {
+    assertThat(ConfigSection.differences(CONFIG, withTrust("digest", "password", ClientAuth.NONE)))
+        .containsExactly(ConfigSection.CERTIFICATES, ConfigSection.GATEWAYS);
+    assertThat(
+            ConfigSection.differences(CONFIG, withTrust("digest", "password", ClientAuth.REQUIRED)))
+        .contains(ConfigSection.AUTHENTICATION);
+  }
+
   private static VirtualClusterConfig withTrust(
       String digest, String password, ClientAuth clientAuth) {
     var store =
