@@ -1,4 +1,4 @@
-// The table of a virtual cluster's client connections. The proxy searches, sorts and pages them.
+// The table of a virtual cluster's client connections. The proxy searches, sorts, counts and pages them.
 
 import { clusterPath, get, post } from "./api.js";
 import { confirm } from "./dialog.js";
@@ -29,6 +29,15 @@ const COLUMNS = [
   { name: "actions", title: "Actions", render: renderCloseButton },
 ];
 
+/** What connections can be counted by. Each key is also a filter of the API. */
+const COUNT_TITLES = { address: "Address", clientId: "Client ID", principal: "Principal" };
+
+const countColumns = (by) => [
+  { name: "value", title: COUNT_TITLES[by], render: ({ value }) => clientText(value, "none") },
+  { name: "count", title: "Connections", numeric: true, render: ({ connections }) => formatCount(connections) },
+  { name: "actions", title: "Actions", render: ({ value }) => value !== "" && renderCloseAllButton("Close all", { ...filters(pageQuery), [by]: value }) },
+];
+
 /** The path of the connections of the virtual cluster that is shown. */
 let path;
 let query;
@@ -38,11 +47,11 @@ let pageQuery;
 let nextRefreshAt = 0;
 let onScreen = false;
 let searchTimer;
-const hold = new RowHold(byId("clients"), ({ id }) => id, () => page && showPage());
+const hold = new RowHold(byId("clients"), ({ id, value }) => id ?? value, () => page && showPage());
 
 export function openClients(name) {
   path = `${clusterPath(name)}/connections`;
-  query = { search: "", removedApiVersions: false, sort: "clientId", order: "asc", offset: 0, limit: PAGE_SIZE };
+  query = { search: "", removedApiVersions: false, by: undefined, sort: "clientId", order: "asc", offset: 0, limit: PAGE_SIZE };
   page = undefined;
   byId("clients-search").value = "";
 }
@@ -52,7 +61,8 @@ export async function refreshClients() {
   if (pageQuery === requested && (!onScreen || performance.now() < nextRefreshAt)) {
     return;
   }
-  const response = await get(`${path}?${new URLSearchParams(Object.entries(requested).filter(([, value]) => value))}`);
+  const { by, limit } = requested;
+  const response = await get(by ? `${path}/counts?${toParams({ ...filters(requested), by, limit })}` : `${path}?${toParams(requested)}`);
   if (requested !== query) {
     return;
   }
@@ -70,35 +80,53 @@ export async function refreshClients() {
   showPage();
 }
 
+const toParams = (values) => new URLSearchParams(Object.entries(values).filter(([, value]) => value));
+
+/** Returns the parts of a query that select connections. */
+const filters = ({ search, removedApiVersions }) => ({ search, removedApiVersions });
+
 function changeQuery(change) {
   query = { ...query, offset: 0, ...change };
   refreshNow();
 }
 
 function showPage() {
-  const { total, usingRemovedApiVersions: outdated } = page;
-  const { removedApiVersions: pressed } = query;
+  const { total, matched, by } = page;
   const { held } = hold;
-  const rows = hold.rows(page.connections);
-  updateChildren(byId("clients-toggles"), [
-    muted(pluralize(total, "connection") + (total > LONG_LIST ? `, refreshed every ${formatDuration(Math.round((total * PAUSE_PER_CONNECTION_MS) / 1000) * 1000)}` : "")),
-    (outdated > 0 || pressed) &&
-      renderToggle("removed", `${formatCount(outdated)} with removed API versions`, pressed, () => changeQuery({ removedApiVersions: !pressed }), {
-        "data-tone": "warning",
-        title: "Connections that use API versions that Kafka 4.0 removed (KIP-896)",
-      }),
-  ]);
+  const rows = hold.rows(by ? page.counts : page.connections);
+  const columns = by ? countColumns(by) : COLUMNS;
+  const renderRow = (row) => element("tr", { "data-key": row.id ?? row.value, "data-stale": row.stale }, ...renderCells(columns, row));
+  updateChildren(byId("clients-toggles"), renderToggles());
   updateChildren(byId("clients"), [
     rows.length > 0
-      ? element("table", { "aria-labelledby": "clients-title" }, renderHead(COLUMNS, query, changeQuery), element("tbody", {}, ...rows.map(renderRow)))
+      ? element("table", { "aria-labelledby": "clients-title" }, renderHead(columns, query, changeQuery), element("tbody", {}, ...rows.map(renderRow)))
       : total > 0
         ? emptyState("No connection matches.", "Change the search or the filter.")
         : emptyState("No clients are connected.", "Clients appear here when they connect to a gateway."),
   ]);
-  updateChildren(byId("clients-pager"), renderPager({ ...page, held }, (offset) => changeQuery({ offset })));
+  const selected = filters(pageQuery);
+  updateChildren(byId("clients-pager"), [
+    ...(by ? [page.values > rows.length && muted(`The largest ${rows.length} of ${formatCount(page.values)} counts`)] : renderPager({ ...page, held }, (offset) => changeQuery({ offset }))),
+    matched > 0 && toParams(selected).size > 0 && renderCloseAllButton(`Close all ${formatCount(matched)} that match`, selected),
+  ]);
 }
 
-const renderRow = (connection) => element("tr", { "data-key": connection.id, "data-stale": connection.stale }, ...renderCells(COLUMNS, connection));
+function renderToggles() {
+  const { total, usingRemovedApiVersions: outdated = 0 } = page;
+  const { removedApiVersions: pressed, by } = query;
+  return [
+    muted(pluralize(total, "connection") + (total > LONG_LIST ? `, refreshed every ${formatDuration(Math.round((total * PAUSE_PER_CONNECTION_MS) / 1000) * 1000)}` : "")),
+    (outdated > 0 || pressed) &&
+      renderToggle("removed", `${page.by ? "Only those" : formatCount(outdated)} with removed API versions`, pressed, () => changeQuery({ removedApiVersions: !pressed }), {
+        "data-tone": "warning",
+        title: "Connections that use API versions that Kafka 4.0 removed (KIP-896)",
+      }),
+    muted("Count by"),
+    ...Object.entries(COUNT_TITLES).map(([key, title]) =>
+      renderToggle(key, title, by === key, () => changeQuery({ by: by === key ? undefined : key }), { class: "count-by" }),
+    ),
+  ];
+}
 
 function renderRemovedVersions({ removedApiVersions = [] }) {
   const used = removedApiVersions.map(({ api, version }) => `${api} v${version}`).join(", ");
@@ -113,35 +141,50 @@ function renderCloseButton(connection) {
     : element("button", { type: "button", "data-action": "close", "aria-label": `Close the connection from ${connection.address}`, onclick }, "Close");
 }
 
-async function confirmAndClose(connectionsPath, connection) {
-  const { id, clientId, principal, brokerLogin, address } = connection;
-  const byPrincipal = principal && new URLSearchParams({ principal });
-  const count = byPrincipal ? (await get(`${connectionsPath}?${byPrincipal}&limit=1`)).matched : 0;
-  const radio = (value, checked) => element("input", { type: "radio", name: "scope", value, checked });
-  const all = radio("principal", false);
-  const fact = (term, value) => element("div", {}, element("dt", {}, term), element("dd", {}, value));
-  const confirmed = await confirm(
-    `Close the connection from ${address}?`,
+function renderCloseAllButton(label, selection) {
+  const onclick = () => confirmAndCloseAll(path, toParams(selection)).catch((error) => showToast(error.message));
+  return element("button", { type: "button", "data-action": "close-all", onclick }, label);
+}
+
+const fact = (term, value) => element("div", {}, element("dt", {}, term), element("dd", {}, value));
+
+const confirmClose = (title, ...facts) =>
+  confirm(
+    title,
     "Close gracefully",
-    element("dl", { class: "facts" }, fact("Client ID", clientText(clientId)), fact("Principal", clientText(principal)), brokerLogin && fact("Broker login", clientText(brokerLogin))),
-    count > 1 &&
-      element(
-        "div",
-        { class: "choices", role: "radiogroup", "aria-label": "Connections to close" },
-        element("label", {}, radio("connection", true), "Only this connection"),
-        element("label", {}, all, `All ${pluralize(count, "connection")} of this principal`),
-      ),
+    element("dl", { class: "facts" }, ...facts),
     notice(undefined, "Sluice waits for in-flight requests before it closes a connection. The client can connect again."),
   );
-  if (!confirmed) {
+
+async function confirmAndClose(connectionsPath, connection) {
+  const { id, clientId, principal, brokerLogin, address } = connection;
+  const facts = [fact("Client ID", clientText(clientId)), fact("Principal", clientText(principal)), brokerLogin && fact("Broker login", clientText(brokerLogin))];
+  if (!(await confirmClose(`Close the connection from ${address}?`, ...facts))) {
     return;
   }
-  if (all.checked || (await isOpen(connectionsPath, connection))) {
-    const { connections } = await post(all.checked ? `${connectionsPath}/close?${byPrincipal}` : `${connectionsPath}/${id}/close`);
-    showToast(`Closing ${pluralize(connections, "connection")}.`);
+  if (await isOpen(connectionsPath, connection)) {
+    await close(`${connectionsPath}/${id}/close`);
   } else {
-    showToast(`The connection from ${address} is already closed.`);
+    showClosed(`The connection from ${address} is already closed.`);
   }
+}
+
+async function confirmAndCloseAll(connectionsPath, selection) {
+  const { matched, total } = await get(`${connectionsPath}?${selection}&limit=1`);
+  const titles = { ...COUNT_TITLES, search: "Search", removedApiVersions: "Removed API versions" };
+  const facts = [...selection].map(([key, value]) => fact(titles[key], clientText(value)));
+  if (await confirmClose(`Close ${formatCount(matched)} of ${pluralize(total, "connection")}?`, ...facts)) {
+    await close(`${connectionsPath}/close?${selection}`);
+  }
+}
+
+async function close(closePath) {
+  const { connections } = await post(closePath);
+  showClosed(`Closing ${pluralize(connections, "connection")}.`);
+}
+
+function showClosed(message) {
+  showToast(message);
   nextRefreshAt = 0;
   refreshNow();
 }

@@ -21,7 +21,7 @@ export function renderHead(columns, current, onSort) {
         class: columnClass(column),
         "aria-sort": column.sort !== undefined && column.sort === current.sort && (current.order === "asc" ? "ascending" : "descending"),
       },
-      column.sort ? renderTitle(column) : element("span", { class: "visually-hidden" }, column.title),
+      column.sort ? renderTitle(column) : element("span", { class: column.name === "actions" && "visually-hidden" }, column.title),
     );
   return element("thead", {}, element("tr", {}, ...columns.map(renderHeader)));
 }

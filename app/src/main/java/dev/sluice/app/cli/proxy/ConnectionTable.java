@@ -4,16 +4,18 @@ import static dev.sluice.app.console.TableFormatter.untrusted;
 
 import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
+import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.app.proxy.api.ConnectionJson;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** Formats a page of connections for a terminal. */
+/** Formats a page of connections, or their counts, for a terminal. */
 final class ConnectionTable {
 
   private static final List<String> HEADER =
@@ -54,6 +56,34 @@ final class ConnectionTable {
     return lines;
   }
 
+  static List<String> format(ConnectionJson.Counts counts) {
+    var lines = new ArrayList<String>();
+    if (!counts.counts().isEmpty()) {
+      var title =
+          counts.by().equals("clientId") ? "CLIENT ID" : counts.by().toUpperCase(Locale.ROOT);
+      var rows = new ArrayList<>(List.of(List.of("CONNECTIONS", title)));
+      for (var count : counts.counts()) {
+        // Not shortened, because the operator passes the value to the next command.
+        var value = count.value().isEmpty() ? "-" : LogEscaper.escape(count.value());
+        rows.add(List.of(Integer.toString(count.connections()), value));
+      }
+      lines.addAll(TableFormatter.format(rows));
+    }
+    var summary = formatMatched(counts.matched(), counts.total());
+    if (counts.counts().size() < counts.values()) {
+      summary +=
+          " Showing the largest %d of %d counts."
+              .formatted(counts.counts().size(), counts.values());
+    }
+    lines.add(summary);
+    return lines;
+  }
+
+  private static String formatMatched(int matched, int total) {
+    var connections = Plurals.count(total, "connection");
+    return matched == total ? connections + "." : matched + " of " + connections + " matched.";
+  }
+
   private static List<String> withoutBrokerLogin(List<String> row) {
     var cells = new ArrayList<>(row);
     cells.remove(HEADER.indexOf("BROKER LOGIN"));
@@ -61,11 +91,7 @@ final class ConnectionTable {
   }
 
   private static String summary(ConnectionJson.Page page) {
-    var total = Plurals.count(page.total(), "connection");
-    var summary =
-        page.matched() == page.total()
-            ? total + "."
-            : page.matched() + " of " + total + " matched.";
+    var summary = formatMatched(page.matched(), page.total());
     int shown = page.connections().size();
     if (shown == page.matched()) {
       return summary;

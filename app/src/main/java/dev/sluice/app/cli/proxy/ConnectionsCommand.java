@@ -11,7 +11,9 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ConnectionJson;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +29,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "connections",
     description = {
-      "List the client connections of a virtual cluster, or close some gracefully.",
+      "List or count the client connections of a virtual cluster, or close some gracefully.",
       "Closing completes the requests in flight, within drainTimeout. The clients can reconnect. The exit status is 1 if a connection is force-closed."
     },
     footer = {
@@ -37,7 +39,8 @@ import picocli.CommandLine.Spec;
       "  sluice connections orders --sort requestBytes --desc --limit 10",
       "  sluice connections orders --removed-api-versions -o json",
       "  sluice connections orders --close 42",
-      "  sluice connections orders --close-principal alice"
+      "  sluice connections orders --count-by clientId",
+      "  sluice connections orders --client-id billing --close-matching"
     })
 public final class ConnectionsCommand implements Callable<Integer> {
 
@@ -53,32 +56,45 @@ public final class ConnectionsCommand implements Callable<Integer> {
       names = "--search",
       paramLabel = "TEXT",
       description =
-          "List connections whose address, principal, broker login, client ID or software contains the text, ignoring case.")
+          "Select connections whose address, principal, broker login, client ID or software contains the text, ignoring case.")
   private @Nullable String search;
+
+  @Option(
+      names = "--address",
+      paramLabel = "IP",
+      description = "Select the connections from an IP address.")
+  private @Nullable String address;
 
   @Option(
       names = "--principal",
       paramLabel = "PRINCIPAL",
-      description = "List the connections of a principal.")
+      description = "Select the connections of a principal.")
   private @Nullable String principal;
 
   @Option(
       names = "--client-id",
       paramLabel = "ID",
-      description = "List the connections with a client ID.")
+      description = "Select the connections with a client ID.")
   private @Nullable String clientId;
 
   @Option(
       names = "--node-id",
       paramLabel = "ID",
       description =
-          "List the connections to a broker, or with 'bootstrap' the bootstrap connections.")
+          "Select the connections to a broker, or with 'bootstrap' the bootstrap connections.")
   private @Nullable String nodeId;
 
   @Option(
       names = "--removed-api-versions",
-      description = "List connections that have used an API version that Kafka 4.0 removed.")
+      description = "Select connections that have used an API version that Kafka 4.0 removed.")
   private boolean removedApiVersions;
+
+  @Option(
+      names = "--count-by",
+      paramLabel = "KEY",
+      description =
+          "Count the selected connections by address, clientId or principal, the most first.")
+  private @Nullable String countBy;
 
   @Option(
       names = "--sort",
@@ -102,11 +118,8 @@ public final class ConnectionsCommand implements Callable<Integer> {
   @Option(names = "--close", paramLabel = "ID", description = "Close the connection with this ID.")
   private @Nullable Long closeId;
 
-  @Option(
-      names = "--close-principal",
-      paramLabel = "PRINCIPAL",
-      description = "Close all connections of a principal.")
-  private @Nullable String closePrincipal;
+  @Option(names = "--close-matching", description = "Close all selected connections.")
+  private boolean closeMatching;
 
   @Option(
       names = {"-y", "--yes"},
@@ -123,31 +136,51 @@ public final class ConnectionsCommand implements Callable<Integer> {
     var path = ApiPaths.cluster(name) + "/connections";
     try (var client = management.createClient(terminal)) {
       if (closeId != null) {
-        return close(client, path + "/" + closeId + "/close", "connection " + closeId);
-      } else if (closePrincipal != null) {
-        return close(
-            client,
-            path + "/close?principal=" + ApiPaths.encode(closePrincipal),
-            "all connections of principal '" + closePrincipal + "'");
+        confirm("connection " + closeId);
+        return close(client, path + "/" + closeId + "/close");
+      }
+      if (closeMatching) {
+        if (asksForConfirmation()) {
+          var page = Json.fromTree(client.get(path + query(filters())), ConnectionJson.Page.class);
+          confirm("%d of %s".formatted(page.matched(), Plurals.count(page.total(), "connection")));
+        }
+        return close(client, path + "/close" + query(filters()));
+      }
+      var parameters = filters();
+      parameters.putAll(listParameters());
+      if (countBy != null) {
+        var response = client.get(path + "/counts" + query(parameters));
+        output.print(
+            terminal,
+            response,
+            ConnectionTable.format(Json.fromTree(response, ConnectionJson.Counts.class)));
       } else {
-        var response = client.get(path + query());
-        var page = Json.fromTree(response, ConnectionJson.Page.class);
-        output.print(terminal, response, ConnectionTable.format(page));
+        var response = client.get(path + query(parameters));
+        output.print(
+            terminal,
+            response,
+            ConnectionTable.format(Json.fromTree(response, ConnectionJson.Page.class)));
       }
     }
     return ExitStatus.SUCCESS;
   }
 
   private void validateOptions() {
-    if (closeId != null && closePrincipal != null) {
-      throw usageError("--close and --close-principal cannot be combined.");
-    }
-    if (closePrincipal != null && closePrincipal.isEmpty()) {
-      throw usageError("--close-principal must not be empty.");
-    }
-    if ((closeId != null || closePrincipal != null) && !query().isEmpty()) {
+    if (closeId != null && (closeMatching || !filters().isEmpty())) {
       throw usageError(
-          "Filters, sorting and paging apply only to the list, and cannot be combined with --close or --close-principal.");
+          "--close closes one connection. To close all that are selected, use --close-matching instead.");
+    }
+    if ((closeId != null || closeMatching) && !listParameters().isEmpty()) {
+      throw usageError(
+          "Counting, sorting and paging cannot be combined with --close or --close-matching.");
+    }
+    if (closeMatching && (filters().isEmpty() || filters().containsValue(""))) {
+      throw usageError(
+          "--close-matching needs a selection without empty values, such as --address IP, --client-id ID or --principal PRINCIPAL.");
+    }
+    if (countBy != null && (sort != null || descending || offset != null)) {
+      throw usageError(
+          "--count-by lists the largest counts first, and cannot be combined with --sort, --desc or --offset.");
     }
   }
 
@@ -155,41 +188,60 @@ public final class ConnectionsCommand implements Callable<Integer> {
     return new ParameterException(commandSpec.commandLine(), message);
   }
 
-  private String query() {
+  /** Returns the query parameters that select connections. */
+  private Map<String, String> filters() {
+    var parameters = new LinkedHashMap<String, String>();
+    add(parameters, "search", search);
+    add(parameters, "address", address);
+    add(parameters, "principal", principal);
+    add(parameters, "clientId", clientId);
+    add(parameters, "nodeId", nodeId);
+    add(parameters, "removedApiVersions", removedApiVersions ? "true" : null);
+    return parameters;
+  }
+
+  /** Returns the query parameters that say how to show the selected connections. */
+  private Map<String, String> listParameters() {
+    var parameters = new LinkedHashMap<String, String>();
+    add(parameters, "by", countBy);
+    add(parameters, "sort", sort);
+    add(parameters, "order", descending ? "desc" : null);
+    add(parameters, "offset", offset);
+    add(parameters, "limit", limit);
+    return parameters;
+  }
+
+  private static void add(Map<String, String> parameters, String name, @Nullable Object value) {
+    if (value != null) {
+      parameters.put(name, value.toString());
+    }
+  }
+
+  private static String query(Map<String, String> parameters) {
     var query = new StringJoiner("&", "?", "").setEmptyValue("");
-    add(query, "search", search);
-    add(query, "principal", principal);
-    add(query, "clientId", clientId);
-    add(query, "nodeId", nodeId);
-    add(query, "removedApiVersions", removedApiVersions ? "true" : null);
-    add(query, "sort", sort);
-    add(query, "order", descending ? "desc" : null);
-    add(query, "offset", offset);
-    add(query, "limit", limit);
+    parameters.forEach((name, value) -> query.add(name + "=" + ApiPaths.encode(value)));
     return query.toString();
   }
 
-  private static void add(StringJoiner query, String parameter, @Nullable Object value) {
-    if (value != null) {
-      query.add(parameter + "=" + ApiPaths.encode(value.toString()));
+  private boolean asksForConfirmation() {
+    return !yes && ConfirmationPrompt.isAvailable();
+  }
+
+  private void confirm(String connections) throws IOException {
+    var question = "Close " + connections + " in virtual cluster " + name + "?";
+    if (asksForConfirmation() && !ConfirmationPrompt.ask(question, System.in, terminal.err())) {
+      throw new CommandFailedException("Closing was not confirmed. Nothing was changed.");
     }
   }
 
-  private int close(ManagementClient client, String path, String description)
-      throws IOException, InterruptedException {
-    var question = "Close " + description + " in virtual cluster " + name + "?";
-    if (!yes
-        && ConfirmationPrompt.isAvailable()
-        && !ConfirmationPrompt.ask(question, System.in, terminal.err())) {
-      throw new CommandFailedException("Closing was not confirmed. Nothing was changed.");
-    }
+  private int close(ManagementClient client, String path) throws InterruptedException {
     var response = client.postAndWait(path, () -> {});
     var result = Json.fromTree(response, ConnectionJson.Closing.class);
     int count = result.connections();
     if (count == 0) {
       throw new CommandFailedException(
-          "Virtual cluster %s has no connection of principal '%s'. Give the name as 'sluice connections %s' shows it, without 'User:'."
-              .formatted(name, closePrincipal, name));
+          "No connection of virtual cluster %s matches. Give each value as 'sluice connections %s' shows it, and a principal without 'User:'."
+              .formatted(name, name));
     }
     var message =
         "Closed %s of %s. Clients can reconnect."

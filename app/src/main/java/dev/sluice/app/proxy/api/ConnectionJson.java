@@ -47,6 +47,18 @@ public record ConnectionJson(
       List<ConnectionJson> connections) {}
 
   /**
+   * The numbers of connections by address, client ID or principal.
+   *
+   * @param total the number of connections, whether or not they match the filters
+   * @param values the number of different values among the connections that match
+   * @param counts the values with the most connections, in descending order
+   */
+  public record Counts(String by, int total, int matched, int values, List<Count> counts) {}
+
+  /** The number of connections with one value. An empty value stands for clients that have none. */
+  public record Count(String value, int connections) {}
+
+  /**
    * The number of connections that are being closed.
    *
    * @param result how they ended, if the request has waited for them

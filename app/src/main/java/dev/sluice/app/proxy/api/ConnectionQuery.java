@@ -7,11 +7,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -29,7 +26,7 @@ record ConnectionQuery(
           "address",
               Comparator.comparing(ConnectionQuery::ipAddress, Arrays::compareUnsigned)
                   .thenComparingInt(connection -> connection.address().getPort()),
-          "principal", ignoringCase(ConnectionQuery::principal),
+          "principal", ignoringCase(ConnectionFilter::principal),
           "clientId", ignoringCase(ConnectionInfo::clientId),
           "software",
               ignoringCase(connection -> connection.identity().softwareName().orElse(""))
@@ -44,43 +41,20 @@ record ConnectionQuery(
   static ConnectionQuery parse(Map<String, List<String>> query) {
     var parameters =
         new QueryParameters(
-            query,
-            "search",
-            "principal",
-            "clientId",
-            "nodeId",
-            "removedApiVersions",
-            "sort",
-            "order",
-            "offset",
-            "limit");
+            query, ConnectionFilter.parametersWith("sort", "order", "offset", "limit"));
     var sort = parameters.oneOf("sort", new TreeSet<>(SORT_KEYS.keySet()), "id");
     var order = Objects.requireNonNull(SORT_KEYS.get(sort)).thenComparingLong(ConnectionInfo::id);
     boolean descending = parameters.oneOf("order", List.of("asc", "desc"), "asc").equals("desc");
     return new ConnectionQuery(
-        parseFilter(parameters),
+        ConnectionFilter.parse(parameters),
         descending ? order.reversed() : order,
         parameters.integer("offset", 0, Integer.MAX_VALUE).orElse(0),
-        parameters.integer("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT));
+        parseLimit(parameters));
   }
 
-  private static Predicate<ConnectionInfo> parseFilter(QueryParameters parameters) {
-    var search = parameters.get("search").map(text -> text.toLowerCase(Locale.ROOT));
-    var principal = parameters.get("principal");
-    var clientId = parameters.get("clientId");
-    var nodeId = parameters.get("nodeId");
-    var node =
-        nodeId.equals(Optional.of("bootstrap"))
-            ? OptionalInt.empty()
-            : parameters.integer("nodeId", 0, Integer.MAX_VALUE);
-    boolean removedOnly =
-        parameters.oneOf("removedApiVersions", List.of("true", "false"), "false").equals("true");
-    return connection ->
-        (!removedOnly || !connection.removedApiVersions().isEmpty())
-            && (nodeId.isEmpty() || node.equals(connection.nodeId()))
-            && (clientId.isEmpty() || clientId.get().equals(connection.clientId()))
-            && (principal.isEmpty() || principal.get().equals(principal(connection)))
-            && (search.isEmpty() || contains(connection, search.get()));
+  /** Returns the maximum number of rows that a request asks for. */
+  static int parseLimit(QueryParameters parameters) {
+    return parameters.integer("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT);
   }
 
   ConnectionJson.Page apply(List<ConnectionInfo> connections, Instant now) {
@@ -118,25 +92,6 @@ record ConnectionQuery(
     }
     candidates.sort(order);
     return candidates;
-  }
-
-  private static boolean contains(ConnectionInfo connection, String lowerCaseText) {
-    var identity = connection.identity();
-    return contains(connection.clientId(), lowerCaseText)
-        || contains(principal(connection), lowerCaseText)
-        || contains(identity.brokerLogin().orElse(""), lowerCaseText)
-        || contains(
-            identity.softwareName().orElse("") + " " + identity.softwareVersion().orElse(""),
-            lowerCaseText)
-        || contains(ConnectionJson.formatAddress(connection), lowerCaseText);
-  }
-
-  private static boolean contains(String field, String lowerCaseText) {
-    return field.toLowerCase(Locale.ROOT).contains(lowerCaseText);
-  }
-
-  private static String principal(ConnectionInfo connection) {
-    return connection.identity().principal().orElse("");
   }
 
   private static byte[] ipAddress(ConnectionInfo connection) {

@@ -12,10 +12,10 @@ import dev.sluice.proxy.drain.CloseOperation;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.time.Instant;
-import java.util.Optional;
+import java.util.LinkedHashMap;
 import java.util.function.Predicate;
 
-/** Routes that list and close the client connections of a virtual cluster. */
+/** Routes that list, count and close the client connections of a virtual cluster. */
 final class ConnectionRoutes {
 
   private final Proxy proxy;
@@ -33,7 +33,8 @@ final class ConnectionRoutes {
    */
   void register(RoutesConfig routes, String clusterPath) {
     routes.get(clusterPath + "/connections", this::list);
-    routes.post(clusterPath + "/connections/close", this::closeByPrincipal);
+    routes.get(clusterPath + "/connections/counts", this::count);
+    routes.post(clusterPath + "/connections/close", this::closeMatching);
     routes.post(clusterPath + "/connections/{id}/close", this::closeById);
   }
 
@@ -44,13 +45,32 @@ final class ConnectionRoutes {
     respond(ctx, query.apply(connections, Instant.now()));
   }
 
-  private void closeByPrincipal(Context ctx) {
-    var query = new QueryParameters(ctx.queryParamMap(), "principal", WAIT);
+  private void count(Context ctx) {
+    var name = ctx.pathParam("name");
+    var connections = proxy.connections(name).orElseThrow(() -> clusters.notFound(name));
+    respond(ctx, ConnectionCounter.count(ctx.queryParamMap(), connections));
+  }
+
+  private void closeMatching(Context ctx) {
+    var query = new QueryParameters(ctx.queryParamMap(), ConnectionFilter.parametersWith(WAIT));
     boolean wait = query.flag(WAIT);
-    var principal = query.require("principal");
-    Predicate<ConnectionInfo> selector =
-        connection -> connection.identity().principal().equals(Optional.of(principal));
-    respondToClose(ctx, close(ctx, selector, "principal " + principal), wait);
+    var filters = new LinkedHashMap<String, String>();
+    for (var name : ConnectionFilter.PARAMETERS) {
+      // Reject an empty filter. Ignoring it would close more connections than the caller has meant.
+      if (ctx.queryParamMap().containsKey(name)) {
+        filters.put(name, query.require(name));
+      }
+    }
+    if (!ConnectionFilter.selectsRemovedApiVersions(query)) {
+      filters.remove("removedApiVersions"); // It matches every connection.
+    }
+    if (filters.isEmpty()) {
+      throw new ProblemException(
+          400,
+          "Select the connections to close with at least one of %s."
+              .formatted(String.join(", ", ConnectionFilter.PARAMETERS)));
+    }
+    respondToClose(ctx, close(ctx, ConnectionFilter.parse(query), filters.toString()), wait);
   }
 
   private void closeById(Context ctx) {

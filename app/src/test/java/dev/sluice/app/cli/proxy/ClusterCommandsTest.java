@@ -173,16 +173,46 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void shouldCountConnections() {
+    responses.add(
+        """
+        {"by": "clientId", "total": 99, "matched": 98, "values": 3,
+         "counts": [{"value": "leak\\u001b[2J", "connections": 90}, {"value": "", "connections": 7}]}
+        """);
+
+    assertThat(run("connections", "--count-by", "clientId", "--address", "10.0.0.7"))
+        .isEqualTo(ExitStatus.SUCCESS);
+
+    assertThat(requests)
+        .singleElement()
+        .asString()
+        .endsWith("/counts?address=10.0.0.7&by=clientId");
+    assertThat(out.toString().lines())
+        .containsExactly(
+            "CONNECTIONS  CLIENT ID",
+            "90           leak\\u001b[2J",
+            "7            -",
+            "98 of 99 connections matched. Showing the largest 2 of 3 counts.");
+  }
+
+  @Test
   void shouldCloseOnlyConnectionsThatAreSelectedUnambiguously() {
-    assertThat(run("connections", "--close-principal", "")).isEqualTo(ExitStatus.USAGE_ERROR);
-    assertThat(run("connections", "--close-principal", "a", "--close", "1"))
-        .isEqualTo(ExitStatus.USAGE_ERROR);
-    assertThat(run("connections", "--close-principal", "a", "--client-id", "b"))
-        .isEqualTo(ExitStatus.USAGE_ERROR);
+    for (var options :
+        List.of(
+            "--close-matching",
+            "--close-matching --address ::1 --client-id=",
+            "--close-matching --close 1",
+            "--close 1 --client-id b",
+            "--close-matching --client-id b --limit 1",
+            "--close-matching --client-id b --count-by address")) {
+      assertThat(run("connections", options.split(" ", -1)))
+          .as(options)
+          .isEqualTo(ExitStatus.USAGE_ERROR);
+    }
     responses.addAll(List.of("{\"connections\": 1}", "{\"connections\": 0}"));
 
     assertThat(run("connections", "--close", "7", "--yes")).isEqualTo(ExitStatus.SUCCESS);
-    assertThat(run("connections", "--close-principal", "CN=a", "--yes"))
+    assertThat(run("connections", "--principal", "CN=a", "--close-matching", "--yes"))
         .isEqualTo(ExitStatus.FAILURE);
 
     assertThat(requests)
@@ -190,7 +220,7 @@ class ClusterCommandsTest {
             "POST /api/v1/virtual-clusters/orders/connections/7/close?wait=true",
             "POST /api/v1/virtual-clusters/orders/connections/close?principal=CN%3Da&wait=true");
     assertThat(out.toString()).startsWith("Closed 1 connection of orders.");
-    assertThat(err.toString()).contains("has no connection of principal 'CN=a'");
+    assertThat(err.toString()).contains("No connection of virtual cluster orders matches.");
   }
 
   @Test

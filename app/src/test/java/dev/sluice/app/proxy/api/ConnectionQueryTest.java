@@ -40,6 +40,9 @@ class ConnectionQueryTest {
     "search=sarama 1.0, 1",
     "search=alice2, 3",
     "search=key-2, 2",
+    "address=10.0.0.1, ''",
+    "address=10.0.0.10, 1",
+    "address=2001:db8::1, 3",
     "principal=alice, 1 2",
     "principal=alice&clientId=audit, 2",
     "clientId=aud, ''",
@@ -86,6 +89,18 @@ class ConnectionQueryTest {
   }
 
   @Test
+  void shouldCountLargestValuesFirst() {
+    var counts =
+        ConnectionCounter.count(
+            Map.of("by", List.of("principal"), "limit", List.of("1")), CONNECTIONS);
+
+    assertThat(counts)
+        .isEqualTo(
+            new ConnectionJson.Counts(
+                "principal", 3, 3, 2, List.of(new ConnectionJson.Count("alice", 2))));
+  }
+
+  @Test
   void shouldCountConnectionsOutsideOfPage() {
     var page = apply("search=alice&sort=address&order=desc&limit=1");
 
@@ -106,6 +121,7 @@ class ConnectionQueryTest {
     "offset=9999999999, offset must be a number",
     "nodeId=one, nodeId must be a number",
     "sort=size, sort must be one of address",
+    "address=10.0.0.9:5000, an IP address without a port",
     "order=up, order must be one of asc",
     "removedApiVersions=1, must be one of true",
     "user=alice, Unknown query parameter 'user'",

@@ -547,14 +547,24 @@ class ManagementServerTest {
       assertThat(connection.get("gateway").asText()).isEqualTo("local");
       var close = path + "/" + connection.get("id") + "/close";
 
-      for (var query : List.of("", "?principal=", "?principal=a&clientId=b")) {
+      for (var query :
+          List.of(
+              "",
+              "?principal=",
+              "?address=127.0.0.1&clientId=",
+              "?removedApiVersions=false",
+              "?address=127.0.0.1&limit=1")) {
         assertThat(post(path + "/close" + query).statusCode()).as(query).isEqualTo(400);
       }
+      assertThat(json(get(path + "/counts?by=address")).get("counts").toString())
+          .isEqualTo("[{\"value\":\"127.0.0.1\",\"connections\":1}]");
+      assertThat(get(path + "/counts").statusCode()).isEqualTo(400);
       assertThat(post(close + "?dryRun=true").statusCode()).isEqualTo(400);
       assertThat(post(close + "?wait=yes").statusCode()).isEqualTo(400);
       assertThat(post(close.replace("orders", "payments")).statusCode()).isEqualTo(404);
       assertThat(get(path.replace("orders", "unknown")).statusCode()).isEqualTo(404);
-      assertThat(post(path + "/close?principal=alice").body()).isEqualTo("{\"connections\":0}");
+      assertThat(post(path + "/close?address=127.0.0.1&principal=alice").body())
+          .isEqualTo("{\"connections\":0}");
       assertThat(json(get(path)).at("/connections/0/closing").asBoolean(true)).isFalse();
 
       var response = post(close);

@@ -179,10 +179,11 @@ class ProxyDashboardIT {
           .doesNotContain(KEY_PASSWORD);
       saveScreenshots("cluster-degraded");
 
-      search("alice");
-      browser.click("#clients [data-action=close]");
-      browser.awaitText("#prompt[open]", "connections of this principal");
-      browser.click("#prompt [value=principal]");
+      browser.click("#clients-toggles [data-key=principal]");
+      browser.awaitText("#clients td.column-value", "alice");
+      saveScreenshots("counts");
+      browser.click("#clients [data-action=close-all]");
+      browser.awaitText("#prompt[open]", "alice");
       saveScreenshots("close-dialog");
       browser.click("#prompt-confirm");
 
@@ -211,7 +212,7 @@ class ProxyDashboardIT {
       assertThat(browser.texts("#clients img")).isEmpty();
       saveScreenshots("cluster");
 
-      browser.click("#clients-toggles button");
+      browser.click("#clients-toggles [data-key=removed]");
       awaitClientIds("legacy");
     }
 

@@ -70,7 +70,9 @@ class ConnectionsIT {
                 assertThat(connection.removedApiVersions()).isEmpty();
               });
 
-      assertThat(proxy.command("connections", "orders", "--close-principal", app, "--yes"))
+      assertThat(
+              proxy.command(
+                  "connections", "orders", "--principal", app, "--close-matching", "--yes"))
           .startsWith("Closed ");
 
       await()
