@@ -6,9 +6,9 @@ import { showCharts } from "./charts.js";
 import { openClients, refreshClients } from "./clients.js";
 import { renderDiagram } from "./diagram.js";
 import { findMarkers, renderHistory } from "./history.js";
-import { announce, badge, byId, element, emptyState, formatAge, muted, notice, updateChildren } from "./page.js";
+import { announce, byId, element, emptyState, formatAge, muted, notice, updateChildren } from "./page.js";
 import { renderPath } from "./path.js";
-import { describeRemovedApiRequests, describeState, findProblems, renderDrain, renderProblem } from "./status.js";
+import { describeRemovedApiRequests, describeState, findProblems, renderDisconnects, renderDrain, renderProblem, stateBadge } from "./status.js";
 
 /** The name of the virtual cluster that is shown, and what was last seen of it. */
 let shown;
@@ -51,18 +51,20 @@ export async function refreshCluster() {
 const loadConfig = (path) => get(`${path}/config`).catch((error) => ({ error }));
 
 function renderHeader(cluster) {
-  const { name, state, since, reason } = cluster;
+  const { name, state, since, reason, recentDisconnects = [] } = cluster;
+  const problems = findProblems(cluster);
   return [
     element(
       "div",
       { class: "page-title" },
       element("h2", {}, name),
-      badge(state),
+      stateBadge(state, problems),
       element("p", { class: "muted" }, `for ${formatAge(since)}${state === "failed" ? "" : ` · ${reason.message}`}`),
       renderActions(cluster),
     ),
     cluster.drain && renderDrain(cluster),
-    ...findProblems(cluster).map(renderProblem),
+    ...problems.map(renderProblem),
+    ...recentDisconnects.map(renderDisconnects),
     cluster.removedApiRequests > 0 && notice(undefined, `${describeRemovedApiRequests(cluster)} The table below flags the clients that are connected. Check the log for earlier ones.`),
   ];
 }

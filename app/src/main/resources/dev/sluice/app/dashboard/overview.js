@@ -4,9 +4,9 @@ import { renderActions } from "./actions.js";
 import { CLUSTERS_PATH, get } from "./api.js";
 import { renderActivity } from "./history.js";
 import { refreshNow } from "./live.js";
-import { announce, badge, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, tag, updateChildren } from "./page.js";
+import { announce, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, tag, updateChildren } from "./page.js";
 import { planAndReload, showReloads } from "./reload.js";
-import { clusterLink, describeReachable, describeRemovedApiRequests, describeState, findProblems, renderDrain, renderProblem, upstreamTone } from "./status.js";
+import { clusterLink, countDisconnects, describeReachable, describeRemovedApiRequests, describeState, findProblems, hasError, renderDrain, renderProblem, stateBadge, upstreamTone } from "./status.js";
 import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
 import { combine, formatLatency, formatRate, formatThroughput, sparkline } from "./traffic.js";
 
@@ -44,7 +44,7 @@ const COLUMNS = [
     value: () => 0,
     render: renderName,
   },
-  { name: "state", title: "State", sort: "state", value: urgency, render: ({ state, since }) => [badge(state), element("small", {}, `for ${formatAge(since)}`)] },
+  { name: "state", title: "State", sort: "state", value: urgency, render: ({ state, since, problems }) => [stateBadge(state, problems), element("small", {}, `for ${formatAge(since)}`)] },
   { name: "upstream", title: "Upstream", sort: "upstream", value: ({ upstream }) => UPSTREAM_STATUSES.indexOf(upstream?.status), render: renderUpstream },
   {
     name: "connections",
@@ -90,12 +90,13 @@ const withTraffic = (cluster, series = {}) => ({
 
 /** Orders by state, and within a state puts errors before warnings before healthy clusters. */
 function urgency({ state, problems }) {
-  const severity = problems.some(({ tone }) => tone === "error") ? 0 : problems.length > 0 ? 1 : 2;
+  const severity = hasError(problems) ? 0 : problems.length > 0 ? 1 : 2;
   return STATES.indexOf(state) * 3 + severity;
 }
 
 function showProxy({ state, ready, reasons }) {
   byId("proxy").dataset.state = state;
+  byId("proxy").classList.toggle("has-error", clusters.some(({ problems }) => hasError(problems)));
   const serving = clusters.filter((cluster) => cluster.state === "serving").length;
   const label = state === "partial" ? `${serving} of ${clusters.length} serving` : state;
   updateChildren(byId("proxy"), [label]);
@@ -188,9 +189,11 @@ function renderCluster(cluster) {
 
 function renderName(cluster) {
   const addresses = cluster.bootstrapAddresses.join(", ");
+  const disconnects = countDisconnects(cluster);
   return [
     clusterLink(cluster.name),
     element("small", { title: addresses }, addresses),
+    disconnects > 0 && tag(pluralize(disconnects, "failed connection"), undefined, `In the last 5 minutes: ${cluster.recentDisconnects.map(({ summary }) => summary).join(", ")}`),
     cluster.removedApiRequests > 0 && tag("removed API versions", "warning", describeRemovedApiRequests(cluster)),
   ];
 }

@@ -29,9 +29,6 @@ export function svgElement(name, attributes = {}, ...children) {
   return node;
 }
 
-export const badge = (state, label = state) =>
-  element("span", { class: "badge", "data-state": state }, label);
-
 /** Formats the time elapsed since an ISO 8601 timestamp. */
 export function formatAge(at, now = Date.now()) {
   const durationMs = now - Date.parse(at);

@@ -57,6 +57,9 @@ export function findProblems(cluster) {
   if (upstream?.status === "refused") {
     add("error", cluster.reason.message);
   }
+  if (cluster.limitProblem) {
+    add("error", cluster.limitProblem);
+  }
   const unreachable = upstream?.brokers.filter(({ reachable }) => reachable === false) ?? [];
   if (unreachable.length > 0) {
     const [{ nodeId, address, lastError }] = unreachable;
@@ -82,7 +85,28 @@ export function findProblems(cluster) {
   return problems;
 }
 
+export const hasError = (problems) => problems.some(({ tone }) => tone === "error");
+
+/** Renders a virtual cluster's state, which is not green while clients cannot get in. */
+export const stateBadge = (state, problems) =>
+  element("span", { class: "badge", "data-state": state, "data-tone": state === "serving" && hasError(problems) && "warning" }, state);
+
 export const renderProblem = ({ tone, message }) => notice(tone, message);
+
+/** Returns the number of connections that were recently refused or ended abnormally. */
+export const countDisconnects = ({ recentDisconnects = [] }) => recentDisconnects.reduce((sum, { count }) => sum + count, 0);
+
+/** Renders the recent disconnects of one cause. They are information, because a port scanner causes some too. */
+export function renderDisconnects({ cause, summary, remedy, count, lastAt, addresses }) {
+  const renderAddress = ({ address, count: own, clientId, detail }) =>
+    element("li", {}, escapeControls(`${formatCount(own)} from ${address}${clientId && `, client ID ${clientId}`}${detail && `: ${detail}`}`));
+  return element(
+    "div",
+    { class: "disconnects notice", "data-key": cause },
+    element("p", {}, element("strong", { title: cause }, summary), `: ${pluralize(count, "connection")} in the last 5 minutes, most recently at `, timeElement(lastAt), `. ${remedy}`),
+    element("ul", {}, ...addresses.map(renderAddress)),
+  );
+}
 
 /** Renders the progress of draining the virtual cluster or its previous generation. */
 export function renderDrain(cluster, maxBlockers = Infinity) {

@@ -25,13 +25,17 @@ import dev.sluice.proxy.config.RedactedSource;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -132,6 +136,53 @@ class DashboardTest {
     browser.awaitText("#cluster-header", "orders cannot serve user alice: rejected");
     browser.awaitText("#clients td.column-principal", "as <b>shop");
     assertThat(browser.text("#clients td.column-principal")).startsWith("alice");
+  }
+
+  @Test
+  void shouldShowRefusedClientsAndEndLeak() throws Exception {
+    int port = LoopbackPorts.consecutive(2);
+    var url =
+        startProxy(
+            List.of(
+                cluster(
+                    "orders",
+                    "127.0.0.1",
+                    port,
+                    new LimitsConfig(1_000, 100, 32, 2, OptionalLong.empty()))));
+    browser.open(url + "#/clusters/orders");
+    browser.awaitText("#cluster:not([hidden]) #cluster-header", "Accepting connections.");
+
+    var tlsClient = connect(port);
+    tlsClient
+        .getOutputStream()
+        .write(HexFormat.of().parseHex("16030100a5010000a10303" + "00".repeat(32)));
+    browser.awaitText(
+        "[data-key=bad_request]",
+        "1 from 127.0.0.1: Invalid Kafka request: received a TLS handshake");
+    assertThat(browser.texts("#cluster-header [data-tone=error]"))
+        .noneMatch(text -> text.contains("limit"));
+    tlsClient.close();
+    browser.evaluate("document.getElementById('clients').scrollIntoView()");
+    browser.awaitText("#clients", "No clients are connected.");
+
+    var leaked = List.of(connect(port), connect(port));
+    browser.awaitText("#cluster-header", "limits.maxConnectionsPerAddress of 2 is reached");
+    connect(port);
+    browser.awaitText("[data-key=too_many_connections]", "1 connection in the last 5 minutes");
+    assertThat(browser.text("#cluster-header .badge[data-tone=warning]")).isEqualTo("serving");
+    assertThat(browser.text("#cluster-header")).doesNotContain("Accepting connections.");
+    assertThat(browser.evaluate("fetch('readyz').then(response => response.status)").asInt())
+        .isEqualTo(200);
+    browser.screenshot(SCREENSHOT_DIR.resolve("refused.png"));
+
+    browser.click("#clients-toggles [data-key=address]");
+    browser.awaitText("#clients td.column-value", "127.0.0.1");
+    browser.click("#clients [data-action=close-all]");
+    browser.awaitText("#prompt[open]", "127.0.0.1");
+    browser.click("#prompt-confirm");
+    for (var socket : leaked) {
+      assertThat(socket.getInputStream().read()).isEqualTo(-1);
+    }
   }
 
   @Test
@@ -258,6 +309,12 @@ class DashboardTest {
         .toList();
   }
 
+  private Socket connect(int port) throws IOException {
+    var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    resources.add(socket);
+    return socket;
+  }
+
   private String startProxy(List<VirtualClusterConfig> clusters) throws Exception {
     var registry = new SimpleMeterRegistry();
     var proxy =
@@ -295,6 +352,11 @@ class DashboardTest {
   }
 
   private static VirtualClusterConfig cluster(String name, String bindAddress, int port) {
+    return cluster(name, bindAddress, port, LimitsConfig.DEFAULT);
+  }
+
+  private static VirtualClusterConfig cluster(
+      String name, String bindAddress, int port, LimitsConfig limits) {
     var gateway =
         new GatewayConfig(
             "local",
@@ -307,7 +369,7 @@ class DashboardTest {
         DrainConfig.ofTimeout(Duration.ofSeconds(1)),
         List.of(new Endpoint("127.0.0.1", 1)),
         List.of(gateway),
-        LimitsConfig.DEFAULT,
+        limits,
         List.of(),
         Optional.empty(),
         Optional.empty(),

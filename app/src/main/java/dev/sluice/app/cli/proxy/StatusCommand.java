@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
     name = "status",
     description = {
       "Show the state of each virtual cluster in a running proxy.",
-      "The exit status is 5 if a virtual cluster is not serving, a broker is unreachable, a configured client cannot log in, a certificate is about to expire, or a file is not applied."
+      "The exit status is 5 if a virtual cluster is not serving or is at a connection limit, a broker is unreachable, a configured client cannot log in, a certificate is about to expire, or a file is not applied."
     },
     footer = {
       "",
@@ -118,8 +118,7 @@ public final class StatusCommand implements Callable<Integer> {
         details.add("Configuration hash: " + cluster.configHash());
       }
       details.addAll(StatusDetails.logins(cluster));
-      // Every probe changes the table, which would flood a log that --watch appends to.
-      if (!watch || terminal.interactive()) {
+      if (showsVolatileDetails()) {
         details.addAll(StatusDetails.brokers(cluster));
       }
       return formatTable(List.of(cluster), details);
@@ -135,8 +134,16 @@ public final class StatusCommand implements Callable<Integer> {
   private List<String> formatTable(List<VirtualClusterJson> clusters, List<String> footer) {
     var now = Clock.systemUTC().instant();
     var lines = new ArrayList<>(StatusTable.format(clusters, now, terminal.interactive()));
+    for (var cluster : clusters) {
+      lines.addAll(StatusDetails.disconnects(cluster, showsVolatileDetails()));
+    }
     lines.addAll(footer);
     return lines;
+  }
+
+  /** What changes with every probe or disconnect would flood a log that --watch appends to. */
+  private boolean showsVolatileDetails() {
+    return !watch || terminal.interactive();
   }
 
   private static String formatConfigSource(ProxyJson.Configuration config) {

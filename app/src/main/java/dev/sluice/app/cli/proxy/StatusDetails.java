@@ -1,21 +1,62 @@
 package dev.sluice.app.cli.proxy;
 
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.logging.LogEscaper;
+import dev.sluice.app.proxy.api.DisconnectJson;
 import dev.sluice.app.proxy.api.GatewayJson;
 import dev.sluice.app.proxy.api.UpstreamJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
+import dev.sluice.proxy.metrics.RecentDisconnects;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
 
-/** Formats the gateways, logins and brokers that {@code sluice status} shows. */
+/** Formats the disconnects, gateways, logins and brokers that {@code sluice status} shows. */
 final class StatusDetails {
   private static final List<String> BROKER_HEADERS =
       List.of("BROKER", "ADDRESS", "REACHABLE", "LAST RESPONSE", "LAST ERROR");
 
   private StatusDetails() {}
+
+  /**
+   * Returns the recent refusals and abnormal disconnects.
+   *
+   * @param withCounts false to omit everything that changes with each disconnect
+   */
+  static List<String> disconnects(VirtualClusterJson cluster, boolean withCounts) {
+    var lines = new ArrayList<String>();
+    for (var recent : cluster.recentDisconnects()) {
+      var subject = "%s: %s (%s)".formatted(cluster.name(), recent.summary(), recent.cause());
+      if (!withCounts) {
+        lines.add(subject + ". " + recent.remedy());
+        continue;
+      }
+      lines.add(
+          "%s: %s in the last %d minutes, most recently at %s."
+              .formatted(
+                  subject,
+                  Plurals.count(recent.count(), "connection"),
+                  RecentDisconnects.WINDOW.toMinutes(),
+                  recent.lastAt().truncatedTo(ChronoUnit.SECONDS)));
+      recent.addresses().forEach(address -> lines.add("  " + formatAddress(address)));
+      lines.add("  " + recent.remedy());
+    }
+    return lines;
+  }
+
+  private static String formatAddress(DisconnectJson.Address address) {
+    var line = new StringBuilder(address.count() + " from " + address.address());
+    if (!address.clientId().isEmpty()) {
+      line.append(", client ID ").append(TableFormatter.untrusted(address.clientId()));
+    }
+    if (!address.detail().isEmpty()) {
+      line.append(": ").append(LogEscaper.escape(address.detail()));
+    }
+    return line.toString();
+  }
 
   /** Returns the broker addresses that each gateway advertises, and its TLS settings. */
   static List<String> gateways(VirtualClusterJson cluster) {

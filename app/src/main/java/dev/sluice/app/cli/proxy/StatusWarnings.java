@@ -50,6 +50,9 @@ final class StatusWarnings {
   private static List<String> problems(VirtualClusterJson cluster, Instant now) {
     var name = cluster.name();
     var lines = new ArrayList<String>();
+    if (cluster.limitProblem() != null) {
+      lines.add(name + ": " + cluster.limitProblem());
+    }
     var upstream = cluster.upstream();
     if (upstream != null) {
       if (upstream.discoveryError() != null) {

@@ -44,6 +44,8 @@ public record VirtualClusterJson(
     long connections,
     long requestsInFlight,
     long removedApiRequests,
+    @Nullable String limitProblem,
+    @JsonInclude(Include.NON_EMPTY) List<DisconnectJson> recentDisconnects,
     @Nullable Integer attempt,
     @Nullable Integer attempts,
     @Nullable Retry retry,
@@ -64,13 +66,13 @@ public record VirtualClusterJson(
      */
     private static final Reason SERVING = new Reason("serving", "Accepting connections.");
 
-    /** Without discovery credentials, an overlap of tenants shows only after the first login. */
-    static Reason serving(DiscoveryStatus discovery) {
-      return discovery
-          .overlap()
-          .map(
-              overlap -> new Reason("tenant_overlap", "Refusing all clients: the " + overlap + "."))
-          .orElse(SERVING);
+    static Reason serving(DiscoveryStatus discovery, Optional<String> limitProblem) {
+      // Without discovery credentials, an overlap of tenants shows only after the first login.
+      if (discovery.overlap().isPresent()) {
+        return new Reason(
+            "tenant_overlap", "Refusing all clients: the " + discovery.overlap().get() + ".");
+      }
+      return limitProblem.map(problem -> new Reason("connection_limit", problem)).orElse(SERVING);
     }
 
     static Reason of(TransitionReason reason) {
@@ -181,7 +183,14 @@ public record VirtualClusterJson(
     var retiredPorts = new ArrayList<RetiredPort>();
     status.retiredPorts().forEach((port, until) -> retiredPorts.add(new RetiredPort(port, until)));
     boolean steady = serving && !state.isReloading();
-    var reason = steady ? Reason.serving(status.discovery()) : Reason.of(snapshot.reason());
+    Optional<String> limitProblem = Optional.empty();
+    if (serving) {
+      limitProblem =
+          LimitProblem.find(
+              status.reachedLimits(), config.limits(), status.recentDisconnects(), Instant.now());
+    }
+    var reason =
+        steady ? Reason.serving(status.discovery(), limitProblem) : Reason.of(snapshot.reason());
     return new VirtualClusterJson(
         snapshot.name(),
         state.kind().label(),
@@ -200,6 +209,12 @@ public record VirtualClusterJson(
         status.connections(),
         status.requestsInFlight(),
         status.removedApiRequests(),
+        limitProblem
+            .map(problem -> problem + " " + LimitProblem.remedy(snapshot.name()))
+            .orElse(null),
+        status.recentDisconnects().stream()
+            .map(recent -> DisconnectJson.of(recent, snapshot.name()))
+            .toList(),
         state instanceof Initializing initializing ? initializing.attempt() : null,
         state instanceof Failed failed ? failed.attempts() : null,
         state instanceof Failed failed ? Retry.of(failed) : null,

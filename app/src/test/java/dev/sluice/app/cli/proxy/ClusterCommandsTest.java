@@ -264,6 +264,35 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void shouldShowDisconnectsAsInformationWithoutLettingClientsControlTerminal() {
+    var fields =
+        """
+        "since": "2026-01-01T00:00:00Z",
+        "recentDisconnects": [{"cause": "tls_failed", "summary": "failed TLS handshake", "remedy": "Renew it.",
+          "count": 3, "lastAt": "2026-01-01T00:00:01.5Z",
+          "addresses": [{"address": "10.0.0.7", "count": 2, "clientId": "a\\nb", "detail": "CN=\\u001b[2J"}]}]
+        """;
+    responses.addAll(List.of(withFields(cluster("serving", "Up."), fields), "{\"files\":[]}"));
+
+    assertThat(run("status")).isEqualTo(ExitStatus.SUCCESS);
+
+    assertThat(out.toString().lines())
+        .containsSequence(
+            "orders: failed TLS handshake (tls_failed): 3 connections in the last 5 minutes, most recently at 2026-01-01T00:00:01Z.",
+            "  2 from 10.0.0.7, client ID a\\nb: CN=\\u001b[2J",
+            "  Renew it.");
+  }
+
+  @Test
+  void shouldWarnInStatusAtConnectionLimit() {
+    var fields = "\"since\":\"2026-01-01T00:00:00Z\",\"limitProblem\":\"It is full.\"";
+    responses.addAll(List.of(withFields(cluster("serving", "Up."), fields), "{\"files\":[]}"));
+
+    assertThat(run("status")).isEqualTo(ExitStatus.WARNING);
+    assertThat(out.toString()).contains("orders: It is full.");
+  }
+
+  @Test
   void shouldNotWarnInStatusAfterSuccessfulReload() {
     assertThat(status("{\"files\":[]}")).isEqualTo(ExitStatus.SUCCESS);
     assertThat(out.toString()).doesNotContain("reload");

@@ -253,6 +253,8 @@ public final class VirtualCluster {
         connectionCount(),
         metrics.inFlight(),
         metrics.removedApiRequestCount(),
+        generations.resources().connectionLimiter().findReachedLimits(current.config.limits()),
+        metrics.recentDisconnects().summarize(proxy.clock().instant()),
         drainManager.progress(),
         drainManager.lastReport(),
         generations.advertisedBrokers(number),

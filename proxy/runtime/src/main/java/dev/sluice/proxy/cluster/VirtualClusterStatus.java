@@ -4,10 +4,12 @@ import dev.sluice.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.protocol.Endpoint;
 import dev.sluice.proxy.config.ConfigHash;
 import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.connection.setup.ConnectionLimiter;
 import dev.sluice.proxy.drain.DrainProgress;
 import dev.sluice.proxy.drain.DrainReport;
 import dev.sluice.proxy.login.LoginProblem;
 import dev.sluice.proxy.login.LoginStatus;
+import dev.sluice.proxy.metrics.RecentDisconnects;
 import dev.sluice.proxy.tls.ServerTlsContext;
 import dev.sluice.proxy.upstream.DiscoveryStatus;
 import dev.sluice.proxy.upstream.UpstreamHealth;
@@ -28,6 +30,8 @@ import java.util.SortedSet;
  * @param requestsInFlight the number of requests whose responses have not been written
  * @param removedApiRequests the number of requests in API versions that Kafka 4.0 removed (KIP-896)
  *     since the proxy started
+ * @param reachedLimits the connection limits that keep clients out now
+ * @param recentDisconnects the recent refusals and abnormal disconnects, by cause
  * @param drain the progress of the active drain or generation switch
  * @param lastDrain the report of the last completed one
  * @param advertisedBrokers the addresses that clients are given for the known brokers, by gateway
@@ -52,6 +56,8 @@ public record VirtualClusterStatus(
     int connections,
     int requestsInFlight,
     long removedApiRequests,
+    ConnectionLimiter.ReachedLimits reachedLimits,
+    List<RecentDisconnects.Summary> recentDisconnects,
     Optional<DrainProgress> drain,
     Optional<DrainReport> lastDrain,
     Map<String, SortedMap<Integer, Endpoint>> advertisedBrokers,

@@ -45,6 +45,17 @@ public enum DisconnectCause {
   /** A TLS error after the handshake or an unexpected exception occurred. */
   FAILED;
 
+  /**
+   * Returns whether connections also end this way while nothing is wrong. Brokers close connections
+   * when they restart, and a drain reports its own force-closes.
+   */
+  public boolean isRoutine() {
+    return switch (this) {
+      case CLIENT_CLOSED, UPSTREAM_CLOSED, IDLE, DRAINED, FORCED -> true;
+      default -> false;
+    };
+  }
+
   /** Returns the name used in metrics and logs. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);

@@ -52,6 +52,7 @@ public final class VirtualClusterMetrics {
 
   private final Map<RemovedApiVersion, Counter> removedApiRequests = new ConcurrentHashMap<>();
 
+  private final RecentDisconnects recentDisconnects = new RecentDisconnects();
   private volatile boolean removed;
 
   private record ApiMetrics(Counter requests, Timer latency) {}
@@ -157,6 +158,10 @@ public final class VirtualClusterMetrics {
 
   public void recordDisconnect(DisconnectCause cause) {
     Objects.requireNonNull(disconnects.get(cause)).increment();
+  }
+
+  public RecentDisconnects recentDisconnects() {
+    return recentDisconnects;
   }
 
   public void recordDrained(DrainCounts counts) {

@@ -115,6 +115,28 @@ class ConnectionLimitsTest {
   }
 
   @Test
+  void shouldReportLimitInStatusWhileItIsReached() throws Exception {
+    try (var broker = StubBroker.echo();
+        var proxy = ProxyFixture.serving(broker, singleConnectionOptions(Duration.ofHours(1)))) {
+      try (var accepted = proxy.connect()) {
+        assertRoundTrip(accepted, 1);
+        try (var refused = proxy.connect()) {
+          assertThat(refused.readToEnd()).isEmpty();
+
+          assertThat(proxy.status().reachedLimits().maxConnections()).isTrue();
+          var recent = proxy.status().recentDisconnects().getFirst();
+          assertThat(recent.cause()).isEqualTo(DisconnectCause.TOO_MANY_CONNECTIONS);
+          assertThat(recent.addresses().getFirst().detail()).contains("limits.maxConnections of 1");
+        }
+      }
+      proxy.awaitNoConnections();
+
+      assertThat(proxy.status().reachedLimits().maxConnections()).isFalse();
+      assertThat(proxy.status().recentDisconnects()).hasSize(1);
+    }
+  }
+
+  @Test
   void shouldLogFloodOfRejectedConnectionsOnce() throws Exception {
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.serving(broker, singleConnectionOptions(Duration.ofHours(1)))) {

@@ -4,6 +4,7 @@ import dev.sluice.lifecycle.DurationFormat;
 import dev.sluice.protocol.ApiRegistry;
 import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.connection.state.ClientInfo;
 import dev.sluice.proxy.connection.state.CloseController;
 import dev.sluice.proxy.connection.state.ConnectionState;
 import dev.sluice.proxy.connection.state.ConnectionTimeouts;
@@ -35,6 +36,7 @@ public final class ConnectionCloser implements CloseController {
 
   private final ConnectionState state;
   private final InFlightRequests inFlight;
+  private final ClientInfo clientInfo;
   private final ConnectionTimeouts timeouts;
   private final ConnectionMemory memory;
   private final ReadController reads;
@@ -51,6 +53,7 @@ public final class ConnectionCloser implements CloseController {
   ConnectionCloser(
       ConnectionState state,
       InFlightRequests inFlight,
+      ClientInfo clientInfo,
       ConnectionTimeouts timeouts,
       ConnectionMemory memory,
       ReadController reads,
@@ -62,6 +65,7 @@ public final class ConnectionCloser implements CloseController {
     this.onClosing = onClosing;
     this.state = state;
     this.inFlight = inFlight;
+    this.clientInfo = clientInfo;
     this.timeouts = timeouts;
     this.memory = memory;
     this.reads = reads;
@@ -227,7 +231,7 @@ public final class ConnectionCloser implements CloseController {
 
   @Override
   public void close(DisconnectCause cause, @Nullable String reason, @Nullable Throwable failure) {
-    recordCause(cause);
+    var effectiveCause = recordCause(cause);
     if (state.isClosing()) {
       return;
     }
@@ -236,12 +240,23 @@ public final class ConnectionCloser implements CloseController {
       var loginError = state.loginError();
       if (loginError != null) {
         maybeLogClose(DisconnectCause.AUTHENTICATION_FAILED, loginError, failure);
+        recordForStatus(effectiveCause, loginError);
       } else if (reason != null) {
         maybeLogClose(cause, reason, failure);
+        recordForStatus(effectiveCause, cause == effectiveCause ? reason : "");
+      } else {
+        recordForStatus(effectiveCause, "");
       }
     } finally {
       closeChannels(cause); // Even if logging ran out of memory.
     }
+  }
+
+  /** Called when the close begins, because a refused client may keep its socket open for long. */
+  private void recordForStatus(DisconnectCause cause, String detail) {
+    var address = state.remoteAddress().getAddress();
+    var now = state.context().proxy().clock().instant();
+    state.metrics().recentDisconnects().record(cause, address, clientInfo.clientId(), detail, now);
   }
 
   private void closeChannels(DisconnectCause cause) {

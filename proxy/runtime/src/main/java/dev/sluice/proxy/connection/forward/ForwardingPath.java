@@ -69,6 +69,7 @@ public final class ForwardingPath {
         new ConnectionCloser(
             state,
             inFlight,
+            clientInfo,
             timeouts,
             memory,
             reads,

@@ -1,8 +1,11 @@
 package dev.sluice.proxy.connection.setup;
 
+import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.memory.EvictionOrder;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +36,14 @@ public final class ConnectionLimiter {
       this.onEvicted = onEvicted;
     }
   }
+
+  /**
+   * The limits at which new connections are refused now.
+   *
+   * @param maxConnections whether the virtual cluster is full
+   * @param addresses the client addresses that have reached {@code maxConnectionsPerAddress}
+   */
+  public record ReachedLimits(boolean maxConnections, List<InetAddress> addresses) {}
 
   private final Map<InetAddress, Integer> countByAddress = new HashMap<>();
   private final EvictionOrder<Slot> unauthenticated = new EvictionOrder<>();
@@ -93,6 +104,19 @@ public final class ConnectionLimiter {
       authenticatedCount++;
     }
     return slot.authenticated;
+  }
+
+  public synchronized ReachedLimits findReachedLimits(LimitsConfig limits) {
+    var addresses = new ArrayList<InetAddress>();
+    // The scan holds up the event loops, so skip it if no address can be at the limit.
+    if (openCount >= limits.maxConnectionsPerAddress()) {
+      for (var entry : countByAddress.entrySet()) {
+        if (entry.getValue() >= limits.maxConnectionsPerAddress()) {
+          addresses.add(entry.getKey());
+        }
+      }
+    }
+    return new ReachedLimits(authenticatedCount >= limits.maxConnections(), addresses);
   }
 
   /** Removes a connection. Idempotent. */
