@@ -5,6 +5,7 @@ import { openCluster, refreshCluster } from "./cluster.js";
 import { refreshNow, startPolling } from "./live.js";
 import { refreshOverview } from "./overview.js";
 import { byId, emptyState, formatTime, updateChildren } from "./page.js";
+import { showUnapplied } from "./reload.js";
 import { showRoll } from "./roll.js";
 
 const CURRENT_ROLL_PATH = "api/v1/rolls/current";
@@ -29,7 +30,7 @@ async function refresh() {
     if (!isProxy) {
       return await refreshRoll();
     }
-    const clusters = await (name ? refreshCluster() : refreshOverview());
+    const [clusters] = await Promise.all([name ? refreshCluster() : refreshOverview(), showUnapplied()]);
     showConnection(true);
     if (name === clusterName) {
       showPage(name ? "cluster" : "overview");

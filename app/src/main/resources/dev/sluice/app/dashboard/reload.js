@@ -3,7 +3,7 @@
 import { getOptional, post } from "./api.js";
 import { confirm, showMessage } from "./dialog.js";
 import { renderImpact, renderImpactWarning } from "./impact.js";
-import { element, emptyState, formatCode, formatDuration, latestOnly, muted, notice, table, tag, timeElement, updateChildren } from "./page.js";
+import { byId, element, emptyState, formatCode, formatDuration, latestOnly, muted, notice, table, tag, timeElement, updateChildren } from "./page.js";
 import { describeConnections } from "./status.js";
 
 const RELOADS_PATH = "api/v1/reloads/";
@@ -26,6 +26,26 @@ export async function showReloads(body) {
   if (children) {
     updateChildren(body, children);
   }
+}
+
+/** The proxy reads all its files to answer, so it is asked less often than for the status. */
+const UNAPPLIED_INTERVAL_MS = 3000;
+let nextUnappliedCheckAt = 0;
+
+/** Shows a warning on every page while the proxy does not run what is on disk. The style sheet then turns the header amber. */
+export async function showUnapplied() {
+  if (performance.now() < nextUnappliedCheckAt) {
+    return;
+  }
+  nextUnappliedCheckAt = performance.now() + UNAPPLIED_INTERVAL_MS;
+  const { files = [], failures = [] } = (await getOptional("api/v1/unapplied-files")) ?? {};
+  const names = files.join(", ");
+  updateChildren(byId("unapplied"), [
+    failures.length > 0
+      ? `The proxy has rejected ${names}, and keeps running what it had before. The list of reloads on the overview says why. Correct the file and reload, or undo the change.`
+      : `The proxy does not run the current content of ${names}. Reload, or undo the change.`,
+  ]);
+  byId("unapplied").hidden = files.length === 0;
 }
 
 async function loadHistory(last) {

@@ -133,10 +133,10 @@ class DashboardAccessibilityTest {
   @Tag("acceptance")
   void shouldKeepClusterPageOnRefreshErrorUntilClusterIsRemoved() throws Exception {
     browser.click("[data-cluster=orders] a");
-    browser.awaitText("#cluster:not([hidden])", "History");
+    browser.awaitText("#cluster:not([hidden])", "Lifecycle");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(503));
     browser.awaitText("#error:not([hidden])", "Refresh failed: The proxy is busy.");
-    assertThat(browser.text("#cluster:not([hidden])")).contains("History");
+    assertThat(browser.text("#cluster:not([hidden])")).contains("Lifecycle");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(404));
     browser.awaitText("#placeholder:not([hidden])", "Virtual cluster orders does not exist.");
     assertThat(browser.text("#cluster:not([hidden])")).isEmpty();

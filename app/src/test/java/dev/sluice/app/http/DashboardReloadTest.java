@@ -1,10 +1,12 @@
 package dev.sluice.app.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.app.LoopbackPorts;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -37,6 +39,7 @@ class DashboardReloadTest {
   @Test
   void shouldShowPlannedAppliedRejectedAndFailedReloads() throws Exception {
     browser.awaitText("#reload-body", "No reloads since the proxy started.");
+    var healthyColor = headerColor();
     fixture.writeConfig("6s", fixture.basePort());
     planReload("Reload the configuration?");
     fixture.writeConfig("7s", fixture.basePort());
@@ -68,6 +71,8 @@ class DashboardReloadTest {
     assertThat(browser.text("#reload-body tbody"))
         .contains("Kept the previous configuration", "" + (fixture.basePort() + 4));
     assertThat(generation()).as("generation after the failed reload").isEqualTo("2");
+    browser.awaitText("#unapplied:not([hidden])", "The proxy has rejected");
+    assertThat(headerColor()).isNotEqualTo(healthyColor);
     browser.awaitText("#reload-body summary", "applied");
     browser.click("#reload-body summary");
     browser.resize(1280, 1100);
@@ -78,9 +83,17 @@ class DashboardReloadTest {
     planReload("Reload the configuration?");
     browser.click("#prompt-confirm");
     browser.awaitText("#reload-body strong", "applied");
+    browser.setColorScheme("light");
+    await().atMost(Duration.ofMinutes(1)).until(() -> headerColor().equals(healthyColor));
     browser.click("[data-cluster=orders] a");
     browser.awaitText("#path .path-hops", fixture.basePort() + "–" + (fixture.basePort() + 1));
     browser.screenshot(SCREENSHOT_DIR.resolve("previous-ports.png"));
+  }
+
+  private String headerColor() throws Exception {
+    return browser
+        .evaluate("getComputedStyle(document.getElementById('live'), '::before').backgroundColor")
+        .asText();
   }
 
   private void planReload(String title) throws Exception {

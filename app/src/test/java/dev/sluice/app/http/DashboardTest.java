@@ -259,7 +259,8 @@ class DashboardTest {
 
     assertThat(requests.get("hidden")).isEmpty();
     assertThat(requests.get("visible"))
-        .allMatch(path -> path.asText().startsWith("api/v1/virtual-clusters/orders"));
+        .allMatch(
+            path -> path.asText().matches("api/v1/(virtual-clusters/orders.*|unapplied-files)"));
   }
 
   /** Returns the state diagram and the search fields whose content is not entirely visible. */
