@@ -170,12 +170,12 @@ public final class Audit implements AutoCloseable {
     return new AuditReport(reports(), auditClients.skipped(), verificationErrors);
   }
 
-  /** Stops any remaining clients and deletes the topics. */
+  /** Stops any remaining clients and deletes the topics and groups. */
   @Override
   public void close() {
     try {
       runningClients.close();
-      auditClients.deleteTopics();
+      auditClients.deleteTopicsAndGroups();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {

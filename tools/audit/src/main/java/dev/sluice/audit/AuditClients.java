@@ -74,11 +74,15 @@ public final class AuditClients {
     }
   }
 
-  public void deleteTopics() throws InterruptedException {
+  public void deleteTopicsAndGroups() throws InterruptedException {
     try (topics) {
       if (!createdTopics.isEmpty()) {
-        topics.delete(createdTopics);
+        var error = topics.delete(createdTopics);
         createdTopics.clear();
+        if (error.isEmpty()) {
+          topics.deleteGroups(
+              consumers.stream().map(ledger -> runId.resourceName(ledger.client())).toList());
+        }
       }
     }
   }

@@ -4,6 +4,7 @@ import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.AuditRunId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
@@ -135,6 +137,34 @@ final class AuditTopics implements AutoCloseable {
       return Optional.empty();
     } catch (IllegalStateException e) {
       return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Deletes the groups as far as possible. Failures are ignored, because a client may have stopped
+   * before it created its group.
+   */
+  void deleteGroups(Collection<String> groups) throws InterruptedException {
+    // Kafka deletes only an empty group, and some clients, such as Kafka Streams, do not leave
+    // theirs.
+    var removals = new ArrayList<KafkaFuture<?>>();
+    for (String group : groups) {
+      var allMembers = new RemoveMembersFromConsumerGroupOptions();
+      removals.add(admin.removeMembersFromConsumerGroup(group, allMembers).all());
+    }
+    awaitIgnoringFailures(removals);
+    awaitIgnoringFailures(admin.deleteConsumerGroups(groups).deletedGroups().values());
+  }
+
+  private static void awaitIgnoringFailures(Collection<? extends KafkaFuture<?>> futures)
+      throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + FIRST_REQUEST_TIMEOUT.toNanos();
+    for (var future : futures) {
+      try {
+        future.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (ExecutionException | TimeoutException _) {
+        // The other groups can still be deleted.
+      }
     }
   }
 

@@ -20,7 +20,9 @@ import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.Map;
 import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -84,6 +86,26 @@ class FaultDetectionTest {
       assertThat(report.total(metric))
           .as(String.join("\n", ReportTable.format(report, evaluate(report))))
           .isZero();
+    }
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldDeleteItsGroups() throws Exception {
+    var config =
+        AuditConfig.of(kafka.bootstrapServers())
+            .withClients(ClientSelection.parse("java"))
+            .withPartitions(1)
+            .withNamespace("cleanup");
+    try (var admin = Admin.create(Map.of("bootstrap.servers", kafka.bootstrapServers()))) {
+      try (var audit = Audit.start(config, new LogbackSource())) {
+        audit.warmUp(_ -> {});
+        assertThat(admin.listGroups().all().get())
+            .anyMatch(group -> group.groupId().contains("cleanup"));
+      }
+
+      assertThat(admin.listGroups().all().get())
+          .noneMatch(group -> group.groupId().contains("cleanup"));
     }
   }
 

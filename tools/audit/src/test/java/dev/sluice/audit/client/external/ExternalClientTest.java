@@ -93,7 +93,7 @@ class ExternalClientTest {
     assertThat(auditClients.skipped())
         .hasSize(ExternalClientType.values().length)
         .allSatisfy(line -> assertThat(line).contains("run tools/audit/clients/setup"));
-    auditClients.deleteTopics();
+    auditClients.deleteTopicsAndGroups();
   }
 
   private void run(String script) throws IOException, InterruptedException {
