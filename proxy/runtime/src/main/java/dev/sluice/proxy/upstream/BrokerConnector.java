@@ -61,6 +61,7 @@ public final class BrokerConnector {
   private final Consumer<LimitType> onLimitReached;
   private final TlsContexts tlsContexts;
   private final GatewayAddresses ownGateways;
+  private final UnansweredConnectionLimiter unanswered;
   private final AtomicReference<@Nullable SslContext> requiredTrust;
 
   /** Whether a broker has presented a key that BoringSSL does not support. */
@@ -74,6 +75,7 @@ public final class BrokerConnector {
     this.proxy = proxy;
     this.tlsContexts = tlsContexts;
     this.ownGateways = ownGateways;
+    this.unanswered = new UnansweredConnectionLimiter(proxy.config().connectTimeout());
     this.onLimitReached = onLimitReached;
     this.requiredTrust = new AtomicReference<>();
     this.jdkEngineRequired = new AtomicBoolean();
@@ -88,6 +90,7 @@ public final class BrokerConnector {
     this.tlsContexts = new TlsContexts(Map.of(), context);
     this.onLimitReached = first.onLimitReached;
     this.ownGateways = first.ownGateways;
+    this.unanswered = first.unanswered;
     this.requiredTrust = first.requiredTrust;
     this.jdkEngineRequired = first.jdkEngineRequired;
   }
@@ -115,6 +118,10 @@ public final class BrokerConnector {
     return ownGateways;
   }
 
+  UnansweredConnectionLimiter unanswered() {
+    return unanswered;
+  }
+
   boolean usesTls() {
     return tlsContexts.upstreamContext() != null;
   }
@@ -127,6 +134,10 @@ public final class BrokerConnector {
    *     negotiation failed
    */
   public Future<Channel> connect(Endpoint endpoint, EventLoop eventLoop) {
+    return unanswered.open(endpoint, eventLoop, () -> connectToAnyAddress(endpoint, eventLoop));
+  }
+
+  private Future<Channel> connectToAnyAddress(Endpoint endpoint, EventLoop eventLoop) {
     var attempt =
         tryAddresses(
             endpoint,
@@ -139,7 +150,8 @@ public final class BrokerConnector {
 
   /** Like {@link #connect(Endpoint, EventLoop)}, for one resolved address. */
   Future<Channel> connect(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
-    return named(endpoint, open(endpoint, address, eventLoop), eventLoop);
+    return unanswered.open(
+        endpoint, eventLoop, () -> named(endpoint, open(endpoint, address, eventLoop), eventLoop));
   }
 
   private static Future<Channel> named(
@@ -194,7 +206,10 @@ public final class BrokerConnector {
   private record PendingConnection(
       Endpoint endpoint, InetAddress address, boolean jdkEngine, Promise<Channel> result) {}
 
-  /** Connects to one address. The error message does not name it. */
+  /**
+   * Connects to one address. The error message does not name it. The connection is not limited, so
+   * that a probe can always show that the address responds.
+   */
   Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
     if (ownGateways.contains(endpoint, address)) {
       return eventLoop.newFailedFuture(

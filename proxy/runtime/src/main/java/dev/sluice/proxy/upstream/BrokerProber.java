@@ -223,6 +223,9 @@ final class BrokerProber {
 
   /** Lets clients avoid a bootstrap server that has failed the probe of another generation. */
   void adopt(Endpoint endpoint, Future<InetAddress> probe) {
+    if (probe.isSuccess()) {
+      connector.unanswered().onResponse(endpoint);
+    }
     for (var server : bootstrapServers) {
       if (server.endpoint.equals(endpoint)) {
         server.record(probe.getNow(), probe.cause());
@@ -347,8 +350,11 @@ final class BrokerProber {
       var socketAddress = new InetSocketAddress(address, endpoint.port());
       if (failure != null) {
         identity.onUnreachable(socketAddress);
-        return probeLoop.newFailedFuture(failure);
+        var loopHint = connector.unanswered().findLoopHint(endpoint);
+        return probeLoop.newFailedFuture(
+            loopHint.isPresent() ? new ConnectException(loopHint.get()) : failure);
       }
+      connector.unanswered().onResponse(endpoint);
       var responder = new Responder(endpoint, address);
       var refusal = identity.refusal(socketAddress);
       if (refusal.isEmpty()) {

@@ -372,6 +372,11 @@ public final class UpstreamCluster {
     return result;
   }
 
+  /** See {@link GatewayAddresses#mayContain}. */
+  boolean mayBeOwnGateway(Endpoint address) {
+    return connector.ownGateways().mayContain(address);
+  }
+
   BrokerProber prober() {
     return prober;
   }

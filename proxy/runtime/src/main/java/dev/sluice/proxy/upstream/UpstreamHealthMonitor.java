@@ -61,7 +61,9 @@ public final class UpstreamHealthMonitor {
     if (next.equals(upstream)) {
       return;
     }
-    tracker.setBootstrapServers(next.brokers().bootstrapServers(), isSameCluster(next));
+    // Without discovery, a corrected loop would be reported until a client has fetched metadata.
+    boolean hadLoop = tracker.addresses().stream().anyMatch(next::mayBeOwnGateway);
+    tracker.setBootstrapServers(next.brokers().bootstrapServers(), isSameCluster(next) && !hadLoop);
     upstream = next;
     probing.clear();
     lastProbes.clear();

@@ -19,13 +19,16 @@ import dev.sluice.proxy.TestSocket;
 import dev.sluice.proxy.config.GatewayConfig;
 import dev.sluice.proxy.config.GatewayConfig.NodeIdRange;
 import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.config.LimitType;
 import dev.sluice.proxy.config.LimitsConfig;
 import dev.sluice.proxy.config.VirtualClusterConfig;
 import dev.sluice.proxy.reload.ReloadReport;
 import dev.sluice.proxy.reload.ReloadReport.Outcome;
 import java.io.IOException;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
@@ -124,6 +127,28 @@ class SelfConnectionTest {
   }
 
   @Test
+  @Tag("integration")
+  void shouldKeepLoopThroughAnotherVirtualClusterSmall() {
+    int otherPort = port + ProxyFixture.NODES + 1;
+    advertised = new Endpoint("127.0.0.1", otherPort + 1);
+    var other = ProxyFixture.clusterConfig("other", new Endpoint("127.0.0.1", port), otherPort);
+    var network = TestLimits.network(Map.of(LimitType.CONNECT_TIMEOUT, Duration.ofSeconds(2)));
+    try (var proxy =
+        ProxyFixture.start(network, VirtualClusterFailurePolicy.DEFAULT, List.of(config, other))) {
+      await()
+          .pollInterval(Duration.ofMillis(20))
+          .until(
+              () -> {
+                assertThat(proxy.status().connections()).isLessThan(100);
+                return proxy.proxy().virtualClusters().stream()
+                    .anyMatch(
+                        status ->
+                            status.upstream().toString().contains("may lead back to the proxy"));
+              });
+    }
+  }
+
+  @Test
   void shouldServeThroughGatewayOfAnotherVirtualCluster() throws IOException {
     var front =
         ProxyFixture.clusterConfig(
@@ -151,7 +176,10 @@ class SelfConnectionTest {
                 .setNodeId(1)
                 .setHost(address.host())
                 .setPort(address.port()));
-    client.write(KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata));
+    // A gateway verifies the broker, and then forwards another virtual cluster's discovery.
+    do {
+      client.write(KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata));
+    } while (client.tryReadFrame().isPresent());
   }
 
   private void assertStartFails(VirtualClusterConfig cluster) {
