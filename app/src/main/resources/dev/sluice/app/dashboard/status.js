@@ -98,8 +98,8 @@ export const countDisconnects = ({ recentDisconnects = [] }) => recentDisconnect
 
 /** Renders the recent disconnects of one cause. They are information, because a port scanner causes some too. */
 export function renderDisconnects({ cause, summary, remedy, count, lastAt, addresses }) {
-  const renderAddress = ({ address, count: own, clientId, detail }) =>
-    element("li", {}, escapeControls(`${formatCount(own)} from ${address}${clientId && `, client ID ${clientId}`}${detail && `: ${detail}`}`));
+  const renderAddress = ({ address, count: own, clientId, detail, earlierDetail }) =>
+    element("li", {}, escapeControls(`${formatCount(own)} from ${address}${clientId && `, the latest with client ID ${clientId}`}${detail && `: ${detail}`}${earlierDetail && ` (earlier: ${earlierDetail})`}`));
   return element(
     "div",
     { class: "disconnects notice", "data-key": cause },

@@ -240,7 +240,7 @@ public final class ConnectionsCommand implements Callable<Integer> {
     int count = result.connections();
     if (count == 0) {
       throw new CommandFailedException(
-          "No connection of virtual cluster %s matches. Give each value as 'sluice connections %s' shows it, and a principal without 'User:'."
+          "No connection of virtual cluster %s matches. Give each value as 'sluice connections %s' shows it, and a principal without 'User:'. Select clients that have no client ID by --address."
               .formatted(name, name));
     }
     var message =

@@ -50,10 +50,14 @@ final class StatusDetails {
   private static String formatAddress(DisconnectJson.Address address) {
     var line = new StringBuilder(address.count() + " from " + address.address());
     if (!address.clientId().isEmpty()) {
-      line.append(", client ID ").append(TableFormatter.untrusted(address.clientId()));
+      line.append(", the latest with client ID ")
+          .append(TableFormatter.untrusted(address.clientId()));
     }
     if (!address.detail().isEmpty()) {
       line.append(": ").append(LogEscaper.escape(address.detail()));
+    }
+    if (!address.earlierDetail().isEmpty()) {
+      line.append(" (earlier: ").append(LogEscaper.escape(address.earlierDetail())).append(")");
     }
     return line.toString();
   }

@@ -17,10 +17,15 @@ public record DisconnectJson(
     List<Address> addresses) {
 
   /** See {@link RecentDisconnects.AddressCount} for the fields. */
-  public record Address(String address, long count, String clientId, String detail) {
+  public record Address(
+      String address, long count, String clientId, String detail, String earlierDetail) {
     static Address of(RecentDisconnects.AddressCount count) {
       return new Address(
-          count.address().getHostAddress(), count.count(), count.clientId(), count.detail());
+          count.address().getHostAddress(),
+          count.count(),
+          count.clientId(),
+          count.detail(),
+          count.earlierDetail());
     }
   }
 

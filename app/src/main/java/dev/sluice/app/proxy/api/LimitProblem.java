@@ -51,7 +51,7 @@ final class LimitProblem {
   }
 
   static String remedy(String virtualCluster) {
-    return "Raise the limit, or find the client that has too many connections with 'sluice connections %s --count-by clientId', and close them with --client-id ID --close-matching."
+    return "To find a client that leaks, run 'sluice connections %s --count-by address' (or clientId). Close its connections with --address IP (or --client-id ID) --close-matching, and fix or restart that client; until then, limits.maxConnectionsPerAddress can hold it back. If no client leaks, raise the limit."
         .formatted(virtualCluster);
   }
 }

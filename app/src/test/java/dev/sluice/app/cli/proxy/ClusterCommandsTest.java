@@ -270,7 +270,7 @@ class ClusterCommandsTest {
         "since": "2026-01-01T00:00:00Z",
         "recentDisconnects": [{"cause": "tls_failed", "summary": "failed TLS handshake", "remedy": "Renew it.",
           "count": 3, "lastAt": "2026-01-01T00:00:01.5Z",
-          "addresses": [{"address": "10.0.0.7", "count": 2, "clientId": "a\\nb", "detail": "CN=\\u001b[2J"}]}]
+          "addresses": [{"address": "10.0.0.7", "count": 2, "clientId": "a\\nb", "detail": "CN=\\u001b[2J", "earlierDetail": "expired"}]}]
         """;
     responses.addAll(List.of(withFields(cluster("serving", "Up."), fields), "{\"files\":[]}"));
 
@@ -279,7 +279,7 @@ class ClusterCommandsTest {
     assertThat(out.toString().lines())
         .containsSequence(
             "orders: failed TLS handshake (tls_failed): 3 connections in the last 5 minutes, most recently at 2026-01-01T00:00:01Z.",
-            "  2 from 10.0.0.7, client ID a\\nb: CN=\\u001b[2J",
+            "  2 from 10.0.0.7, the latest with client ID a\\nb: CN=\\u001b[2J (earlier: expired)",
             "  Renew it.");
   }
 

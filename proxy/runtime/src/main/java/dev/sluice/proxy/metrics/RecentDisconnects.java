@@ -42,14 +42,22 @@ public final class RecentDisconnects {
    * @param count exact, unless so many addresses were affected that it is only a lower bound
    * @param clientId the client ID of the latest connection, or an empty string if it sent none
    * @param detail why the latest connection was closed, or an empty string if the cause says it all
+   * @param earlierDetail the latest detail that differs, or an empty string. Several clients can
+   *     share an address, and one must not hide the other's problem.
    */
-  public record AddressCount(InetAddress address, long count, String clientId, String detail) {
+  public record AddressCount(
+      InetAddress address, long count, String clientId, String detail, String earlierDetail) {
     private AddressCount withCount(long newCount) {
-      return new AddressCount(address, newCount, clientId, detail);
+      return new AddressCount(address, newCount, clientId, detail, earlierDetail);
     }
 
     private static AddressCount merge(AddressCount earlier, AddressCount later) {
-      return later.withCount(earlier.count + later.count);
+      var different = later.earlierDetail;
+      if (different.isEmpty()) {
+        different = earlier.detail.equals(later.detail) ? earlier.earlierDetail : earlier.detail;
+      }
+      return new AddressCount(
+          later.address, earlier.count + later.count, later.clientId, later.detail, different);
     }
   }
 
@@ -101,7 +109,7 @@ public final class RecentDisconnects {
         detail.length() > MAX_DETAIL_LENGTH
             ? detail.substring(0, MAX_DETAIL_LENGTH) + "..."
             : detail;
-    add(cause, new AddressCount(address, 1, clientId, shortDetail), now);
+    add(cause, new AddressCount(address, 1, clientId, shortDetail, ""), now);
   }
 
   private synchronized void add(DisconnectCause cause, AddressCount disconnect, Instant now) {

@@ -10,7 +10,10 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.X509Certificate;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.crypto.BadPaddingException;
 import javax.crypto.ShortBufferException;
@@ -128,7 +131,29 @@ public final class SocketChannels {
     return error.group(1) == null ? reason.replace('_', ' ') : "Received fatal alert: " + reason;
   }
 
+  /** The JDK's message for an expired certificate says only that a validity check has failed. */
+  private static Optional<String> describeExpiredCertificate(Throwable failure) {
+    for (var cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof CertPathValidatorException invalid
+          && invalid.getReason() == CertPathValidatorException.BasicReason.EXPIRED
+          && invalid.getIndex() >= 0) {
+        var certificate =
+            (X509Certificate) invalid.getCertPath().getCertificates().get(invalid.getIndex());
+        return Optional.of(
+            "the peer's certificate %s expired at %s; renew it"
+                .formatted(
+                    certificate.getSubjectX500Principal(), certificate.getNotAfter().toInstant()));
+      }
+    }
+    return Optional.empty();
+  }
+
   private static String handshakeFailureReason(Throwable failure) {
+    var expired = describeExpiredCertificate(failure);
+    if (expired.isPresent()) {
+      return expired.get();
+    }
+
     var message = errorMessage(failure);
     var cause = failure.getCause();
     if (cause != null && message.equals(BORINGSSL_WRAPPER)) {

@@ -35,9 +35,10 @@ class RecentDisconnectsTest {
                 3,
                 later,
                 List.of(
-                    new AddressCount(CLIENT, 2, "shop", "expired"),
-                    new AddressCount(SCANNER, 1, "", "not TLS"))),
-            new Summary(BAD_REQUEST, 1, START, List.of(new AddressCount(SCANNER, 1, "", "HTTP"))));
+                    new AddressCount(CLIENT, 2, "shop", "expired", "unknown CA"),
+                    new AddressCount(SCANNER, 1, "", "not TLS", ""))),
+            new Summary(
+                BAD_REQUEST, 1, START, List.of(new AddressCount(SCANNER, 1, "", "HTTP", ""))));
     assertThat(disconnects.summarize(START.plus(RecentDisconnects.WINDOW)))
         .extracting(Summary::count)
         .containsExactly(2L);

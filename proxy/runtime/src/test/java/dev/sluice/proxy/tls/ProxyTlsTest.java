@@ -347,6 +347,26 @@ class ProxyTlsTest {
   }
 
   @Test
+  void shouldNameExpiredClientCertificateInStatus() throws Exception {
+    var factory = tls.sslContext(tls.authority().issueExpired("billing")).getSocketFactory();
+    try (var broker = StubBroker.echo();
+        var proxy =
+            startWithGatewayTls(
+                broker, tls.mutualTlsServerConfig(firstCertificate, ClientAuth.REQUIRED));
+        var client =
+            new TestSocket(
+                factory.createSocket(proxy.bootstrap().host(), proxy.bootstrap().port()))) {
+      assertThatThrownBy(() -> client.write(KafkaFrames.heartbeat(1)).readFrame())
+          .isInstanceOf(IOException.class);
+      client.disconnect();
+      proxy.awaitDisconnect(DisconnectCause.TLS_FAILED);
+
+      assertThat(proxy.status().recentDisconnects().getFirst().addresses().getFirst().detail())
+          .contains("certificate CN=billing expired at");
+    }
+  }
+
+  @Test
   void shouldServeClientWithoutRequestedCertificate() throws Exception {
     try (var broker = StubBroker.echo();
         var proxy =
