@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "connections",
     description = {
-      "List or count the client connections of a virtual cluster, or close some gracefully.",
+      "List, count or gracefully close the client connections of a virtual cluster.",
       "Closing completes the requests in flight, within drainTimeout. The clients can reconnect. The exit status is 1 if a connection is force-closed."
     },
     footer = {

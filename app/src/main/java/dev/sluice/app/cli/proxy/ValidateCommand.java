@@ -20,8 +20,7 @@ import picocli.CommandLine.Option;
 /** Implements {@code sluice validate}. */
 @Command(
     name = "validate",
-    description =
-        "Check a proxy or roll configuration and report every problem with its line and column.",
+    description = "Check a proxy or roll configuration, and report each problem with its position.",
     footer = {"", "Example:", "  sluice validate -c proxy.yaml"})
 public final class ValidateCommand implements Callable<Integer> {
 
