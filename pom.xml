@@ -394,67 +394,67 @@
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>lifecycle</artifactId>
+        <artifactId>sluice-proxy-lifecycle</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>planner</artifactId>
+        <artifactId>sluice-roller-planner</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>protocol</artifactId>
+        <artifactId>sluice-proxy-protocol</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>filter-api</artifactId>
+        <artifactId>sluice-filter-api</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>filters</artifactId>
+        <artifactId>sluice-builtin-filters</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>proxy</artifactId>
+        <artifactId>sluice-proxy-runtime</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>take-over</artifactId>
+        <artifactId>sluice-proxy-takeover</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>roller</artifactId>
+        <artifactId>sluice-roller-runtime</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>kubernetes</artifactId>
+        <artifactId>sluice-roller-kubernetes</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>local-cluster</artifactId>
+        <artifactId>sluice-local-cluster</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>audit</artifactId>
+        <artifactId>sluice-audit</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>app</artifactId>
+        <artifactId>sluice-app</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
-        <artifactId>tools-cli</artifactId>
+        <artifactId>sluice-tools-cli</artifactId>
         <version>${project.version}</version>
       </dependency>
     </dependencies>

@@ -8,7 +8,7 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
 
-  <artifactId>app</artifactId>
+  <artifactId>sluice-app</artifactId>
 
   <description>The command line, configuration loading, management API and distribution.</description>
 
@@ -23,39 +23,39 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
+      <artifactId>sluice-proxy-lifecycle</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filter-api</artifactId>
+      <artifactId>sluice-filter-api</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filters</artifactId>
+      <artifactId>sluice-builtin-filters</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>proxy</artifactId>
+      <artifactId>sluice-proxy-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>take-over</artifactId>
+      <artifactId>sluice-proxy-takeover</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
+      <artifactId>sluice-roller-planner</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>roller</artifactId>
+      <artifactId>sluice-roller-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>kubernetes</artifactId>
+      <artifactId>sluice-roller-kubernetes</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -157,7 +157,7 @@
     <dependency>
       <!-- FreePorts and TestCertificateAuthority. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>local-cluster</artifactId>
+      <artifactId>sluice-local-cluster</artifactId>
       <scope>test</scope>
       <exclusions>
         <exclusion>
@@ -341,7 +341,7 @@
                 <configuration>
                   <!-- Only tests use these directly, but the test scope would remove them from the distribution. -->
                   <ignoredNonTestScopedDependencies>
-                    <ignoredNonTestScopedDependency>dev.sluice:filters</ignoredNonTestScopedDependency>
+                    <ignoredNonTestScopedDependency>dev.sluice:sluice-builtin-filters</ignoredNonTestScopedDependency>
                     <ignoredNonTestScopedDependency>io.netty:netty-transport-native-unix-common</ignoredNonTestScopedDependency>
                     <ignoredNonTestScopedDependency>org.apache.kafka:kafka-clients</ignoredNonTestScopedDependency>
                   </ignoredNonTestScopedDependencies>

@@ -104,10 +104,10 @@
       <dependencies>
         <dependency>
           <groupId>dev.sluice</groupId>
-          <artifactId>filter-api</artifactId>
+          <artifactId>sluice-filter-api</artifactId>
           <version>${sluice.version}</version>
           <scope>system</scope>
-          <systemPath>${sluice.home}/lib/filter-api-${sluice.version}.jar</systemPath>
+          <systemPath>${sluice.home}/lib/sluice-filter-api-${sluice.version}.jar</systemPath>
         </dependency>
       </dependencies>
     </profile>
@@ -122,7 +122,7 @@
       <dependencies>
         <dependency>
           <groupId>dev.sluice</groupId>
-          <artifactId>filter-api</artifactId>
+          <artifactId>sluice-filter-api</artifactId>
           <version>${sluice.version}</version>
           <scope>provided</scope>
         </dependency>

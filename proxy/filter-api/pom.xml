@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>filter-api</artifactId>
+  <artifactId>sluice-filter-api</artifactId>
 
   <description>The public API for writing proxy filters. It is a preview, because it exposes Kafka's internal classes.</description>
 

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>filters</artifactId>
+  <artifactId>sluice-builtin-filters</artifactId>
 
   <description>The built-in proxy filters.</description>
 
@@ -20,7 +20,7 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filter-api</artifactId>
+      <artifactId>sluice-filter-api</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -80,7 +80,7 @@
                         <exclude>io.micrometer:*</exclude>
                       </excludes>
                       <includes>
-                        <include>dev.sluice:filter-api</include>
+                        <include>dev.sluice:sluice-filter-api</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>lifecycle</artifactId>
+  <artifactId>sluice-proxy-lifecycle</artifactId>
 
   <description>Pure state machines for the virtual cluster lifecycle, reloads and connection quiescing.</description>
 

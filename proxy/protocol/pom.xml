@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>protocol</artifactId>
+  <artifactId>sluice-proxy-protocol</artifactId>
 
   <description>Parses, scans and rewrites Kafka protocol frames, without network I/O.</description>
 

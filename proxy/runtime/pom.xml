@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>proxy</artifactId>
+  <artifactId>sluice-proxy-runtime</artifactId>
 
   <description>The proxy runtime: listeners, connections, upstream clusters, drains and reloads.</description>
 
@@ -29,23 +29,23 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
+      <artifactId>sluice-proxy-lifecycle</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
     </dependency>
     <dependency>
       <!-- Message generators and mutators. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filter-api</artifactId>
+      <artifactId>sluice-filter-api</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -172,7 +172,7 @@
     <dependency>
       <!-- Test certificates and port allocation. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>local-cluster</artifactId>
+      <artifactId>sluice-local-cluster</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -287,10 +287,10 @@
                     <bannedDependencies>
                       <message>proxy must not depend on the roller or app, and may use local-cluster only in tests.</message>
                       <excludes>
-                        <exclude>dev.sluice:planner</exclude>
-                        <exclude>dev.sluice:roller</exclude>
-                        <exclude>dev.sluice:app</exclude>
-                        <exclude>dev.sluice:local-cluster:*:*:compile</exclude>
+                        <exclude>dev.sluice:sluice-roller-planner</exclude>
+                        <exclude>dev.sluice:sluice-roller-runtime</exclude>
+                        <exclude>dev.sluice:sluice-app</exclude>
+                        <exclude>dev.sluice:sluice-local-cluster:*:*:compile</exclude>
                       </excludes>
                     </bannedDependencies>
                   </rules>

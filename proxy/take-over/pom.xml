@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>take-over</artifactId>
+  <artifactId>sluice-proxy-takeover</artifactId>
 
   <description>Passes the listening sockets of a running proxy to a new process.</description>
 
@@ -20,15 +20,15 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
+      <artifactId>sluice-proxy-lifecycle</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>proxy</artifactId>
+      <artifactId>sluice-proxy-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>kubernetes</artifactId>
+  <artifactId>sluice-roller-kubernetes</artifactId>
 
   <description>Roller support for Kafka nodes that run in Kubernetes pods.</description>
 
@@ -20,11 +20,11 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
+      <artifactId>sluice-roller-planner</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>roller</artifactId>
+      <artifactId>sluice-roller-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>io.fabric8</groupId>
@@ -152,8 +152,8 @@
                         <exclude>io.fabric8:kubernetes-httpclient-vertx*</exclude>
                       </excludes>
                       <includes>
-                        <include>dev.sluice:planner</include>
-                        <include>dev.sluice:roller</include>
+                        <include>dev.sluice:sluice-roller-planner</include>
+                        <include>dev.sluice:sluice-roller-runtime</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

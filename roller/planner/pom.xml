@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>planner</artifactId>
+  <artifactId>sluice-roller-planner</artifactId>
 
   <description>Pure planning logic that selects the next safe batch of nodes from a cluster snapshot.</description>
 

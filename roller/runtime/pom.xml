@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>roller</artifactId>
+  <artifactId>sluice-roller-runtime</artifactId>
 
   <description>The roller runtime: observes a Kafka cluster and executes the planner's decisions.</description>
 
@@ -25,7 +25,7 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
+      <artifactId>sluice-roller-planner</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -102,7 +102,7 @@
                         <exclude>io.fabric8:*</exclude>
                       </excludes>
                       <includes>
-                        <include>dev.sluice:planner</include>
+                        <include>dev.sluice:sluice-roller-planner</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

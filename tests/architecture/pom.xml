@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>architecture</artifactId>
+  <artifactId>sluice-architecture-tests</artifactId>
 
   <description>Architecture tests for all modules.</description>
 
@@ -21,62 +21,62 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
+      <artifactId>sluice-proxy-lifecycle</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
+      <artifactId>sluice-roller-planner</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filter-api</artifactId>
+      <artifactId>sluice-filter-api</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filters</artifactId>
+      <artifactId>sluice-builtin-filters</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>proxy</artifactId>
+      <artifactId>sluice-proxy-runtime</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>roller</artifactId>
+      <artifactId>sluice-roller-runtime</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>kubernetes</artifactId>
+      <artifactId>sluice-roller-kubernetes</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>local-cluster</artifactId>
+      <artifactId>sluice-local-cluster</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>app</artifactId>
+      <artifactId>sluice-app</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>tools-cli</artifactId>
+      <artifactId>sluice-tools-cli</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>bench</artifactId>
+      <artifactId>sluice-bench</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
       <exclusions>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>integration</artifactId>
+  <artifactId>sluice-integration-tests</artifactId>
 
   <description>Integration tests with real Kafka clusters and clients.</description>
 
@@ -22,68 +22,68 @@
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
+      <artifactId>sluice-roller-planner</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>roller</artifactId>
+      <artifactId>sluice-roller-runtime</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
+      <artifactId>sluice-proxy-lifecycle</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <!-- Message generators and mutators. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>proxy</artifactId>
+      <artifactId>sluice-proxy-runtime</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>proxy</artifactId>
+      <artifactId>sluice-proxy-runtime</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filter-api</artifactId>
+      <artifactId>sluice-filter-api</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>filters</artifactId>
+      <artifactId>sluice-builtin-filters</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>local-cluster</artifactId>
+      <artifactId>sluice-local-cluster</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>audit</artifactId>
+      <artifactId>sluice-audit</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <!-- Build order only: the distribution runs in separate processes. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>app</artifactId>
+      <artifactId>sluice-app</artifactId>
       <scope>test</scope>
       <exclusions>
         <exclusion>
@@ -95,7 +95,7 @@
     <dependency>
       <!-- Build order only: the tools run in separate processes. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>tools-cli</artifactId>
+      <artifactId>sluice-tools-cli</artifactId>
       <scope>test</scope>
       <exclusions>
         <exclusion>
@@ -107,7 +107,7 @@
     <dependency>
       <!-- Build order only: Kafka 3.9 brokers and clients run in separate processes. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>kafka-3.9</artifactId>
+      <artifactId>sluice-kafka-3.9</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>
@@ -121,7 +121,7 @@
     <dependency>
       <!-- The browser fixture. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>app</artifactId>
+      <artifactId>sluice-app</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
@@ -135,7 +135,7 @@
     <dependency>
       <!-- The test API server and its pod fixtures. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>kubernetes</artifactId>
+      <artifactId>sluice-roller-kubernetes</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
@@ -360,7 +360,7 @@
       <dependencies>
         <dependency>
           <groupId>dev.sluice</groupId>
-          <artifactId>kafka-2.8</artifactId>
+          <artifactId>sluice-kafka-2.8</artifactId>
           <version>${project.version}</version>
           <type>pom</type>
           <scope>test</scope>
@@ -373,7 +373,7 @@
         </dependency>
         <dependency>
           <groupId>dev.sluice</groupId>
-          <artifactId>kafka-3.6</artifactId>
+          <artifactId>sluice-kafka-3.6</artifactId>
           <version>${project.version}</version>
           <type>pom</type>
           <scope>test</scope>
@@ -386,7 +386,7 @@
         </dependency>
         <dependency>
           <groupId>dev.sluice</groupId>
-          <artifactId>kafka-4.0</artifactId>
+          <artifactId>sluice-kafka-4.0</artifactId>
           <version>${project.version}</version>
           <type>pom</type>
           <scope>test</scope>

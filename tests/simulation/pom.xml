@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>simulation</artifactId>
+  <artifactId>sluice-simulation-tests</artifactId>
 
   <description>Deterministic simulation tests with fault injection and invariant checks.</description>
 
@@ -26,12 +26,12 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
+      <artifactId>sluice-proxy-lifecycle</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
+      <artifactId>sluice-roller-planner</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -68,8 +68,8 @@
                         <exclude>io.netty:*</exclude>
                         <exclude>org.apache.kafka:*</exclude>
                         <exclude>org.slf4j:*</exclude>
-                        <exclude>dev.sluice:proxy</exclude>
-                        <exclude>dev.sluice:app</exclude>
+                        <exclude>dev.sluice:sluice-proxy-runtime</exclude>
+                        <exclude>dev.sluice:sluice-app</exclude>
                       </excludes>
                     </bannedDependencies>
                   </rules>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>audit</artifactId>
+  <artifactId>sluice-audit</artifactId>
 
   <description>Runs Kafka clients against a bootstrap address and reports lost, duplicated and reordered records and client errors.</description>
 
@@ -62,7 +62,7 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>local-cluster</artifactId>
+      <artifactId>sluice-local-cluster</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -104,10 +104,10 @@
                         <exclude>dev.sluice:*</exclude>
                       </excludes>
                       <includes>
-                        <include>dev.sluice:local-cluster:*:*:test</include>
-                        <include>dev.sluice:proxy:*:*:test</include>
-                        <include>dev.sluice:protocol:*:*:test</include>
-                        <include>dev.sluice:lifecycle:*:*:test</include>
+                        <include>dev.sluice:sluice-local-cluster:*:*:test</include>
+                        <include>dev.sluice:sluice-proxy-runtime:*:*:test</include>
+                        <include>dev.sluice:sluice-proxy-protocol:*:*:test</include>
+                        <include>dev.sluice:sluice-proxy-lifecycle:*:*:test</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

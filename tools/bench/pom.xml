@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>bench</artifactId>
+  <artifactId>sluice-bench</artifactId>
 
   <description>Benchmarks of the proxy (tools/bench/run) and the roller (tools/bench/roll), and JMH microbenchmarks (tools/bench/micro).</description>
 
@@ -26,19 +26,19 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>local-cluster</artifactId>
+      <artifactId>sluice-local-cluster</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
+      <artifactId>sluice-roller-planner</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>proxy</artifactId>
+      <artifactId>sluice-proxy-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
@@ -63,7 +63,7 @@
     <!-- Build order only: the tests run the distribution in a separate process. -->
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>app</artifactId>
+      <artifactId>sluice-app</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>provided</scope>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>tools-cli</artifactId>
+  <artifactId>sluice-tools-cli</artifactId>
 
   <description>The command line with the commands demo, up and audit, and the tools archive.</description>
 
@@ -20,35 +20,35 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>app</artifactId>
+      <artifactId>sluice-app</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>lifecycle</artifactId>
+      <artifactId>sluice-proxy-lifecycle</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>protocol</artifactId>
+      <artifactId>sluice-proxy-protocol</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>proxy</artifactId>
+      <artifactId>sluice-proxy-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>planner</artifactId>
+      <artifactId>sluice-roller-planner</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>roller</artifactId>
+      <artifactId>sluice-roller-runtime</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>audit</artifactId>
+      <artifactId>sluice-audit</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>local-cluster</artifactId>
+      <artifactId>sluice-local-cluster</artifactId>
       <exclusions>
         <exclusion>
           <!-- Kafka nodes have their own class path, lib/kafka. -->
@@ -76,7 +76,7 @@
     <dependency>
       <!-- ShellTokenizer. -->
       <groupId>dev.sluice</groupId>
-      <artifactId>app</artifactId>
+      <artifactId>sluice-app</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

@@ -9,7 +9,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>local-cluster</artifactId>
+  <artifactId>sluice-local-cluster</artifactId>
 
   <description>Runs a local KRaft cluster from Maven artifacts, with one JVM per node.</description>
 

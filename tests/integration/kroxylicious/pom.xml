@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>dev.sluice.tests</groupId>
-  <artifactId>kroxylicious</artifactId>
+  <artifactId>sluice-kroxylicious-peer</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
 

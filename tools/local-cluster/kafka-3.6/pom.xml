@@ -3,12 +3,12 @@
   <modelVersion>4.0.0</modelVersion>
   <parent>
     <groupId>dev.sluice</groupId>
-    <artifactId>kafka-3.9</artifactId>
+    <artifactId>sluice-kafka-3.9</artifactId>
     <version>0.1.0-SNAPSHOT</version>
     <relativePath>../kafka-3.9/pom.xml</relativePath>
   </parent>
 
-  <artifactId>kafka-3.6</artifactId>
+  <artifactId>sluice-kafka-3.6</artifactId>
   <packaging>pom</packaging>
   <description>Copies the Kafka 3.6 jars to target/kafka for the acceptance tests.</description>
 

@@ -8,7 +8,7 @@
     <relativePath>../../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>kafka-3.9</artifactId>
+  <artifactId>sluice-kafka-3.9</artifactId>
   <packaging>pom</packaging>
   <description>Copies the Kafka 3.9 broker and client jars to target/kafka for the integration tests.</description>
 

@@ -46,7 +46,8 @@ class RepositoryLayoutTest {
 
   @Test
   void shouldSimulateOnlyPureModules() throws Exception {
-    assertThat(select("tests/simulation", DEPENDENCIES)).containsOnly("lifecycle", "planner");
+    assertThat(select("tests/simulation", DEPENDENCIES))
+        .containsOnly("sluice-proxy-lifecycle", "sluice-roller-planner");
   }
 
   @Test
