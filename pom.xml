@@ -21,10 +21,10 @@
     <module>roller/planner</module>
     <module>proxy/protocol</module>
     <module>proxy/filter-api</module>
-    <module>proxy/filters</module>
+    <module>proxy/builtin-filters</module>
     <module>proxy/example-filter</module>
     <module>proxy/runtime</module>
-    <module>proxy/take-over</module>
+    <module>proxy/takeover</module>
     <module>roller/runtime</module>
     <module>roller/kubernetes</module>
     <module>tools/local-cluster</module>

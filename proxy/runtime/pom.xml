@@ -223,15 +223,15 @@
             </goals>
             <configuration>
               <includes>
-                <include>dev/sluice/proxy/ConfigOverrides*.class</include>
-                <include>dev/sluice/proxy/HostileInputs*.class</include>
-                <include>dev/sluice/proxy/KafkaFrames*.class</include>
-                <include>dev/sluice/proxy/ProxyOperations*.class</include>
-                <include>dev/sluice/proxy/ProxyTlsFixture*.class</include>
-                <include>dev/sluice/proxy/ReloadSteps*.class</include>
-                <include>dev/sluice/proxy/StubBroker*.class</include>
-                <include>dev/sluice/proxy/TestSocket*.class</include>
-                <include>dev/sluice/proxy/VirtualClusterConfigs.class</include>
+                <include>dev/sluice/proxy/runtime/ConfigOverrides*.class</include>
+                <include>dev/sluice/proxy/runtime/HostileInputs*.class</include>
+                <include>dev/sluice/proxy/runtime/KafkaFrames*.class</include>
+                <include>dev/sluice/proxy/runtime/ProxyOperations*.class</include>
+                <include>dev/sluice/proxy/runtime/ProxyTlsFixture*.class</include>
+                <include>dev/sluice/proxy/runtime/ReloadSteps*.class</include>
+                <include>dev/sluice/proxy/runtime/StubBroker*.class</include>
+                <include>dev/sluice/proxy/runtime/TestSocket*.class</include>
+                <include>dev/sluice/proxy/runtime/VirtualClusterConfigs.class</include>
               </includes>
             </configuration>
           </execution>
@@ -244,7 +244,7 @@
           <!-- Tracks every buffer for leaks. Raise targetRecords to see where a leaked buffer was last used.
                Key stores use one iteration, because key derivation is slow without the C2 compiler.
                Without a machine ID, Netty warns on a host that has no network card, and a warning fails a test. -->
-          <argLine>${tests.jvm} -Dsun.net.inetaddr.ttl=0 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.machineId=02:00:00:00:00:01 -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.LeakRecorder -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1</argLine>
+          <argLine>${tests.jvm} -Dsun.net.inetaddr.ttl=0 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Dio.netty.machineId=02:00:00:00:00:01 -Dio.netty.customResourceLeakDetector=dev.sluice.proxy.runtime.LeakRecorder -Dkeystore.pkcs12.keyPbeIterationCount=1 -Dkeystore.pkcs12.certPbeIterationCount=1 -Dkeystore.pkcs12.macIterationCount=1</argLine>
         </configuration>
         <executions>
           <execution>

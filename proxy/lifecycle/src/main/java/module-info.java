@@ -1,8 +1,8 @@
 /** Pure state machines for the virtual cluster lifecycle, listeners and quiescing. */
-module dev.sluice.lifecycle {
+module dev.sluice.proxy.lifecycle {
   requires static org.jspecify;
 
-  exports dev.sluice.lifecycle;
-  exports dev.sluice.lifecycle.listener;
-  exports dev.sluice.lifecycle.quiesce;
+  exports dev.sluice.proxy.lifecycle;
+  exports dev.sluice.proxy.lifecycle.listener;
+  exports dev.sluice.proxy.lifecycle.quiesce;
 }

@@ -1,14 +1,14 @@
 /** Plans rolling restarts with pure functions that use no I/O, clocks or threads. */
-module dev.sluice.planner {
+module dev.sluice.roller.planner {
   requires static transitive org.jspecify;
 
-  exports dev.sluice.planner;
-  exports dev.sluice.planner.batching;
-  exports dev.sluice.planner.change;
-  exports dev.sluice.planner.config;
-  exports dev.sluice.planner.journal;
-  exports dev.sluice.planner.model;
-  exports dev.sluice.planner.observe;
-  exports dev.sluice.planner.policy;
-  exports dev.sluice.planner.safety;
+  exports dev.sluice.roller.planner;
+  exports dev.sluice.roller.planner.batching;
+  exports dev.sluice.roller.planner.change;
+  exports dev.sluice.roller.planner.config;
+  exports dev.sluice.roller.planner.journal;
+  exports dev.sluice.roller.planner.model;
+  exports dev.sluice.roller.planner.observe;
+  exports dev.sluice.roller.planner.policy;
+  exports dev.sluice.roller.planner.safety;
 }

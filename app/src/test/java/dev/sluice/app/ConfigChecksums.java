@@ -2,7 +2,7 @@ package dev.sluice.app;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.FileReference;
 
 /** Confirms a proxy configuration, as a tool that writes whole files does. */
 public final class ConfigChecksums {

@@ -1,6 +1,6 @@
 package dev.sluice.app;
 
-import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
 import java.util.List;
 
 /** Names the time series that a scrape contains for a metric. */

@@ -1,7 +1,7 @@
 package dev.sluice.app;
 
-import dev.sluice.proxy.metrics.MetricDefinition;
-import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition.Label;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.proxy.metrics.MetricDefinition;
-import dev.sluice.proxy.metrics.MetricDefinition.Label;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition.Label;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

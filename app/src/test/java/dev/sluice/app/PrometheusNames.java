@@ -1,6 +1,6 @@
 package dev.sluice.app;
 
-import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
 
 /** Derives the name under which Micrometer exposes a metric to Prometheus. */
 public final class PrometheusNames {

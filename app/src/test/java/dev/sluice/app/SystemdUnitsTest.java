@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.sluice.app.cli.CommandLineFactory;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.proxy.config.NetworkConfig;
+import dev.sluice.proxy.runtime.config.NetworkConfig;
+import dev.sluice.roller.planner.policy.RollPolicy;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,9 +1,9 @@
 package dev.sluice.app.config;
 
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.config.ConfigKey;
-import dev.sluice.proxy.tls.PasswordSource;
-import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.ConfigKey;
+import dev.sluice.proxy.runtime.tls.PasswordSource;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;

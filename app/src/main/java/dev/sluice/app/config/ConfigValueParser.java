@@ -1,6 +1,6 @@
 package dev.sluice.app.config;
 
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Optional;

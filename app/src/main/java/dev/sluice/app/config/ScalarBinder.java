@@ -2,8 +2,8 @@ package dev.sluice.app.config;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.DateTimeException;

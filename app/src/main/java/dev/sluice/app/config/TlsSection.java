@@ -1,14 +1,14 @@
 package dev.sluice.app.config;
 
-import dev.sluice.proxy.config.ConfigKey;
-import dev.sluice.proxy.tls.AllowDenyList;
-import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyStoreConfig;
-import dev.sluice.proxy.tls.PasswordSource;
-import dev.sluice.proxy.tls.PrivateKeyConfig;
-import dev.sluice.proxy.tls.TlsConfig;
-import dev.sluice.proxy.tls.TrustConfig;
-import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import dev.sluice.proxy.runtime.config.ConfigKey;
+import dev.sluice.proxy.runtime.tls.AllowDenyList;
+import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.KeyStoreConfig;
+import dev.sluice.proxy.runtime.tls.PasswordSource;
+import dev.sluice.proxy.runtime.tls.PrivateKeyConfig;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
+import dev.sluice.proxy.runtime.tls.TrustConfig;
+import dev.sluice.proxy.runtime.tls.TrustConfig.ClientAuth;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Locale;

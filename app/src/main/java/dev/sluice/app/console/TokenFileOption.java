@@ -1,6 +1,6 @@
 package dev.sluice.app.console;
 
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

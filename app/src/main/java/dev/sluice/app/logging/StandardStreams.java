@@ -1,6 +1,6 @@
 package dev.sluice.app.logging;
 
-import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

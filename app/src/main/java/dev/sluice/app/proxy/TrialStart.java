@@ -1,9 +1,9 @@
 package dev.sluice.app.proxy;
 
-import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.config.TruncatedListFormat;
-import dev.sluice.proxy.upstream.BrokerHealth;
+import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.config.ProxyConfig;
+import dev.sluice.proxy.runtime.config.TruncatedListFormat;
+import dev.sluice.proxy.runtime.upstream.BrokerHealth;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Clock;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.KafkaClientConfig;
-import dev.sluice.proxy.tls.OAuthAllowLists;
-import dev.sluice.proxy.tls.TlsMaterialException;
-import dev.sluice.roller.cluster.client.ClientSettings;
+import dev.sluice.proxy.runtime.tls.OAuthAllowLists;
+import dev.sluice.proxy.runtime.tls.TlsMaterialException;
+import dev.sluice.roller.runtime.cluster.client.ClientSettings;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Optional;

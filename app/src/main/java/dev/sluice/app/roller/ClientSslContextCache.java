@@ -1,9 +1,9 @@
 package dev.sluice.app.roller;
 
-import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.SslContextLoader;
-import dev.sluice.proxy.tls.TlsConfig;
-import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.SslContextLoader;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
+import dev.sluice.proxy.runtime.tls.TlsMaterialException;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;

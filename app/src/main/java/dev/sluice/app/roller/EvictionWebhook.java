@@ -2,11 +2,11 @@ package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.api.EvictionWebhookServer;
 import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.kubernetes.EvictionReviewer;
-import dev.sluice.kubernetes.EvictionReviewer.Decision;
-import dev.sluice.kubernetes.KubernetesRollContext;
-import dev.sluice.kubernetes.RollControllerHealth;
-import dev.sluice.roller.session.RollSession;
+import dev.sluice.roller.kubernetes.EvictionReviewer;
+import dev.sluice.roller.kubernetes.EvictionReviewer.Decision;
+import dev.sluice.roller.kubernetes.KubernetesRollContext;
+import dev.sluice.roller.kubernetes.RollControllerHealth;
+import dev.sluice.roller.runtime.session.RollSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Executors;

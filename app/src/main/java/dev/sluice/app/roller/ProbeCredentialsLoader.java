@@ -1,8 +1,8 @@
 package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.ProbeSecurityConfig;
-import dev.sluice.proxy.tls.TlsMaterialException;
-import dev.sluice.roller.recovery.ProbeCredentials;
+import dev.sluice.proxy.runtime.tls.TlsMaterialException;
+import dev.sluice.roller.runtime.recovery.ProbeCredentials;
 import java.io.IOException;
 import java.util.Optional;
 import org.slf4j.Logger;

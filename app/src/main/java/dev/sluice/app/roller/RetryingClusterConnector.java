@@ -2,8 +2,8 @@ package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
-import dev.sluice.kubernetes.RollControllerHealth;
-import dev.sluice.roller.session.RollSession;
+import dev.sluice.roller.kubernetes.RollControllerHealth;
+import dev.sluice.roller.runtime.session.RollSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;

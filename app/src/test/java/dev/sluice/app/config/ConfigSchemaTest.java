@@ -2,7 +2,7 @@ package dev.sluice.app.config;
 
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import dev.sluice.proxy.config.ConfigKey;
+import dev.sluice.proxy.runtime.config.ConfigKey;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -19,7 +19,7 @@ final class JavaExampleCompiler {
   private static final Pattern CLASS_NAME = Pattern.compile("class (\\w+)");
   private static final String IMPORTS =
       """
-      import dev.sluice.filter.*;
+      import dev.sluice.proxy.filter.api.*;
       import java.time.*;
       import java.util.*;
       import java.util.concurrent.*;
@@ -53,7 +53,7 @@ final class JavaExampleCompiler {
   /** Derives the class path from loaded classes, so that it works with any test launcher. */
   private static String classPath() {
     return Stream.of(
-            "dev.sluice.filter.FilterFactory",
+            "dev.sluice.proxy.filter.api.FilterFactory",
             "org.apache.kafka.common.protocol.ApiKeys",
             "org.jspecify.annotations.NullMarked")
         .map(JavaExampleCompiler::location)

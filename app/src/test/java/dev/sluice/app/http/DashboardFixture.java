@@ -10,7 +10,7 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
-import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.runtime.Proxy;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.app.HttpFlood;
 import dev.sluice.app.HttpFlood.Attack;
 import dev.sluice.app.roller.api.RollStatusServer;
-import dev.sluice.roller.status.RollStatusTracker;
+import dev.sluice.roller.runtime.status.RollStatusTracker;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;

@@ -12,7 +12,7 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
-import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfigLoader;
-import dev.sluice.kubernetes.RollControllerHealth;
+import dev.sluice.roller.kubernetes.RollControllerHealth;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;

@@ -1,13 +1,13 @@
 package com.example.requiredheader;
 
-import dev.sluice.filter.ApiSelector;
-import dev.sluice.filter.Filter;
-import dev.sluice.filter.FilterContext;
-import dev.sluice.filter.Forward;
-import dev.sluice.filter.RequestFilterResult;
-import dev.sluice.filter.ResponseFilterResult;
-import dev.sluice.filter.ShortCircuit;
-import dev.sluice.filter.TopicNames;
+import dev.sluice.proxy.filter.api.ApiSelector;
+import dev.sluice.proxy.filter.api.Filter;
+import dev.sluice.proxy.filter.api.FilterContext;
+import dev.sluice.proxy.filter.api.Forward;
+import dev.sluice.proxy.filter.api.RequestFilterResult;
+import dev.sluice.proxy.filter.api.ResponseFilterResult;
+import dev.sluice.proxy.filter.api.ShortCircuit;
+import dev.sluice.proxy.filter.api.TopicNames;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

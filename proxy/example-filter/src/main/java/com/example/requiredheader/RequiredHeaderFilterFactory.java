@@ -1,10 +1,10 @@
 package com.example.requiredheader;
 
-import dev.sluice.filter.Filter;
-import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterFactoryContext;
-import dev.sluice.filter.Setting;
-import dev.sluice.filter.Settings;
+import dev.sluice.proxy.filter.api.Filter;
+import dev.sluice.proxy.filter.api.FilterFactory;
+import dev.sluice.proxy.filter.api.FilterFactoryContext;
+import dev.sluice.proxy.filter.api.Setting;
+import dev.sluice.proxy.filter.api.Settings;
 import java.util.List;
 
 /** Declares the filter type {@code RequiredHeader} and its settings. */

@@ -2,16 +2,16 @@ package com.example.requiredheader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.filter.Filter;
-import dev.sluice.filter.FilterContext;
-import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterFactoryContext;
-import dev.sluice.filter.FilterKafkaClient;
-import dev.sluice.filter.Forward;
-import dev.sluice.filter.RequestFilterResult;
-import dev.sluice.filter.RequestHeader;
-import dev.sluice.filter.Settings;
-import dev.sluice.filter.ShortCircuit;
+import dev.sluice.proxy.filter.api.Filter;
+import dev.sluice.proxy.filter.api.FilterContext;
+import dev.sluice.proxy.filter.api.FilterFactory;
+import dev.sluice.proxy.filter.api.FilterFactoryContext;
+import dev.sluice.proxy.filter.api.FilterKafkaClient;
+import dev.sluice.proxy.filter.api.Forward;
+import dev.sluice.proxy.filter.api.RequestFilterResult;
+import dev.sluice.proxy.filter.api.RequestHeader;
+import dev.sluice.proxy.filter.api.Settings;
+import dev.sluice.proxy.filter.api.ShortCircuit;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;

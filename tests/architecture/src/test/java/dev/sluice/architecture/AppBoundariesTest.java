@@ -11,9 +11,9 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.config.ConfigKey;
-import dev.sluice.proxy.metrics.MetricDefinition;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.ConfigKey;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
 
 /** Keeps the proxy and the roller independent of each other within the app module. */
 @ArchTag("integration")
@@ -29,14 +29,14 @@ class AppBoundariesTest {
           "dev.sluice.app.config..", "dev.sluice.app.console..", "dev.sluice.app.http..");
   private static final DescribedPredicate<JavaClass> PROXY_MODULES =
       resideInAnyPackage(
-          "dev.sluice.proxy..",
-          "dev.sluice.takeover..",
-          "dev.sluice.protocol..",
-          "dev.sluice.lifecycle..",
-          "dev.sluice.filter..",
-          "dev.sluice.filters..");
+          "dev.sluice.proxy.runtime..",
+          "dev.sluice.proxy.takeover..",
+          "dev.sluice.proxy.protocol..",
+          "dev.sluice.proxy.lifecycle..",
+          "dev.sluice.proxy.filter.api..",
+          "dev.sluice.proxy.filter.builtin..");
   private static final DescribedPredicate<JavaClass> ROLLER_MODULES =
-      resideInAnyPackage("dev.sluice.roller..", "dev.sluice.planner..", "dev.sluice.kubernetes..");
+      resideInAnyPackage("dev.sluice.roller.runtime..", "dev.sluice.roller.planner..", "dev.sluice.roller.kubernetes..");
 
   @ArchTest
   static final ArchRule PROXY_SIDE_DOES_NOT_USE_ROLLER =
@@ -58,7 +58,7 @@ class AppBoundariesTest {
           .dependOnClassesThat(
               PROXY_MODULES
                   .and(not(belongToAnyOf(MetricDefinition.class, Endpoint.class, ConfigKey.class)))
-                  .and(not(resideInAnyPackage("dev.sluice.proxy.tls"))));
+                  .and(not(resideInAnyPackage("dev.sluice.proxy.runtime.tls"))));
 
   /** Both sides use the management client, which loads PEM files the same way as the proxy. */
   @ArchTest
@@ -70,5 +70,5 @@ class AppBoundariesTest {
           .dependOnClassesThat(
               PROXY_MODULES
                   .or(ROLLER_MODULES)
-                  .and(not(resideInAnyPackage("dev.sluice.proxy.tls"))));
+                  .and(not(resideInAnyPackage("dev.sluice.proxy.runtime.tls"))));
 }

@@ -20,7 +20,7 @@ class ArchitectureRulesTest {
 
   private static final JavaClasses VIOLATING_CLASSES =
       new ClassFileImporter()
-          .importPackages("dev.sluice.lifecycle.offender", "dev.sluice.proxy.offender");
+          .importPackages("dev.sluice.proxy.lifecycle.offender", "dev.sluice.proxy.runtime.offender");
 
   @ParameterizedTest
   @MethodSource("rules")
@@ -32,17 +32,17 @@ class ArchitectureRulesTest {
   void shouldImportEveryModule(JavaClasses classes) {
     assertThat(classes.stream().map(JavaClass::getPackageName))
         .contains(
-            "dev.sluice.lifecycle",
-            "dev.sluice.planner",
-            "dev.sluice.protocol",
-            "dev.sluice.filter",
-            "dev.sluice.filters.prefix",
-            "dev.sluice.proxy",
-            "dev.sluice.roller",
-            "dev.sluice.kubernetes",
+            "dev.sluice.proxy.lifecycle",
+            "dev.sluice.roller.planner",
+            "dev.sluice.proxy.protocol",
+            "dev.sluice.proxy.filter.api",
+            "dev.sluice.proxy.filter.builtin.prefix",
+            "dev.sluice.proxy.runtime",
+            "dev.sluice.roller.runtime",
+            "dev.sluice.roller.kubernetes",
             "dev.sluice.localcluster",
             "dev.sluice.audit",
-            "dev.sluice.takeover",
+            "dev.sluice.proxy.takeover",
             "dev.sluice.tools",
             "dev.sluice.bench",
             "dev.sluice.app");

@@ -15,18 +15,18 @@ import com.tngtech.archunit.lang.ArchRule;
 @AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class ModuleDependenciesTest {
 
-  private static final String LIFECYCLE = "dev.sluice.lifecycle..";
-  private static final String PLANNER = "dev.sluice.planner..";
-  private static final String PROTOCOL = "dev.sluice.protocol..";
-  private static final String PROXY = "dev.sluice.proxy..";
-  private static final String ROLLER = "dev.sluice.roller..";
-  private static final String KUBERNETES = "dev.sluice.kubernetes..";
-  private static final String FILTER_API = "dev.sluice.filter..";
-  private static final String FILTERS = "dev.sluice.filters..";
+  private static final String LIFECYCLE = "dev.sluice.proxy.lifecycle..";
+  private static final String PLANNER = "dev.sluice.roller.planner..";
+  private static final String PROTOCOL = "dev.sluice.proxy.protocol..";
+  private static final String PROXY = "dev.sluice.proxy.runtime..";
+  private static final String ROLLER = "dev.sluice.roller.runtime..";
+  private static final String KUBERNETES = "dev.sluice.roller.kubernetes..";
+  private static final String FILTER_API = "dev.sluice.proxy.filter.api..";
+  private static final String FILTERS = "dev.sluice.proxy.filter.builtin..";
   private static final String LOCAL_CLUSTER = "dev.sluice.localcluster..";
   private static final String AUDIT = "dev.sluice.audit..";
   private static final String APP = "dev.sluice.app..";
-  private static final String TAKE_OVER = "dev.sluice.takeover..";
+  private static final String TAKE_OVER = "dev.sluice.proxy.takeover..";
   private static final String TOOLS = "dev.sluice.tools..";
 
   private static final String KAFKA_CLIENTS = "org.apache.kafka.clients..";
@@ -57,7 +57,7 @@ class ModuleDependenciesTest {
   static final ArchRule ONLY_NODE_CONNECTION_USES_KAFKAS_NETWORK_CLIENT =
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("dev.sluice.roller.cluster.client.NodeConnection")
+          .doNotHaveFullyQualifiedName("dev.sluice.roller.runtime.cluster.client.NodeConnection")
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName("org.apache.kafka.clients.NetworkClient")

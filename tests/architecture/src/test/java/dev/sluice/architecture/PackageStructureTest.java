@@ -33,15 +33,15 @@ class PackageStructureTest {
    */
   private static final String LAYERS =
       """
-      proxy: . > reload > cluster > drain > connection > connection.setup connection.quiesce > connection.forward > connection.state > filter > listener > upstream > login > net > metrics > config memory > tls
+      proxy.runtime: . > reload > cluster > drain > connection > connection.setup connection.quiesce > connection.forward > connection.state > filterchain > listener > upstream > login > net > metrics > config memory > tls
 
-      protocol: rewrite > scan > .
+      proxy.protocol: rewrite > scan > .
 
-      planner: . > act > plan > classify > verify > safety journal > policy > model > change > batching observe > config
+      roller.planner: . > act > plan > classify > verify > safety journal > policy > model > change > batching observe > config
 
-      roller: session > cluster platform recovery store > cluster.partition status verify > cluster.client > .
+      roller.runtime: session > cluster platform recovery store > cluster.partition status verify > cluster.client > .
 
-      kubernetes: . > restart > observe coordination > client > model
+      roller.kubernetes: . > restart > observe coordination > client > model
 
       app: . > cli > cli.proxy cli.roller cli.users > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
 
@@ -85,7 +85,7 @@ class PackageStructureTest {
     var dependencies = dependencies(classes);
     var ranks =
         ranks(
-            "proxy.connection.forward",
+            "proxy.runtime.connection.forward",
             String.join(
                 " > ",
                 "ForwardingPath",
@@ -100,7 +100,7 @@ class PackageStructureTest {
     assertThat(dependencies.keySet()).containsAll(ranks.keySet());
     dependencies.forEach(
         (origin, targets) -> {
-          if (packageOf(origin).equals("proxy.connection.forward")) {
+          if (packageOf(origin).equals("proxy.runtime.connection.forward")) {
             int rank = ranks.getOrDefault(origin, Integer.MAX_VALUE);
             assertThat(targets)
                 .as(origin)
@@ -112,7 +112,7 @@ class PackageStructureTest {
   @ArchTest
   void shouldSetAutoReadOfConnectionsOnlyInReadController(JavaClasses classes) {
     var callers =
-        classes.getPackage("dev.sluice.proxy.connection").getClassesInPackageTree().stream()
+        classes.getPackage("dev.sluice.proxy.runtime.connection").getClassesInPackageTree().stream()
             .flatMap(type -> type.getMethodCallsFromSelf().stream())
             .filter(call -> call.getName().equals("setAutoRead"))
             .map(call -> call.getOriginOwner().getSimpleName());

@@ -20,7 +20,7 @@ import java.util.Set;
 @AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class PureModulesTest {
 
-  private static final String[] PURE_PACKAGES = {"dev.sluice.lifecycle..", "dev.sluice.planner.."};
+  private static final String[] PURE_PACKAGES = {"dev.sluice.proxy.lifecycle..", "dev.sluice.roller.planner.."};
 
   private static final Set<String> NONDETERMINISTIC_METHODS =
       Set.of("now", "currentTimeMillis", "nanoTime", "random", "randomUUID", "identityHashCode");
@@ -33,8 +33,8 @@ class PureModulesTest {
           .should()
           .onlyDependOnClassesThat()
           .resideInAnyPackage(
-              "dev.sluice.lifecycle..",
-              "dev.sluice.planner..",
+              "dev.sluice.proxy.lifecycle..",
+              "dev.sluice.roller.planner..",
               "java.lang",
               "java.lang.annotation",
               "java.lang.invoke",
@@ -50,19 +50,19 @@ class PureModulesTest {
   static final ArchRule LIFECYCLE_DOES_NOT_DEPEND_ON_PLANNER =
       noClasses()
           .that()
-          .resideInAPackage("dev.sluice.lifecycle..")
+          .resideInAPackage("dev.sluice.proxy.lifecycle..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.sluice.planner..");
+          .resideInAPackage("dev.sluice.roller.planner..");
 
   @ArchTest
   static final ArchRule PLANNER_DOES_NOT_DEPEND_ON_LIFECYCLE =
       noClasses()
           .that()
-          .resideInAPackage("dev.sluice.planner..")
+          .resideInAPackage("dev.sluice.roller.planner..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.sluice.lifecycle..");
+          .resideInAPackage("dev.sluice.proxy.lifecycle..");
 
   @ArchTest
   static final ArchRule NO_THREADS_PROCESSES_OR_TIMERS =

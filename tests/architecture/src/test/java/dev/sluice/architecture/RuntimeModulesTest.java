@@ -71,10 +71,10 @@ class RuntimeModulesTest {
   static final ArchRule PROXY_DOES_NOT_BLOCK =
       noClasses()
           .that()
-          .resideInAPackage("dev.sluice.proxy..")
+          .resideInAPackage("dev.sluice.proxy.runtime..")
           // Its steps run on a virtual thread of their own.
           .and()
-          .doNotHaveFullyQualifiedName("dev.sluice.proxy.cluster.GenerationFactory")
+          .doNotHaveFullyQualifiedName("dev.sluice.proxy.runtime.cluster.GenerationFactory")
           .should()
           .accessTargetWhere(
               describe("the target is a blocking call", RuntimeModulesTest::isBlockingCall))
@@ -97,7 +97,7 @@ class RuntimeModulesTest {
           .and(describe("are declared in source code", RuntimeModulesTest::isDeclaredInSource))
           // RMI consults only the JVM-wide filter, so a thread has no other way to opt in.
           .and()
-          .doNotHaveFullName("dev.sluice.roller.recovery.JmxDeserializationFilter.ENABLED")
+          .doNotHaveFullName("dev.sluice.roller.runtime.recovery.JmxDeserializationFilter.ENABLED")
           .should()
           .haveRawType(describe("that is mutable", RuntimeModulesTest::isMutable));
 
@@ -119,7 +119,7 @@ class RuntimeModulesTest {
   void shouldDetectStateSwitchesInLifecycleModule(JavaClasses classes) {
     var detected =
         classes.stream()
-            .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.lifecycle"))
+            .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.proxy.lifecycle"))
             .filter(StateSwitchDetector::hasStateSwitch)
             .map(JavaClass::getSimpleName);
     assertThat(detected).contains("LifecycleStateMachine", "StartupBarrier", "Readiness");

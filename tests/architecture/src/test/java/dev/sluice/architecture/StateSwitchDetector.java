@@ -1,8 +1,8 @@
 package dev.sluice.architecture;
 
 import com.tngtech.archunit.core.domain.JavaClass;
-import dev.sluice.lifecycle.ProxyState;
-import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.lifecycle.ProxyState;
+import dev.sluice.proxy.lifecycle.VirtualClusterState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.classfile.ClassFile;

@@ -6,7 +6,7 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.proxy.config.ManagementConfig;
-import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -1,15 +1,15 @@
 package dev.sluice.app.cli.client;
 
 import dev.sluice.app.console.CommandFailedException;
-import dev.sluice.proxy.tls.AllowDenyList;
-import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyStoreConfig;
-import dev.sluice.proxy.tls.PrivateKeyConfig;
-import dev.sluice.proxy.tls.SslContextLoader;
-import dev.sluice.proxy.tls.TlsConfig;
-import dev.sluice.proxy.tls.TlsMaterialException;
-import dev.sluice.proxy.tls.TrustConfig;
-import dev.sluice.proxy.tls.TrustConfig.ClientAuth;
+import dev.sluice.proxy.runtime.tls.AllowDenyList;
+import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.KeyStoreConfig;
+import dev.sluice.proxy.runtime.tls.PrivateKeyConfig;
+import dev.sluice.proxy.runtime.tls.SslContextLoader;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
+import dev.sluice.proxy.runtime.tls.TlsMaterialException;
+import dev.sluice.proxy.runtime.tls.TrustConfig;
+import dev.sluice.proxy.runtime.tls.TrustConfig.ClientAuth;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;

@@ -8,7 +8,7 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ReloadJson;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package dev.sluice.app.cli.proxy;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.sluice.app.config.ConfigValueParser;
 import dev.sluice.app.proxy.config.ManagementConfig;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package dev.sluice.app.cli.proxy;
 import dev.sluice.app.console.Plurals;
 import dev.sluice.app.proxy.api.DrainJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
-import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.proxy.lifecycle.quiesce.DrainCounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -3,7 +3,7 @@ package dev.sluice.app.cli.proxy;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Plurals;
-import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.proxy.lifecycle.quiesce.DrainCounts;
 import org.jspecify.annotations.Nullable;
 
 /** Lets a command succeed only if its operation has completed every request that it accepted. */

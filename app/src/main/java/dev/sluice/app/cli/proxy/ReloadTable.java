@@ -6,7 +6,7 @@ import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ReloadJson;
 import dev.sluice.app.proxy.api.UnappliedJson;
-import dev.sluice.proxy.config.TruncatedListFormat;
+import dev.sluice.proxy.runtime.config.TruncatedListFormat;
 import java.util.ArrayList;
 import java.util.List;
 

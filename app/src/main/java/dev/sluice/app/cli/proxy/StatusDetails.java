@@ -7,7 +7,7 @@ import dev.sluice.app.proxy.api.DisconnectJson;
 import dev.sluice.app.proxy.api.GatewayJson;
 import dev.sluice.app.proxy.api.UpstreamJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
-import dev.sluice.proxy.metrics.RecentDisconnects;
+import dev.sluice.proxy.runtime.metrics.RecentDisconnects;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;

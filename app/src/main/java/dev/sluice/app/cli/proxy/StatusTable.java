@@ -2,7 +2,7 @@ package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
-import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.proxy.lifecycle.DurationFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

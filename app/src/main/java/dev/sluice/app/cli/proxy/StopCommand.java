@@ -6,7 +6,7 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.proxy.api.ShutdownJson;
-import dev.sluice.lifecycle.DurationFormat;
+import dev.sluice.proxy.lifecycle.DurationFormat;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,9 +1,9 @@
 package dev.sluice.app.cli.roller;
 
-import dev.sluice.planner.model.PlannerMessageFormat;
-import dev.sluice.planner.observe.ServedCertificate;
-import dev.sluice.roller.status.CertificateStatus;
-import dev.sluice.roller.status.CertificateStatus.Renewal;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
+import dev.sluice.roller.planner.observe.ServedCertificate;
+import dev.sluice.roller.runtime.status.CertificateStatus;
+import dev.sluice.roller.runtime.status.CertificateStatus.Renewal;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;

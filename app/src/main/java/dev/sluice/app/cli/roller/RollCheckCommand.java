@@ -7,7 +7,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.StopCheckJson;
-import dev.sluice.planner.model.StopCheckResult;
+import dev.sluice.roller.planner.model.StopCheckResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

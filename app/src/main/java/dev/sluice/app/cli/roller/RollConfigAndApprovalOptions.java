@@ -3,7 +3,7 @@ package dev.sluice.app.cli.roller;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.planner.config.ConfigApprovals;
+import dev.sluice.roller.planner.config.ConfigApprovals;
 import java.util.Set;
 import java.util.function.Consumer;
 import picocli.CommandLine.Mixin;

@@ -3,7 +3,7 @@ package dev.sluice.app.cli.roller;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
-import dev.sluice.roller.session.RollSession;
+import dev.sluice.roller.runtime.session.RollSession;
 import java.io.IOException;
 import java.util.List;
 import java.util.TreeSet;

@@ -1,10 +1,10 @@
 package dev.sluice.app.cli.roller;
 
-import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.journal.UnfinishedRoll;
-import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.roller.RollOptions;
+import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.journal.UnfinishedRoll;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.runtime.RollOptions;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ConfirmationPrompt;
-import dev.sluice.proxy.login.UsersFile;
+import dev.sluice.proxy.runtime.login.UsersFile;
 import java.io.Console;
 import java.io.IOException;
 import java.util.Arrays;

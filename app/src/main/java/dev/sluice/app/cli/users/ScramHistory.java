@@ -2,7 +2,7 @@ package dev.sluice.app.cli.users;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.console.CommandFailedException;
-import dev.sluice.proxy.login.ScramVerifier;
+import dev.sluice.proxy.runtime.login.ScramVerifier;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.TableFormatter;
-import dev.sluice.proxy.login.ScramVerifier;
-import dev.sluice.proxy.login.UsersFile;
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.login.ScramVerifier;
+import dev.sluice.proxy.runtime.login.UsersFile;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

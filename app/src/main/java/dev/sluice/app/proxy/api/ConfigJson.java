@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 

@@ -2,7 +2,7 @@ package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryParameters;
-import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.runtime.connection.ConnectionInfo;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Locale;

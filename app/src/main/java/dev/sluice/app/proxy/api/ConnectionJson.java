@@ -1,8 +1,8 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.lifecycle.quiesce.DrainCounts;
-import dev.sluice.protocol.RemovedApiVersion;
-import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.lifecycle.quiesce.DrainCounts;
+import dev.sluice.proxy.protocol.RemovedApiVersion;
+import dev.sluice.proxy.runtime.connection.ConnectionInfo;
 import java.net.Inet6Address;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.QueryParameters;
-import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.runtime.connection.ConnectionInfo;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;

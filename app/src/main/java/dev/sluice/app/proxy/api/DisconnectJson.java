@@ -1,7 +1,7 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.metrics.RecentDisconnects;
+import dev.sluice.proxy.runtime.metrics.DisconnectCause;
+import dev.sluice.proxy.runtime.metrics.RecentDisconnects;
 import java.time.Instant;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Json;
-import dev.sluice.proxy.cluster.ImpactPreview;
-import dev.sluice.proxy.connection.quiesce.ConnectionImpact.Effect;
+import dev.sluice.proxy.runtime.cluster.ImpactPreview;
+import dev.sluice.proxy.runtime.connection.quiesce.ConnectionImpact.Effect;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

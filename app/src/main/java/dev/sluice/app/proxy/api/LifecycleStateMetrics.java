@@ -1,15 +1,15 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.lifecycle.ProxyState;
-import dev.sluice.lifecycle.TransitionResult;
-import dev.sluice.lifecycle.VirtualClusterLifecycle;
-import dev.sluice.lifecycle.VirtualClusterState.Kind;
-import dev.sluice.proxy.Proxy;
-import dev.sluice.proxy.cluster.LifecycleListener;
-import dev.sluice.proxy.cluster.VirtualClusterStatus;
-import dev.sluice.proxy.metrics.MetricDefinition;
-import dev.sluice.proxy.metrics.MetricDefinition.Label;
-import dev.sluice.proxy.metrics.ProxyMetricDefinitions;
+import dev.sluice.proxy.lifecycle.ProxyState;
+import dev.sluice.proxy.lifecycle.TransitionResult;
+import dev.sluice.proxy.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.cluster.LifecycleListener;
+import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition.Label;
+import dev.sluice.proxy.runtime.metrics.ProxyMetricDefinitions;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Clock;

@@ -1,10 +1,10 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.TruncatedListFormat;
-import dev.sluice.proxy.connection.setup.ConnectionLimiter.ReachedLimits;
-import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.metrics.RecentDisconnects;
+import dev.sluice.proxy.runtime.config.LimitsConfig;
+import dev.sluice.proxy.runtime.config.TruncatedListFormat;
+import dev.sluice.proxy.runtime.connection.setup.ConnectionLimiter.ReachedLimits;
+import dev.sluice.proxy.runtime.metrics.DisconnectCause;
+import dev.sluice.proxy.runtime.metrics.RecentDisconnects;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;

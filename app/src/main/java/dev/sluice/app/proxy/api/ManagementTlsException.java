@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.runtime.tls.TlsMaterialException;
 
 /** Thrown when the keys or certificates in {@code management.tls} are unusable. */
 public final class ManagementTlsException extends RuntimeException {

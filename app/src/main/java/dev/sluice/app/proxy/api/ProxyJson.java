@@ -1,8 +1,8 @@
 package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.proxy.reload.ConfigSource;
-import dev.sluice.lifecycle.Readiness;
-import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.lifecycle.Readiness;
+import dev.sluice.proxy.runtime.Proxy;
 import java.time.Instant;
 import java.util.List;
 

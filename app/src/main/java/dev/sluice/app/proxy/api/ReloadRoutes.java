@@ -7,7 +7,7 @@ import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlags;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadResult;
-import dev.sluice.proxy.reload.ReloadReport;
+import dev.sluice.proxy.runtime.reload.ReloadReport;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;

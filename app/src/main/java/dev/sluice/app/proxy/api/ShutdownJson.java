@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.proxy.lifecycle.quiesce.DrainCounts;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.proxy.metrics.TrafficTotals;
+import dev.sluice.proxy.runtime.metrics.TrafficTotals;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.proxy.metrics.TrafficTotals;
+import dev.sluice.proxy.runtime.metrics.TrafficTotals;
 
 /** The traffic of a virtual cluster during one interval. NaN means that there is no data. */
 record TrafficPoint(

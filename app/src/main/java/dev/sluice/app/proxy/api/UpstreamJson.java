@@ -1,9 +1,9 @@
 package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Json;
-import dev.sluice.proxy.cluster.VirtualClusterStatus;
-import dev.sluice.proxy.upstream.BrokerHealth;
-import dev.sluice.proxy.upstream.UpstreamHealth;
+import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.runtime.upstream.BrokerHealth;
+import dev.sluice.proxy.runtime.upstream.UpstreamHealth;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

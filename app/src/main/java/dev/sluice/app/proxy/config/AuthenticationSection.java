@@ -1,9 +1,9 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.proxy.config.AuthenticationConfig;
-import dev.sluice.proxy.config.LocalAddresses;
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.config.AuthenticationConfig;
+import dev.sluice.proxy.runtime.config.LocalAddresses;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Optional;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

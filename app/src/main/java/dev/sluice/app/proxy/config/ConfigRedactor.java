@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.proxy.config.ProxyFile.Shared;
-import dev.sluice.filter.FilterFactory;
-import dev.sluice.proxy.config.FilterConfig;
-import dev.sluice.proxy.config.RedactedSource;
+import dev.sluice.proxy.filter.api.FilterFactory;
+import dev.sluice.proxy.runtime.config.FilterConfig;
+import dev.sluice.proxy.runtime.config.RedactedSource;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
 final class ConfigRedactor {
 
   private static final String HIDDEN = "[hidden]";
-  private static final String BUILT_IN_FILTERS_PACKAGE = "dev.sluice.filters.";
+  private static final String BUILT_IN_FILTERS_PACKAGE = "dev.sluice.proxy.filter.builtin.";
 
   /** Matches names, addresses and paths, but not PEM, JAAS or a URL with credentials. */
   private static final Pattern PLAIN_TEXT =

@@ -1,10 +1,10 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.lifecycle.DurationFormat;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Retry;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy.Serve;
+import dev.sluice.proxy.lifecycle.DurationFormat;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy.Retry;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy.Serve;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Pattern;

@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.filter.FilterFactory;
+import dev.sluice.proxy.filter.api.FilterFactory;
 import java.io.IOException;
 import java.net.JarURLConnection;
 import java.net.URL;

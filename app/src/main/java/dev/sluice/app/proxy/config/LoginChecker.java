@@ -1,11 +1,11 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.proxy.config.ClientPrincipal;
-import dev.sluice.proxy.config.GatewayConfig;
-import dev.sluice.proxy.config.IdentitySource;
-import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.tls.TrustConfig;
+import dev.sluice.proxy.runtime.config.ClientPrincipal;
+import dev.sluice.proxy.runtime.config.GatewayConfig;
+import dev.sluice.proxy.runtime.config.IdentitySource;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.tls.TrustConfig;
 import java.util.stream.Collectors;
 
 /** Checks that a virtual cluster's gateways, {@code authentication} and logins fit together. */

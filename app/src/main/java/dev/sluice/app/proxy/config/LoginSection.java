@@ -1,9 +1,9 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.proxy.config.ClientPrincipal;
-import dev.sluice.proxy.config.LoginConfig;
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.config.ClientPrincipal;
+import dev.sluice.proxy.runtime.config.LoginConfig;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

@@ -1,11 +1,11 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigValueParser;
-import dev.sluice.lifecycle.Readiness;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.config.ConfigKey;
-import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.lifecycle.Readiness;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.ConfigKey;
+import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.UnaryOperator;

@@ -1,13 +1,13 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.lifecycle.listener.BindAddress;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.config.GatewayConfig;
-import dev.sluice.proxy.config.GatewayConfig.NodeRouting;
-import dev.sluice.proxy.config.LocalAddresses;
-import dev.sluice.proxy.config.SniHostPattern;
-import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.lifecycle.listener.BindAddress;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.GatewayConfig;
+import dev.sluice.proxy.runtime.config.GatewayConfig.NodeRouting;
+import dev.sluice.proxy.runtime.config.LocalAddresses;
+import dev.sluice.proxy.runtime.config.SniHostPattern;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -6,7 +6,7 @@ import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.config.YamlDocument;
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -1,14 +1,14 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.proxy.config.ConfigKey;
-import dev.sluice.proxy.config.FilterConfig;
-import dev.sluice.proxy.config.LocalAddresses;
-import dev.sluice.proxy.config.NetworkConfig;
-import dev.sluice.proxy.config.ProxyConfig;
-import dev.sluice.proxy.config.ShutdownConfig;
-import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.config.ConfigKey;
+import dev.sluice.proxy.runtime.config.FilterConfig;
+import dev.sluice.proxy.runtime.config.LocalAddresses;
+import dev.sluice.proxy.runtime.config.NetworkConfig;
+import dev.sluice.proxy.runtime.config.ProxyConfig;
+import dev.sluice.proxy.runtime.config.ShutdownConfig;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,9 +1,9 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.proxy.config.GatewayConfig;
-import dev.sluice.proxy.config.GatewayConfig.ProxyProtocol;
-import dev.sluice.proxy.config.IpRange;
+import dev.sluice.proxy.runtime.config.GatewayConfig;
+import dev.sluice.proxy.runtime.config.GatewayConfig.ProxyProtocol;
+import dev.sluice.proxy.runtime.config.IpRange;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.proxy.config.ProxyConfig;
+import dev.sluice.proxy.runtime.config.ProxyConfig;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Optional;

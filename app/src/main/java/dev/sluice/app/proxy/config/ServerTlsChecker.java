@@ -1,13 +1,13 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.proxy.config.GatewayConfig;
-import dev.sluice.proxy.config.GatewayHostnameChecker;
-import dev.sluice.proxy.tls.PrivateKeyConfig;
-import dev.sluice.proxy.tls.SslContextLoader;
-import dev.sluice.proxy.tls.SubjectAltNames;
-import dev.sluice.proxy.tls.TlsConfig;
-import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.runtime.config.GatewayConfig;
+import dev.sluice.proxy.runtime.config.GatewayHostnameChecker;
+import dev.sluice.proxy.runtime.tls.PrivateKeyConfig;
+import dev.sluice.proxy.runtime.tls.SslContextLoader;
+import dev.sluice.proxy.runtime.tls.SubjectAltNames;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
+import dev.sluice.proxy.runtime.tls.TlsMaterialException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.config.GatewayConfig;
-import dev.sluice.proxy.config.LocalAddresses;
-import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.GatewayConfig;
+import dev.sluice.proxy.runtime.config.LocalAddresses;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import java.util.List;
 
 /** Detects target clusters that point back at a gateway of this proxy, without resolving names. */

@@ -1,11 +1,11 @@
 package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.config.ConfigKey;
-import dev.sluice.proxy.config.LoginConfig;
-import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.ConfigKey;
+import dev.sluice.proxy.runtime.config.LoginConfig;
+import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;

@@ -1,11 +1,11 @@
 package dev.sluice.app.proxy.config;
 
-import dev.sluice.proxy.config.InitializationException;
-import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.login.ClientProperties;
-import dev.sluice.proxy.login.LoginRegistry;
-import dev.sluice.proxy.tls.SslContextLoader;
-import dev.sluice.proxy.tls.TlsMaterialException;
+import dev.sluice.proxy.runtime.config.InitializationException;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.login.ClientProperties;
+import dev.sluice.proxy.runtime.login.LoginRegistry;
+import dev.sluice.proxy.runtime.tls.SslContextLoader;
+import dev.sluice.proxy.runtime.tls.TlsMaterialException;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;

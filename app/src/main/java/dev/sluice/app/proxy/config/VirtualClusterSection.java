@@ -2,11 +2,11 @@ package dev.sluice.app.proxy.config;
 
 import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.proxy.config.ProxyFile.Shared;
-import dev.sluice.lifecycle.DurationFormat;
-import dev.sluice.proxy.config.ConfigKey;
-import dev.sluice.proxy.config.DrainConfig;
-import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.lifecycle.DurationFormat;
+import dev.sluice.proxy.runtime.config.ConfigKey;
+import dev.sluice.proxy.runtime.config.DrainConfig;
+import dev.sluice.proxy.runtime.config.LimitsConfig;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

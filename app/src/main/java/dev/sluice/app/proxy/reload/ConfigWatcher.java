@@ -1,9 +1,9 @@
 package dev.sluice.app.proxy.reload;
 
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
-import dev.sluice.proxy.net.UnexpectedErrors;
-import dev.sluice.proxy.reload.ReloadReport;
-import dev.sluice.proxy.reload.ReloadReport.Outcome;
+import dev.sluice.proxy.runtime.net.UnexpectedErrors;
+import dev.sluice.proxy.runtime.reload.ReloadReport;
+import dev.sluice.proxy.runtime.reload.ReloadReport.Outcome;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

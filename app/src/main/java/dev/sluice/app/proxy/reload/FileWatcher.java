@@ -1,6 +1,6 @@
 package dev.sluice.app.proxy.reload;
 
-import dev.sluice.proxy.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.FileReference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;

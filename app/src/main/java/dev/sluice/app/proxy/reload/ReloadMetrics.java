@@ -1,10 +1,10 @@
 package dev.sluice.app.proxy.reload;
 
 import dev.sluice.app.proxy.reload.ReloadResult.Disposition;
-import dev.sluice.proxy.metrics.MetricDefinition;
-import dev.sluice.proxy.metrics.MetricDefinition.Label;
-import dev.sluice.proxy.reload.ClusterChange;
-import dev.sluice.proxy.reload.ReloadReport.ClusterReport;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition.Label;
+import dev.sluice.proxy.runtime.reload.ClusterChange;
+import dev.sluice.proxy.runtime.reload.ReloadReport.ClusterReport;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;

@@ -3,7 +3,7 @@ package dev.sluice.app.proxy.reload;
 import dev.sluice.app.config.ConfigIssue;
 import dev.sluice.app.config.ConfigIssue.Severity;
 import dev.sluice.app.console.Plurals;
-import dev.sluice.proxy.reload.ReloadReport;
+import dev.sluice.proxy.runtime.reload.ReloadReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

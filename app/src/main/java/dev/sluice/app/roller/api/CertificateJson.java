@@ -1,7 +1,7 @@
 package dev.sluice.app.roller.api;
 
 import dev.sluice.app.http.Json;
-import dev.sluice.roller.status.CertificateStatus;
+import dev.sluice.roller.runtime.status.CertificateStatus;
 
 /**
  * The certificate that one listener of a node serves; see {@link CertificateStatus}.

@@ -1,7 +1,7 @@
 package dev.sluice.app.roller.api;
 
 import dev.sluice.app.http.Json;
-import dev.sluice.planner.model.Outage;
+import dev.sluice.roller.planner.model.Outage;
 import java.util.List;
 
 /** An outage that stopping nodes causes because there are too few replicas or voters. */

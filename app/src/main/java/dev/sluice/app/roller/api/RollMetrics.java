@@ -1,16 +1,16 @@
 package dev.sluice.app.roller.api;
 
-import dev.sluice.planner.journal.JournalEntry;
-import dev.sluice.planner.model.BlockReason;
-import dev.sluice.planner.model.BlockedNode;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.RollStage;
-import dev.sluice.planner.model.RollState;
-import dev.sluice.proxy.metrics.MetricDefinition;
-import dev.sluice.proxy.metrics.MetricDefinition.Label;
-import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollListener;
-import dev.sluice.roller.RollOutcome;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition;
+import dev.sluice.proxy.runtime.metrics.MetricDefinition.Label;
+import dev.sluice.roller.planner.journal.JournalEntry;
+import dev.sluice.roller.planner.model.BlockReason;
+import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollStage;
+import dev.sluice.roller.planner.model.RollState;
+import dev.sluice.roller.runtime.Observation;
+import dev.sluice.roller.runtime.RollListener;
+import dev.sluice.roller.runtime.RollOutcome;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,7 +1,7 @@
 package dev.sluice.app.roller.api;
 
-import dev.sluice.planner.model.HaltReason;
-import dev.sluice.planner.model.StopCheckResult;
+import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.StopCheckResult;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,13 +1,13 @@
 package dev.sluice.app.roller.config;
 
 import dev.sluice.app.config.ConfigNode;
-import dev.sluice.planner.config.ConfigApprovals;
-import dev.sluice.planner.model.SafetyRule;
-import dev.sluice.planner.policy.Exemption;
-import dev.sluice.planner.policy.MaintenanceWindow;
-import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.policy.RollTimeouts;
-import dev.sluice.planner.policy.VerifyPolicy;
+import dev.sluice.roller.planner.config.ConfigApprovals;
+import dev.sluice.roller.planner.model.SafetyRule;
+import dev.sluice.roller.planner.policy.Exemption;
+import dev.sluice.roller.planner.policy.MaintenanceWindow;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.policy.RollTimeouts;
+import dev.sluice.roller.planner.policy.VerifyPolicy;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.LocalTime;

@@ -1,7 +1,7 @@
 package dev.sluice.app.roller.config;
 
-import dev.sluice.proxy.tls.PasswordSource;
-import dev.sluice.proxy.tls.TlsConfig;
+import dev.sluice.proxy.runtime.tls.PasswordSource;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
 import java.util.Optional;
 
 /**

@@ -1,13 +1,13 @@
 package dev.sluice.app.roller.config;
 
-import dev.sluice.kubernetes.model.PodRollSettings;
-import dev.sluice.planner.config.ConfigApprovals;
-import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.roller.RollNode;
-import dev.sluice.roller.platform.CommandPlatform;
-import dev.sluice.roller.platform.CommandTemplate;
-import dev.sluice.roller.platform.StepCommand;
-import dev.sluice.roller.platform.SystemdUnit;
+import dev.sluice.roller.kubernetes.model.PodRollSettings;
+import dev.sluice.roller.planner.config.ConfigApprovals;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.platform.CommandPlatform;
+import dev.sluice.roller.runtime.platform.CommandTemplate;
+import dev.sluice.roller.runtime.platform.StepCommand;
+import dev.sluice.roller.runtime.platform.SystemdUnit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.sluice.app.cli.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.proxy.api.DrainJson;
-import dev.sluice.lifecycle.quiesce.DrainCounts;
+import dev.sluice.proxy.lifecycle.quiesce.DrainCounts;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;

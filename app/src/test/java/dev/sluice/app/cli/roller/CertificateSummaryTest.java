@@ -2,13 +2,13 @@ package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.observe.ListenerReport;
-import dev.sluice.planner.observe.NodeChecks;
-import dev.sluice.planner.observe.Observed;
-import dev.sluice.planner.observe.ServedCertificate;
-import dev.sluice.roller.status.CertificateStatus;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.observe.ListenerReport;
+import dev.sluice.roller.planner.observe.NodeChecks;
+import dev.sluice.roller.planner.observe.Observed;
+import dev.sluice.roller.planner.observe.ServedCertificate;
+import dev.sluice.roller.runtime.status.CertificateStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

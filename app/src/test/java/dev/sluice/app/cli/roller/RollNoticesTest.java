@@ -2,13 +2,13 @@ package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.change.MaintenanceStep;
-import dev.sluice.planner.change.NodeChange;
-import dev.sluice.planner.change.Steps;
-import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.journal.RollRequest;
-import dev.sluice.planner.journal.UnfinishedRoll;
+import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.change.Steps;
+import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.journal.RollRequest;
+import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.util.List;

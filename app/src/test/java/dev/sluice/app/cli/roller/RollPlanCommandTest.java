@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
-import dev.sluice.planner.model.BlockReason;
-import dev.sluice.planner.model.BlockedNode;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.RollPlan;
+import dev.sluice.roller.planner.model.BlockReason;
+import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollPlan;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

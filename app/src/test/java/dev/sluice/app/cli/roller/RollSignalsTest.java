@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.logging.StandardStreams;
-import dev.sluice.roller.platform.CommandResult;
+import dev.sluice.roller.runtime.platform.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.planner.change.MaintenanceStep;
-import dev.sluice.planner.observe.NodeRole;
-import dev.sluice.planner.policy.VerifyPolicy;
-import dev.sluice.roller.RollNode;
-import dev.sluice.roller.platform.StepCommand;
+import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.observe.NodeRole;
+import dev.sluice.roller.planner.policy.VerifyPolicy;
+import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.platform.StepCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

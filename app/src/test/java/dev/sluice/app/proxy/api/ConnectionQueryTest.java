@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.app.http.ProblemException;
-import dev.sluice.filter.ClientIdentity;
-import dev.sluice.protocol.RemovedApiVersion;
-import dev.sluice.proxy.connection.ConnectionInfo;
+import dev.sluice.proxy.filter.api.ClientIdentity;
+import dev.sluice.proxy.protocol.RemovedApiVersion;
+import dev.sluice.proxy.runtime.connection.ConnectionInfo;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;

@@ -2,10 +2,10 @@ package dev.sluice.app.proxy.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.connection.setup.ConnectionLimiter.ReachedLimits;
-import dev.sluice.proxy.metrics.DisconnectCause;
-import dev.sluice.proxy.metrics.RecentDisconnects.Summary;
+import dev.sluice.proxy.runtime.config.LimitsConfig;
+import dev.sluice.proxy.runtime.connection.setup.ConnectionLimiter.ReachedLimits;
+import dev.sluice.proxy.runtime.metrics.DisconnectCause;
+import dev.sluice.proxy.runtime.metrics.RecentDisconnects.Summary;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;

@@ -14,7 +14,7 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadMetrics;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
-import dev.sluice.proxy.Proxy;
+import dev.sluice.proxy.runtime.Proxy;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;

@@ -2,9 +2,9 @@ package dev.sluice.app.proxy.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.metrics.TrafficTotals;
-import dev.sluice.proxy.metrics.VirtualClusterMetrics;
+import dev.sluice.proxy.runtime.config.LimitsConfig;
+import dev.sluice.proxy.runtime.metrics.TrafficTotals;
+import dev.sluice.proxy.runtime.metrics.VirtualClusterMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;

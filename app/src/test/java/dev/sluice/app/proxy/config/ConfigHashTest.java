@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
-import dev.sluice.proxy.config.ConfigHash;
+import dev.sluice.proxy.runtime.config.ConfigHash;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

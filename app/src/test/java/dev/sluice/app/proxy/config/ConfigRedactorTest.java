@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.config.YamlDocument;
-import dev.sluice.filter.FilterFactory;
+import dev.sluice.proxy.filter.api.FilterFactory;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

@@ -3,11 +3,11 @@ package dev.sluice.app.proxy.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.filter.Filter;
-import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterFactoryContext;
-import dev.sluice.filter.Setting;
-import dev.sluice.filter.Settings;
+import dev.sluice.proxy.filter.api.Filter;
+import dev.sluice.proxy.filter.api.FilterFactory;
+import dev.sluice.proxy.filter.api.FilterFactoryContext;
+import dev.sluice.proxy.filter.api.Setting;
+import dev.sluice.proxy.filter.api.Settings;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

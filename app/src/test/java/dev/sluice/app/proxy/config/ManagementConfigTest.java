@@ -2,7 +2,7 @@ package dev.sluice.app.proxy.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.Readiness;
+import dev.sluice.proxy.lifecycle.Readiness;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

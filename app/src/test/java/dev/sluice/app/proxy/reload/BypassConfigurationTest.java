@@ -6,7 +6,7 @@ import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
-import dev.sluice.proxy.config.ConfigHash;
+import dev.sluice.proxy.runtime.config.ConfigHash;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -1,9 +1,9 @@
 package dev.sluice.integration.abuse;
 
 import dev.sluice.integration.abuse.FaultyBroker.Behavior;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.FrameMutator;
-import dev.sluice.protocol.RandomFrames;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.protocol.FrameMutator;
+import dev.sluice.proxy.protocol.RandomFrames;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;

@@ -1,6 +1,6 @@
 package dev.sluice.integration.abuse;
 
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 
 /**
  * The endpoints that abuse scenarios connect to.

@@ -13,7 +13,7 @@ import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.ports.FreePorts;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

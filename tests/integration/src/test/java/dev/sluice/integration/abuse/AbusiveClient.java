@@ -2,7 +2,7 @@ package dev.sluice.integration.abuse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

@@ -1,10 +1,10 @@
 package dev.sluice.integration.abuse;
 
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.FrameMutator;
-import dev.sluice.protocol.MetadataProbeCodec;
-import dev.sluice.protocol.RandomFrames;
-import dev.sluice.proxy.KafkaFrames;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.protocol.FrameMutator;
+import dev.sluice.proxy.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.protocol.RandomFrames;
+import dev.sluice.proxy.runtime.KafkaFrames;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,7 +1,7 @@
 package dev.sluice.integration.abuse;
 
 import dev.sluice.integration.fixture.RawKafkaClient;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

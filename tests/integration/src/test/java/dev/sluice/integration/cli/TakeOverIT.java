@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.KafkaFrames;
-import dev.sluice.proxy.ProxyTlsFixture;
-import dev.sluice.proxy.StubBroker;
-import dev.sluice.proxy.TestSocket;
-import dev.sluice.proxy.net.Transport;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.KafkaFrames;
+import dev.sluice.proxy.runtime.ProxyTlsFixture;
+import dev.sluice.proxy.runtime.StubBroker;
+import dev.sluice.proxy.runtime.TestSocket;
+import dev.sluice.proxy.runtime.net.Transport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

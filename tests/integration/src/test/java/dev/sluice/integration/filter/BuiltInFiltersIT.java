@@ -2,7 +2,7 @@ package dev.sluice.integration.filter;
 
 import static dev.sluice.integration.fixture.JavaClients.consume;
 import static dev.sluice.integration.fixture.JavaClients.getResult;
-import static dev.sluice.proxy.ConfigOverrides.withFilters;
+import static dev.sluice.proxy.runtime.ConfigOverrides.withFilters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -10,17 +10,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.Settings;
-import dev.sluice.filters.audit.AuditLogFilterFactory;
-import dev.sluice.filters.produce.ProduceValidationFilterFactory;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.Subprocess;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.filter.api.FilterFactory;
+import dev.sluice.proxy.filter.api.Settings;
+import dev.sluice.proxy.filter.builtin.audit.AuditLogFilterFactory;
+import dev.sluice.proxy.filter.builtin.produce.ProduceValidationFilterFactory;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.proxy.runtime.config.FilterConfig;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -140,7 +140,7 @@ class BuiltInFiltersIT {
     var name = CLUSTER + "-counted";
     var rules = filter("rules", new ProduceValidationFilterFactory(), Map.of("keyRequired", true));
     var config = withFilters(EmbeddedProxy.virtualClusterConfig(name, kafka), List.of(rules));
-    var logger = (Logger) LoggerFactory.getLogger("dev.sluice.filters.produce");
+    var logger = (Logger) LoggerFactory.getLogger("dev.sluice.proxy.filter.builtin.produce");
     var warnings = new RecordingAppender();
     warnings.start();
     logger.addAppender(warnings);
@@ -162,7 +162,7 @@ class BuiltInFiltersIT {
   @Test
   void shouldWarnOnceAboutDroppedAcksZeroRecords() throws Exception {
     var topic = createTopic();
-    var logger = (Logger) LoggerFactory.getLogger("dev.sluice.filters.produce");
+    var logger = (Logger) LoggerFactory.getLogger("dev.sluice.proxy.filter.builtin.produce");
     var warnings = new RecordingAppender();
     warnings.start();
     logger.addAppender(warnings);

@@ -96,7 +96,7 @@ class ExampleFilterIT {
   void shouldExplainWrongServiceEntry() throws Exception {
     var jar = Files.createDirectory(dir.resolve("jars")).resolve("broken.jar");
     try (var out = new ZipOutputStream(Files.newOutputStream(jar))) {
-      out.putNextEntry(new ZipEntry("META-INF/services/dev.sluice.filter.FilterFactory"));
+      out.putNextEntry(new ZipEntry("META-INF/services/dev.sluice.proxy.filter.api.FilterFactory"));
       out.write("com.example.Misspelled".getBytes(StandardCharsets.UTF_8));
     }
     try (var validate =

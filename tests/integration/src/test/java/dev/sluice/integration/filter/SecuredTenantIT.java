@@ -11,7 +11,7 @@ import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

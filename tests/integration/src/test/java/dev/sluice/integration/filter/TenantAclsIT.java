@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.security.TlsTestBroker;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
 import java.util.Collection;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;

@@ -16,7 +16,7 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SharedSecuredClusters;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;

@@ -14,7 +14,7 @@ import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.localcluster.ports.LoopbackAliases;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

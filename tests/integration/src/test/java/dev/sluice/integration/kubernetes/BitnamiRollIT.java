@@ -3,8 +3,8 @@ package dev.sluice.integration.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.KafkaStatefulSets;
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import dev.sluice.kubernetes.cluster.TestKubernetes;
+import dev.sluice.roller.kubernetes.cluster.RequiresKubernetes;
+import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.docs.GuidePage;
 import dev.sluice.integration.docs.GuideShell;
-import dev.sluice.kubernetes.cluster.TestKubernetes;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
+import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

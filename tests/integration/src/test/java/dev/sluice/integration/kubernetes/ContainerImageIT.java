@@ -2,8 +2,8 @@ package dev.sluice.integration.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import dev.sluice.kubernetes.cluster.TestKubernetes;
+import dev.sluice.roller.kubernetes.cluster.RequiresKubernetes;
+import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import org.junit.jupiter.api.Test;
 
 /** Checks the image that {@code tools/build/image} builds, without the settings of a chart. */

@@ -3,8 +3,8 @@ package dev.sluice.integration.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.sluice.kubernetes.cluster.Command;
-import dev.sluice.kubernetes.cluster.TestKubernetes;
+import dev.sluice.roller.kubernetes.cluster.Command;
+import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import java.time.Duration;
 import java.util.regex.Pattern;
 

@@ -1,16 +1,16 @@
 package dev.sluice.integration.kubernetes;
 
 import static dev.sluice.app.ConfigChecksums.withChecksum;
-import static dev.sluice.kubernetes.HelmChart.PROXY;
-import static dev.sluice.kubernetes.HelmChart.ROLLER;
-import static dev.sluice.kubernetes.HelmChart.STATEFUL_SET_VALUES;
+import static dev.sluice.roller.kubernetes.HelmChart.PROXY;
+import static dev.sluice.roller.kubernetes.HelmChart.ROLLER;
+import static dev.sluice.roller.kubernetes.HelmChart.STATEFUL_SET_VALUES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.kubernetes.HelmChart;
+import dev.sluice.roller.kubernetes.HelmChart;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.sluice.integration.kubernetes;
 
-import static dev.sluice.kubernetes.cluster.TestKubernetes.NODE;
+import static dev.sluice.roller.kubernetes.cluster.TestKubernetes.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,8 +8,8 @@ import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaStatefulSets;
 import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import dev.sluice.kubernetes.cluster.TestKubernetes;
+import dev.sluice.roller.kubernetes.cluster.RequiresKubernetes;
+import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import io.fabric8.kubernetes.api.model.Event;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package dev.sluice.integration.kubernetes;
 
 import dev.sluice.integration.fixture.KafkaStatefulSets;
-import dev.sluice.kubernetes.HelmChart;
-import dev.sluice.kubernetes.cluster.TestKubernetes;
+import dev.sluice.roller.kubernetes.HelmChart;
+import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import io.fabric8.kubernetes.api.model.Pod;
 import java.util.List;
 import java.util.Map;

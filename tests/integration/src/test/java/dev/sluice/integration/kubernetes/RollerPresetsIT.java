@@ -1,6 +1,6 @@
 package dev.sluice.integration.kubernetes;
 
-import static dev.sluice.kubernetes.HelmChart.ROLLER;
+import static dev.sluice.roller.kubernetes.HelmChart.ROLLER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;

@@ -1,15 +1,15 @@
 package dev.sluice.integration.kubernetes;
 
-import static dev.sluice.kubernetes.cluster.TestKubernetes.NODE;
+import static dev.sluice.roller.kubernetes.cluster.TestKubernetes.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.KafkaStatefulSets;
 import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
-import dev.sluice.kubernetes.cluster.RequiresKubernetes;
-import dev.sluice.kubernetes.cluster.TestKubernetes;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
+import dev.sluice.roller.kubernetes.cluster.RequiresKubernetes;
+import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -4,9 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.KafkaStatefulSets;
 import dev.sluice.integration.fixture.PodRollTestHarness;
-import dev.sluice.kubernetes.HelmChart;
-import dev.sluice.kubernetes.cluster.TestKubernetes;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
+import dev.sluice.roller.kubernetes.HelmChart;
+import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import io.fabric8.kubernetes.api.model.Pod;
 import java.io.IOException;
 import java.nio.file.Files;

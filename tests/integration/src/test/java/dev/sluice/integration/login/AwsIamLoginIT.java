@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.proxy.KafkaFrames;
-import dev.sluice.proxy.StubBroker;
-import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.runtime.KafkaFrames;
+import dev.sluice.proxy.runtime.StubBroker;
+import dev.sluice.proxy.runtime.TestSocket;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;

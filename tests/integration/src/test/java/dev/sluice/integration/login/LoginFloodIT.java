@@ -10,7 +10,7 @@ import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.localcluster.ports.LoopbackAliases;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LongSummaryStatistics;

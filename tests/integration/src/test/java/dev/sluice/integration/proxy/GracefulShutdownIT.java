@@ -13,7 +13,7 @@ import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.ports.FreePorts;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

@@ -1,6 +1,6 @@
 package dev.sluice.integration.proxy;
 
-import static dev.sluice.proxy.ConfigOverrides.withUpstream;
+import static dev.sluice.proxy.runtime.ConfigOverrides.withUpstream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,18 +8,18 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.proxy.ProxyOperations;
-import dev.sluice.proxy.cluster.VirtualClusterStatus;
-import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.tls.AllowDenyList;
-import dev.sluice.proxy.tls.FileReference;
-import dev.sluice.proxy.tls.KeyStoreConfig;
-import dev.sluice.proxy.tls.TlsConfig;
-import dev.sluice.proxy.tls.TrustConfig;
-import dev.sluice.proxy.upstream.BrokerHealth;
-import dev.sluice.proxy.upstream.UpstreamHealth.Status;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.proxy.runtime.ProxyOperations;
+import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.tls.AllowDenyList;
+import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.KeyStoreConfig;
+import dev.sluice.proxy.runtime.tls.TlsConfig;
+import dev.sluice.proxy.runtime.tls.TrustConfig;
+import dev.sluice.proxy.runtime.upstream.BrokerHealth;
+import dev.sluice.proxy.runtime.upstream.UpstreamHealth.Status;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

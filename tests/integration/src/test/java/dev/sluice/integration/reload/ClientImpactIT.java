@@ -5,7 +5,7 @@ import static dev.sluice.integration.fixture.ClientImpactAssertions.assertNoWors
 import static dev.sluice.integration.fixture.DeliveryAudits.awaitProgress;
 import static dev.sluice.integration.fixture.ReloadTestHarness.NEIGHBOR;
 import static dev.sluice.integration.fixture.ReloadTestHarness.ORDERS;
-import static dev.sluice.proxy.ConfigOverrides.withFilters;
+import static dev.sluice.proxy.runtime.ConfigOverrides.withFilters;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,8 +17,8 @@ import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.ReloadTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.proxy.cluster.RestartMode;
-import dev.sluice.proxy.drain.DrainReport;
+import dev.sluice.proxy.runtime.cluster.RestartMode;
+import dev.sluice.proxy.runtime.drain.DrainReport;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

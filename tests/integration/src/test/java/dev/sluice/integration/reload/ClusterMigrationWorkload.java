@@ -12,7 +12,7 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.ReloadTestHarness;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

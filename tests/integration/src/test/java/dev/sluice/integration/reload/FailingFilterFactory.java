@@ -1,11 +1,11 @@
 package dev.sluice.integration.reload;
 
-import dev.sluice.filter.Filter;
-import dev.sluice.filter.FilterFactory;
-import dev.sluice.filter.FilterFactoryContext;
-import dev.sluice.filter.Setting;
-import dev.sluice.filter.Settings;
-import dev.sluice.proxy.config.FilterConfig;
+import dev.sluice.proxy.filter.api.Filter;
+import dev.sluice.proxy.filter.api.FilterFactory;
+import dev.sluice.proxy.filter.api.FilterFactoryContext;
+import dev.sluice.proxy.filter.api.Setting;
+import dev.sluice.proxy.filter.api.Settings;
+import dev.sluice.proxy.runtime.config.FilterConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

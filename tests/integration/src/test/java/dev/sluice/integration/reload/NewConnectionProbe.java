@@ -3,8 +3,8 @@ package dev.sluice.integration.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.RawKafkaClient;
-import dev.sluice.lifecycle.quiesce.QuiesceLimits;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.lifecycle.quiesce.QuiesceLimits;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;

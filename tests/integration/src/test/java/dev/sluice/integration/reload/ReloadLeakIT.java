@@ -1,6 +1,6 @@
 package dev.sluice.integration.reload;
 
-import static dev.sluice.proxy.ConfigOverrides.withFilters;
+import static dev.sluice.proxy.runtime.ConfigOverrides.withFilters;
 
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.ledger.AuditPhase;
@@ -10,7 +10,7 @@ import dev.sluice.integration.fixture.ReloadTestHarness;
 import dev.sluice.integration.fixture.SharedClusterExtension;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.config.LocalClusterConfig;
-import dev.sluice.proxy.cluster.RestartMode;
+import dev.sluice.proxy.runtime.cluster.RestartMode;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

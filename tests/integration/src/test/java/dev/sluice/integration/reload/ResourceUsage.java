@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.OpenSockets;
 import dev.sluice.integration.fixture.RawKafkaClient;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.time.Duration;
 import org.apache.kafka.common.message.ApiVersionsRequestData;

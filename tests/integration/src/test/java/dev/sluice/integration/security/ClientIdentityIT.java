@@ -12,7 +12,7 @@ import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

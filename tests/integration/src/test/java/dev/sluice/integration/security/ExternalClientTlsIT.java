@@ -11,7 +11,7 @@ import dev.sluice.integration.fixture.PrivateHostsFile;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
 import dev.sluice.localcluster.ports.FreePorts;
-import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

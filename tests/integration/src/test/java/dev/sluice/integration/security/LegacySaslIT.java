@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.proxy.KafkaFrames;
-import dev.sluice.proxy.TestSocket;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.KafkaFrames;
+import dev.sluice.proxy.runtime.TestSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Base64;

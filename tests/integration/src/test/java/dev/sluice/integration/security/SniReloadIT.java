@@ -1,7 +1,7 @@
 package dev.sluice.integration.security;
 
-import static dev.sluice.proxy.ConfigOverrides.withGateways;
-import static dev.sluice.proxy.ConfigOverrides.withLimits;
+import static dev.sluice.proxy.runtime.ConfigOverrides.withGateways;
+import static dev.sluice.proxy.runtime.ConfigOverrides.withLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,13 +18,13 @@ import dev.sluice.integration.fixture.ClientImpactAssertions;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.ReloadFixtures;
 import dev.sluice.integration.fixture.TlsProxyConfigs;
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.localcluster.ports.FreePorts;
-import dev.sluice.proxy.ProxyOperations;
-import dev.sluice.proxy.ReloadSteps;
-import dev.sluice.proxy.config.LimitsConfig;
-import dev.sluice.proxy.config.VirtualClusterConfig;
-import dev.sluice.proxy.drain.DrainReport;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.runtime.ProxyOperations;
+import dev.sluice.proxy.runtime.ReloadSteps;
+import dev.sluice.proxy.runtime.config.LimitsConfig;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.drain.DrainReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

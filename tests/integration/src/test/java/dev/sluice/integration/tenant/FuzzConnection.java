@@ -6,7 +6,7 @@ import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.tenant.RequestGenerator.Mutator;
-import dev.sluice.protocol.Endpoint;
+import dev.sluice.proxy.protocol.Endpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -25,7 +25,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.tenant.FuzzConnection.Exchange;
 import dev.sluice.integration.tenant.RequestGenerator.Mutator;
-import dev.sluice.protocol.ApiRegistry;
+import dev.sluice.proxy.protocol.ApiRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

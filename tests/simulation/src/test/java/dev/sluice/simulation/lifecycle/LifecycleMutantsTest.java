@@ -2,10 +2,10 @@ package dev.sluice.simulation.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.TransitionReason;
-import dev.sluice.lifecycle.TransitionResult;
-import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.lifecycle.LifecycleEvent;
+import dev.sluice.proxy.lifecycle.TransitionReason;
+import dev.sluice.proxy.lifecycle.TransitionResult;
+import dev.sluice.proxy.lifecycle.VirtualClusterState;
 import dev.sluice.simulation.Mutant;
 import java.util.EnumSet;
 import java.util.Set;

@@ -1,12 +1,12 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleStateMachine;
-import dev.sluice.lifecycle.RetryDecision;
-import dev.sluice.lifecycle.StartupBarrier;
-import dev.sluice.lifecycle.TransitionResult;
-import dev.sluice.lifecycle.VirtualClusterFailurePolicy;
-import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.lifecycle.LifecycleEvent;
+import dev.sluice.proxy.lifecycle.LifecycleStateMachine;
+import dev.sluice.proxy.lifecycle.RetryDecision;
+import dev.sluice.proxy.lifecycle.StartupBarrier;
+import dev.sluice.proxy.lifecycle.TransitionResult;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.proxy.lifecycle.VirtualClusterState;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.function.Supplier;

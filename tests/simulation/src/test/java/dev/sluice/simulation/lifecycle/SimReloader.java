@@ -1,15 +1,15 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.LifecycleEvent.ConfigurationAccepted;
-import dev.sluice.lifecycle.LifecycleEvent.RemovalRequested;
-import dev.sluice.lifecycle.LifecycleEvent.StartRequested;
-import dev.sluice.lifecycle.LifecycleEvent.SwitchRequested;
-import dev.sluice.lifecycle.VirtualClusterState.Failed;
-import dev.sluice.lifecycle.VirtualClusterState.GenerationChange;
-import dev.sluice.lifecycle.VirtualClusterState.Serving;
-import dev.sluice.lifecycle.VirtualClusterState.Setup;
-import dev.sluice.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.ConfigurationAccepted;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.RemovalRequested;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.StartRequested;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.SwitchRequested;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.Failed;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.GenerationChange;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.Serving;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.Setup;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.Stopped;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.SwitchMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

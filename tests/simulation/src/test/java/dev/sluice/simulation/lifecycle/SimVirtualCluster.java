@@ -1,15 +1,15 @@
 package dev.sluice.simulation.lifecycle;
 
-import dev.sluice.lifecycle.InitializationFailure;
-import dev.sluice.lifecycle.LifecycleAction;
-import dev.sluice.lifecycle.LifecycleEvent;
-import dev.sluice.lifecycle.LifecycleEvent.DeadlinePassed;
-import dev.sluice.lifecycle.LifecycleEvent.PrepareFailed;
-import dev.sluice.lifecycle.LifecycleEvent.Prepared;
-import dev.sluice.lifecycle.LifecycleEvent.Quiesced;
-import dev.sluice.lifecycle.LifecycleEvent.RetryDue;
-import dev.sluice.lifecycle.VirtualClusterLifecycle;
-import dev.sluice.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.lifecycle.InitializationFailure;
+import dev.sluice.proxy.lifecycle.LifecycleAction;
+import dev.sluice.proxy.lifecycle.LifecycleEvent;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.DeadlinePassed;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.PrepareFailed;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.Prepared;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.Quiesced;
+import dev.sluice.proxy.lifecycle.LifecycleEvent.RetryDue;
+import dev.sluice.proxy.lifecycle.VirtualClusterLifecycle;
+import dev.sluice.proxy.lifecycle.VirtualClusterState;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.CloseState;
-import dev.sluice.lifecycle.quiesce.ConnectionSnapshot;
-import dev.sluice.lifecycle.quiesce.RequestKind;
-import dev.sluice.lifecycle.quiesce.Step;
-import dev.sluice.lifecycle.quiesce.SwitchState;
+import dev.sluice.proxy.lifecycle.quiesce.CloseState;
+import dev.sluice.proxy.lifecycle.quiesce.ConnectionSnapshot;
+import dev.sluice.proxy.lifecycle.quiesce.RequestKind;
+import dev.sluice.proxy.lifecycle.quiesce.Step;
+import dev.sluice.proxy.lifecycle.quiesce.SwitchState;
 import dev.sluice.simulation.Mutant;
 import java.util.List;
 import java.util.function.BiFunction;

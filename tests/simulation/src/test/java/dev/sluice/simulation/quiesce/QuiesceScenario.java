@@ -1,7 +1,7 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
-import dev.sluice.lifecycle.quiesce.RequestKind;
+import dev.sluice.proxy.lifecycle.quiesce.ClientTraits.ThrottleBehavior;
+import dev.sluice.proxy.lifecycle.quiesce.RequestKind;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.CloseState;
-import dev.sluice.lifecycle.quiesce.CloseStateMachine;
-import dev.sluice.lifecycle.quiesce.ConnectionSnapshot;
-import dev.sluice.lifecycle.quiesce.RequestKind;
-import dev.sluice.lifecycle.quiesce.Step;
-import dev.sluice.lifecycle.quiesce.SwitchState;
+import dev.sluice.proxy.lifecycle.quiesce.CloseState;
+import dev.sluice.proxy.lifecycle.quiesce.CloseStateMachine;
+import dev.sluice.proxy.lifecycle.quiesce.ConnectionSnapshot;
+import dev.sluice.proxy.lifecycle.quiesce.RequestKind;
+import dev.sluice.proxy.lifecycle.quiesce.Step;
+import dev.sluice.proxy.lifecycle.quiesce.SwitchState;
 
 /** The real state machines, with methods that a mutant can override. */
 interface QuiesceUnderTest {

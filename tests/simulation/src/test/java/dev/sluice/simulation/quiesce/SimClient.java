@@ -1,6 +1,6 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.RequestKind;
+import dev.sluice.proxy.lifecycle.quiesce.RequestKind;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;

@@ -1,14 +1,14 @@
 package dev.sluice.simulation.quiesce;
 
-import dev.sluice.lifecycle.quiesce.ClientTraits;
-import dev.sluice.lifecycle.quiesce.CloseState;
-import dev.sluice.lifecycle.quiesce.ConnectionSnapshot;
-import dev.sluice.lifecycle.quiesce.DrainDeadline;
-import dev.sluice.lifecycle.quiesce.QuiesceLimits;
-import dev.sluice.lifecycle.quiesce.RequestKind;
-import dev.sluice.lifecycle.quiesce.Step;
-import dev.sluice.lifecycle.quiesce.SwitchState;
-import dev.sluice.lifecycle.quiesce.WaitingRequest;
+import dev.sluice.proxy.lifecycle.quiesce.ClientTraits;
+import dev.sluice.proxy.lifecycle.quiesce.CloseState;
+import dev.sluice.proxy.lifecycle.quiesce.ConnectionSnapshot;
+import dev.sluice.proxy.lifecycle.quiesce.DrainDeadline;
+import dev.sluice.proxy.lifecycle.quiesce.QuiesceLimits;
+import dev.sluice.proxy.lifecycle.quiesce.RequestKind;
+import dev.sluice.proxy.lifecycle.quiesce.Step;
+import dev.sluice.proxy.lifecycle.quiesce.SwitchState;
+import dev.sluice.proxy.lifecycle.quiesce.WaitingRequest;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.quiesce.QuiesceScenario.RequestType;
 import dev.sluice.simulation.quiesce.SimClient.Chunk;

@@ -1,7 +1,7 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.model.HaltReason;
-import dev.sluice.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Simulation;
 import dev.sluice.simulation.Trace;

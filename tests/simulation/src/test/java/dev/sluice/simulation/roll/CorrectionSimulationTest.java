@@ -2,8 +2,8 @@ package dev.sluice.simulation.roll;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.change.Failure;
-import dev.sluice.planner.model.HaltReason;
+import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.simulation.Mutant;
 import dev.sluice.simulation.SeedRunner;
 import dev.sluice.simulation.roll.SimClients.Symptom;

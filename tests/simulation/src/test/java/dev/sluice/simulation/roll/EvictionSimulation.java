@@ -1,15 +1,15 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.EvictionPlanner;
-import dev.sluice.planner.EvictionPlanner.PodState;
-import dev.sluice.planner.Planner;
-import dev.sluice.planner.journal.EvictionApprovals;
-import dev.sluice.planner.journal.EvictionApprovals.Approval;
-import dev.sluice.planner.journal.EvictionApprovals.Approver;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.EvictionPlanner;
+import dev.sluice.roller.planner.EvictionPlanner.PodState;
+import dev.sluice.roller.planner.Planner;
+import dev.sluice.roller.planner.journal.EvictionApprovals;
+import dev.sluice.roller.planner.journal.EvictionApprovals.Approval;
+import dev.sluice.roller.planner.journal.EvictionApprovals.Approver;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.simulation.InvariantViolation;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.Simulation;

@@ -1,9 +1,9 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.config.ConfigApprovals;
-import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.planner.policy.RollTimeouts;
-import dev.sluice.planner.policy.VerifyPolicy;
+import dev.sluice.roller.planner.config.ConfigApprovals;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.policy.RollTimeouts;
+import dev.sluice.roller.planner.policy.VerifyPolicy;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.roll.SimNode.Defect;
 import dev.sluice.simulation.roll.SimNode.StorageFault;

@@ -2,13 +2,13 @@ package dev.sluice.simulation.roll;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.journal.HostMaintenance;
-import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.observe.NodeStatus;
-import dev.sluice.planner.observe.Observed;
-import dev.sluice.planner.observe.PlatformStatus;
+import dev.sluice.roller.planner.journal.HostMaintenance;
+import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.observe.NodeStatus;
+import dev.sluice.roller.planner.observe.Observed;
+import dev.sluice.roller.planner.observe.PlatformStatus;
 import dev.sluice.simulation.Mutant;
 import dev.sluice.simulation.SeedRunner;
 import dev.sluice.simulation.roll.PlannerUnderTest.Input;

@@ -1,13 +1,13 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.Planner;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.HaltReason;
-import dev.sluice.planner.model.Remedy;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.StepDecision;
-import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.Planner;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.Remedy;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.StepDecision;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.policy.RollPolicy;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,15 +1,15 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.change.NodeChange;
-import dev.sluice.planner.change.RestartReason;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.NodeState;
-import dev.sluice.planner.model.Outage;
-import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.WaitReason;
-import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.change.RestartReason;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.NodeState;
+import dev.sluice.roller.planner.model.Outage;
+import dev.sluice.roller.planner.model.RequiredAction;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.WaitReason;
+import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,13 +1,13 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.RollStage;
-import dev.sluice.planner.observe.CanaryStatus;
-import dev.sluice.planner.observe.ListenerProperty;
-import dev.sluice.planner.observe.ListenerReport;
-import dev.sluice.planner.observe.NodeChecks;
-import dev.sluice.planner.observe.NodeChecks.HookResult;
-import dev.sluice.planner.observe.Observed;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollStage;
+import dev.sluice.roller.planner.observe.CanaryStatus;
+import dev.sluice.roller.planner.observe.ListenerProperty;
+import dev.sluice.roller.planner.observe.ListenerReport;
+import dev.sluice.roller.planner.observe.NodeChecks;
+import dev.sluice.roller.planner.observe.NodeChecks.HookResult;
+import dev.sluice.roller.planner.observe.Observed;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Duration;
 import java.time.Instant;

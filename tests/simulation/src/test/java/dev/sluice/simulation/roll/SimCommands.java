@@ -1,16 +1,16 @@
 package dev.sluice.simulation.roll;
 
-import static dev.sluice.planner.change.MaintenanceStep.AFTER_READY;
-import static dev.sluice.planner.change.MaintenanceStep.BEFORE_STOP;
-import static dev.sluice.planner.change.MaintenanceStep.REPLACE_POD;
-import static dev.sluice.planner.change.MaintenanceStep.RESTART;
-import static dev.sluice.planner.change.MaintenanceStep.ROLLBACK;
-import static dev.sluice.planner.change.MaintenanceStep.START;
-import static dev.sluice.planner.change.MaintenanceStep.STOP;
-import static dev.sluice.planner.change.MaintenanceStep.WHILE_STOPPED;
+import static dev.sluice.roller.planner.change.MaintenanceStep.AFTER_READY;
+import static dev.sluice.roller.planner.change.MaintenanceStep.BEFORE_STOP;
+import static dev.sluice.roller.planner.change.MaintenanceStep.REPLACE_POD;
+import static dev.sluice.roller.planner.change.MaintenanceStep.RESTART;
+import static dev.sluice.roller.planner.change.MaintenanceStep.ROLLBACK;
+import static dev.sluice.roller.planner.change.MaintenanceStep.START;
+import static dev.sluice.roller.planner.change.MaintenanceStep.STOP;
+import static dev.sluice.roller.planner.change.MaintenanceStep.WHILE_STOPPED;
 
-import dev.sluice.planner.change.MaintenanceStep;
-import dev.sluice.planner.change.StepResult;
+import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Instant;

@@ -1,11 +1,11 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.change.Change;
-import dev.sluice.planner.change.MaintenanceStep;
-import dev.sluice.planner.change.NodeChange;
-import dev.sluice.planner.change.Restart;
-import dev.sluice.planner.change.StepResult;
-import dev.sluice.planner.change.Steps;
+import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.change.Restart;
+import dev.sluice.roller.planner.change.StepResult;
+import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.roll.SimNode.State;

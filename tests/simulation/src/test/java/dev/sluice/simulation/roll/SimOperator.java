@@ -1,14 +1,14 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.journal.Resolution;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.BlockReason;
-import dev.sluice.planner.model.BlockedNode;
-import dev.sluice.planner.model.HaltReason;
-import dev.sluice.planner.model.Remedy;
-import dev.sluice.planner.model.SafetyRule;
-import dev.sluice.planner.policy.Exemption;
-import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.journal.Resolution;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.BlockReason;
+import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.Remedy;
+import dev.sluice.roller.planner.model.SafetyRule;
+import dev.sluice.roller.planner.policy.Exemption;
+import dev.sluice.roller.planner.policy.RollPolicy;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

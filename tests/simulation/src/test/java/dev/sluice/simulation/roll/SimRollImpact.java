@@ -1,8 +1,8 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.planner.change.NodeChange;
-import dev.sluice.planner.journal.NodeHistory;
-import dev.sluice.planner.journal.RollHistory;
+import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.RollHistory;
 
 /**
  * Which of the cluster's actual problems a roll has a part in. Every node has its own host.

@@ -1,6 +1,6 @@
 package dev.sluice.bench.micro;
 
-import dev.sluice.proxy.connection.state.InFlightRequests;
+import dev.sluice.proxy.runtime.connection.state.InFlightRequests;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.openjdk.jmh.annotations.Benchmark;

@@ -1,8 +1,8 @@
 package dev.sluice.bench.micro;
 
-import dev.sluice.protocol.Endpoint;
-import dev.sluice.protocol.MalformedFrameException;
-import dev.sluice.protocol.rewrite.NodeEndpointsRewriter;
+import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.protocol.MalformedFrameException;
+import dev.sluice.proxy.protocol.rewrite.NodeEndpointsRewriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;

@@ -1,12 +1,12 @@
 package dev.sluice.bench.micro;
 
-import dev.sluice.planner.Planner;
-import dev.sluice.planner.journal.RollHistory;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.RollPlan;
-import dev.sluice.planner.observe.ClusterSnapshot;
-import dev.sluice.planner.observe.Observed;
-import dev.sluice.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.Planner;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollPlan;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.observe.Observed;
+import dev.sluice.roller.planner.policy.RollPolicy;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

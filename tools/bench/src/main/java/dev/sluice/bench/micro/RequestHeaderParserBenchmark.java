@@ -1,6 +1,6 @@
 package dev.sluice.bench.micro;
 
-import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.protocol.RequestHeaderParser;
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.FetchRequestData;

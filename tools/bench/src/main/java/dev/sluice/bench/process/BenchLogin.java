@@ -1,7 +1,7 @@
 package dev.sluice.bench.process;
 
-import dev.sluice.proxy.login.ScramVerifier;
-import dev.sluice.proxy.login.UsersFile;
+import dev.sluice.proxy.runtime.login.ScramVerifier;
+import dev.sluice.proxy.runtime.login.UsersFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package dev.sluice.bench.micro;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.Planner;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.RollPlan;
-import dev.sluice.planner.policy.RollPolicy;
-import dev.sluice.protocol.MalformedFrameException;
-import dev.sluice.protocol.RequestHeaderParser;
+import dev.sluice.proxy.protocol.MalformedFrameException;
+import dev.sluice.proxy.protocol.RequestHeaderParser;
+import dev.sluice.roller.planner.Planner;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollPlan;
+import dev.sluice.roller.planner.policy.RollPolicy;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

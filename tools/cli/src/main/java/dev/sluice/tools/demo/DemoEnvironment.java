@@ -6,7 +6,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
 import dev.sluice.localcluster.LocalCluster;
-import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.util.Optional;

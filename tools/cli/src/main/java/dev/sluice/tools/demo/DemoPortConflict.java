@@ -5,9 +5,9 @@ import static dev.sluice.tools.demo.Playground.PAYMENTS;
 
 import dev.sluice.app.console.Plurals;
 import dev.sluice.app.proxy.config.ProxyServerConfig;
-import dev.sluice.lifecycle.VirtualClusterState;
-import dev.sluice.lifecycle.VirtualClusterState.Kind;
-import dev.sluice.proxy.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.lifecycle.VirtualClusterState;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.Kind;
+import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

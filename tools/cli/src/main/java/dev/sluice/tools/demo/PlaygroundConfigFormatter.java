@@ -1,7 +1,7 @@
 package dev.sluice.tools.demo;
 
 import dev.sluice.app.proxy.config.ProxyServerConfig;
-import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import java.util.stream.Collectors;
 
 /** Formats the proxy configuration of a {@link Playground} as YAML. */

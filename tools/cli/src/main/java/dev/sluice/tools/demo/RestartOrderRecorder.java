@@ -1,11 +1,11 @@
 package dev.sluice.tools.demo;
 
-import dev.sluice.planner.model.NodeAssessment;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.observe.Observed.Known;
-import dev.sluice.planner.observe.QuorumStatus;
-import dev.sluice.roller.Observation;
-import dev.sluice.roller.RollListener;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.observe.Observed.Known;
+import dev.sluice.roller.planner.observe.QuorumStatus;
+import dev.sluice.roller.runtime.Observation;
+import dev.sluice.roller.runtime.RollListener;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.sluice.tools.demo;
 import dev.sluice.audit.client.ClientLogSource;
 import dev.sluice.audit.client.LogbackSource;
 import dev.sluice.audit.client.RateLimiter;
-import dev.sluice.proxy.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;

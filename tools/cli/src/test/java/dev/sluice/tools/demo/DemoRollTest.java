@@ -2,12 +2,12 @@ package dev.sluice.tools.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.planner.model.BlockReason;
-import dev.sluice.planner.model.BlockedNode;
-import dev.sluice.planner.model.RequiredAction;
-import dev.sluice.planner.model.RollDecision;
-import dev.sluice.planner.model.RollPlan;
-import dev.sluice.planner.model.RollStage;
+import dev.sluice.roller.planner.model.BlockReason;
+import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.RequiredAction;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollPlan;
+import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.tools.demo.RestartOrderRecorder.Batch;
 import java.time.Instant;
 import java.util.List;

@@ -1,0 +1,5 @@
+/** Modifies the arrays and topic IDs in Kafka's messages. */
+@NullMarked
+package dev.sluice.proxy.filter.builtin.message;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-package dev.sluice.filter;
-
-/**
- * A filter result that closes the client connection.
- *
- * @param reason the reason to log
- */
-public record CloseConnection(String reason) implements RequestFilterResult, ResponseFilterResult {}

@@ -1,8 +1,0 @@
-/**
- * Decides which listeners of a virtual cluster are open, including retired listeners that clients
- * may still have in their metadata.
- */
-@NullMarked
-package dev.sluice.lifecycle.listener;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Rewrites broker addresses, supported API versions and throttle times in responses. */
-@NullMarked
-package dev.sluice.protocol.rewrite;
-
-import org.jspecify.annotations.NullMarked;

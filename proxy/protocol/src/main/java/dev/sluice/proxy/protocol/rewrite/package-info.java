@@ -1,0 +1,5 @@
+/** Rewrites broker addresses, supported API versions and throttle times in responses. */
+@NullMarked
+package dev.sluice.proxy.protocol.rewrite;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Runs the lifecycle of each virtual cluster and manages its generations. A generation holds the
- * resources of one configuration: endpoints, TLS contexts, filters and connections.
- */
-@NullMarked
-package dev.sluice.proxy.cluster;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * The data path: forwards requests and responses between one client and one broker. Start with
- * {@link dev.sluice.proxy.connection.ClientConnection}, which creates all other parts and shows
- * both pipelines.
- */
-@NullMarked
-package dev.sluice.proxy.connection;
-
-import org.jspecify.annotations.NullMarked;

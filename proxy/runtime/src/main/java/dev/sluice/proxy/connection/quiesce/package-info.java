@@ -1,5 +1,0 @@
-/** Keeps or closes a connection when its generation ends. */
-@NullMarked
-package dev.sluice.proxy.connection.quiesce;
-
-import org.jspecify.annotations.NullMarked;

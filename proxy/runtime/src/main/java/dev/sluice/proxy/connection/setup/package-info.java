@@ -1,8 +1,0 @@
-/**
- * The stages before forwarding: connection limits, authentication and the verification of the
- * broker.
- */
-@NullMarked
-package dev.sluice.proxy.connection.setup;
-
-import org.jspecify.annotations.NullMarked;

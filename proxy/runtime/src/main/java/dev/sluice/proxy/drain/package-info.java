@@ -1,8 +1,0 @@
-/**
- * Schedules the closing or switching of client connections during a drain or reload, and reports
- * the progress and result.
- */
-@NullMarked
-package dev.sluice.proxy.drain;
-
-import org.jspecify.annotations.NullMarked;

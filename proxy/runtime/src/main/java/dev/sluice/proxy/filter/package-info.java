@@ -1,8 +1,0 @@
-/**
- * Runs filter chains on decoded requests and responses, and provides the Kafka client that filters
- * use for their own requests.
- */
-@NullMarked
-package dev.sluice.proxy.filter;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The credentials that the proxy presents to brokers, and those that it accepts from clients. Most
- * of Kafka's SASL classes are internal, so no other package of the proxy uses them.
- */
-@NullMarked
-package dev.sluice.proxy.login;
-
-import org.jspecify.annotations.NullMarked;

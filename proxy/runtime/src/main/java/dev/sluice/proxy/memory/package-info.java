@@ -1,5 +1,0 @@
-/** The memory budgets of virtual clusters. ADR 0003 explains why waiting cannot deadlock. */
-@NullMarked
-package dev.sluice.proxy.memory;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,397 @@
+package dev.sluice.proxy.runtime.login;
+
+import dev.sluice.proxy.runtime.config.InitializationException;
+import dev.sluice.proxy.runtime.config.LoginConfig;
+import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.OAuthAllowLists;
+import dev.sluice.proxy.runtime.tls.PeerVerifier;
+import dev.sluice.proxy.runtime.tls.SslContextLoader;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
+import org.apache.kafka.clients.CommonClientConfigs;
+import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.SaslConfigs;
+import org.apache.kafka.common.config.SslConfigs;
+import org.apache.kafka.common.config.types.Password;
+import org.apache.kafka.common.network.ChannelBuilder;
+import org.apache.kafka.common.network.ChannelBuilders;
+import org.apache.kafka.common.network.ConnectionMode;
+import org.apache.kafka.common.security.JaasContext;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.security.auth.SslEngineFactory;
+import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
+import org.apache.kafka.common.security.ssl.SslFactory;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The validated content of a {@code propertiesFile}, for discovery or for a login.
+ *
+ * <p>Kafka's exceptions quote the values that they reject, so their messages are either replaced or
+ * passed through {@link #describe}, and they are never logged or kept as a cause.
+ *
+ * <p>Immutable.
+ */
+public final class ClientProperties {
+
+  private static final String SSL_CONTEXT_CONFIG = "sluice.ssl.context";
+  private static final Pattern OWN_TLS_KEYS =
+      Pattern.compile("ssl\\.(keystore|truststore|engine)\\..*");
+  private static final Pattern SECRET_KEYS = Pattern.compile("(?i).*(password|secret).*");
+
+  /** A file, and how its errors are reported. */
+  private record Origin(Path path, String configKey, String errorCode) {}
+
+  private final Origin file;
+  private final SecurityProtocol protocol;
+  private final Map<String, Object> properties;
+  private final List<String> secrets = new ArrayList<>();
+
+  private ClientProperties(Origin file, SecurityProtocol protocol, Map<String, Object> properties) {
+    this.file = file;
+    this.protocol = protocol;
+    this.properties = Map.copyOf(properties);
+  }
+
+  /**
+   * Reads and validates the discovery credentials without logging in. Blocks on file I/O.
+   *
+   * @param upstreamTls the context of {@code targetCluster.tls}, or null for plaintext. It is used
+   *     unless the file names a keystore or truststore.
+   * @throws InitializationException with a message that contains no secret
+   */
+  public static ClientProperties load(Path path, @Nullable SslContext upstreamTls)
+      throws InitializationException {
+    var file = discovery(path);
+    return forDiscovery(file, read(file), upstreamTls);
+  }
+
+  /** Like {@link #load}, with the content that these credentials were loaded from. */
+  public ClientProperties withTls(@Nullable SslContext upstreamTls) throws InitializationException {
+    var content = new HashMap<>(properties);
+    if (content.remove(SSL_CONTEXT_CONFIG) != null) {
+      content.remove(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
+    }
+    return forDiscovery(file, content, upstreamTls);
+  }
+
+  private static ClientProperties forDiscovery(
+      Origin file, Map<String, Object> properties, @Nullable SslContext upstreamTls)
+      throws InitializationException {
+    var protocol = securityProtocol(file, properties, upstreamTls != null);
+    boolean ownTls = properties.keySet().stream().anyMatch(OWN_TLS_KEYS.asMatchPredicate());
+    if (upstreamTls != null && ownTls && PeerVerifier.hasCrls(upstreamTls)) {
+      throw invalid(
+          file,
+          "has its own TLS settings, to which the CRLs of targetCluster.tls.trust cannot be applied. Remove its ssl.* settings.");
+    }
+    if (upstreamTls != null && !ownTls) {
+      properties.putAll(engineOf(upstreamTls));
+    }
+    var credentials = new ClientProperties(file, protocol, properties);
+    credentials.validate(upstreamTls != null && ownTls);
+    return credentials;
+  }
+
+  private static Origin discovery(Path path) {
+    return new Origin(path, "targetCluster.discovery.propertiesFile", "discovery_unusable");
+  }
+
+  /**
+   * Like {@link #load}, for an element of {@code logins}. Its trust store is ignored, because only
+   * {@code targetCluster.tls} decides which brokers get a client's traffic.
+   */
+  static ClientProperties loadLogin(LoginConfig config, boolean tls)
+      throws InitializationException {
+    var file = new Origin(config.propertiesFile().path(), "targetCluster.logins", "login_unusable");
+    if (config.properties().isEmpty()) {
+      throw invalid(file, "was missing or unreadable when the configuration was loaded.");
+    }
+    var properties = parse(file, config.properties().get().value());
+    properties.keySet().removeIf(key -> key.startsWith("ssl.truststore."));
+    var login = new ClientProperties(file, securityProtocol(file, properties, tls), properties);
+    // Kafka would fall back on the JVM's JAAS file, or silently ignore the credentials.
+    if (login.usesSasl() != properties.containsKey(SaslConfigs.SASL_JAAS_CONFIG)) {
+      throw invalid(
+          file,
+          login.usesSasl()
+              ? "has no sasl.jaas.config."
+              : "has sasl.jaas.config, but its security.protocol does not use SASL.");
+    }
+    login.validate(false);
+    return login;
+  }
+
+  /** Loads the client certificate of {@code ssl.keystore.*}, if there is one. Blocking. */
+  Optional<KeyStore.PrivateKeyEntry> loadKey() throws InitializationException {
+    var config = kafkaConfig();
+    var password =
+        Stream.of(SslConfigs.SSL_KEY_PASSWORD_CONFIG, SslConfigs.SSL_KEYSTORE_PASSWORD_CONFIG)
+            .map(config::getPassword)
+            .filter(Objects::nonNull)
+            .map(it -> it.value().toCharArray())
+            .findFirst()
+            .orElse(null);
+    try (var factory = new DefaultSslEngineFactory()) {
+      factory.configure(config.values());
+      var store = factory.keystore();
+      if (store == null) {
+        return Optional.empty();
+      }
+      var keys = new ArrayList<KeyStore.PrivateKeyEntry>();
+      for (var alias : Collections.list(store.aliases())) {
+        if (store.getKey(alias, password) instanceof PrivateKey key) {
+          keys.add(new KeyStore.PrivateKeyEntry(key, store.getCertificateChain(alias)));
+        }
+      }
+      if (keys.size() != 1) {
+        throw invalid(
+            "names a key store with %d private keys instead of one.".formatted(keys.size()));
+      }
+      return Optional.of(keys.getFirst());
+    } catch (GeneralSecurityException | RuntimeException e) {
+      throw invalid("has unusable ssl.* settings: " + describe(e));
+    }
+  }
+
+  /** Returns the settings as Kafka passes them to a login module, including unknown keys. */
+  Map<String, Object> values() {
+    var values = new HashMap<>(properties);
+    values.putAll(kafkaConfig().values());
+    return values;
+  }
+
+  private static Map<String, Object> engineOf(SslContext tls) {
+    return Map.of(
+        SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG,
+        UpstreamSslEngineFactory.class,
+        SSL_CONTEXT_CONFIG,
+        tls);
+  }
+
+  private static Map<String, Object> read(Origin file) throws InitializationException {
+    try (var in = Files.newInputStream(file.path())) {
+      return parse(
+          file, new String(in.readNBytes(FileReference.MAX_BYTES), StandardCharsets.ISO_8859_1));
+    } catch (IOException e) {
+      throw invalid(file, e instanceof NoSuchFileException ? "does not exist." : "cannot be read.");
+    }
+  }
+
+  private static Map<String, Object> parse(Origin file, String text)
+      throws InitializationException {
+    var parsed = new Properties();
+    try {
+      parsed.load(new StringReader(text));
+    } catch (IOException | IllegalArgumentException _) {
+      throw invalid(file, "contains a malformed Unicode escape. Write a backslash as \\\\.");
+    }
+    var properties = new HashMap<String, Object>();
+    parsed.stringPropertyNames().forEach(key -> properties.put(key, parsed.getProperty(key)));
+    return properties;
+  }
+
+  private static SecurityProtocol securityProtocol(
+      Origin file, Map<String, Object> properties, boolean tls) throws InitializationException {
+    var withSasl = tls ? SecurityProtocol.SASL_SSL : SecurityProtocol.SASL_PLAINTEXT;
+    var withoutSasl = tls ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT;
+    var configured =
+        properties
+            .getOrDefault(CommonClientConfigs.SECURITY_PROTOCOL_CONFIG, withSasl.name)
+            .toString()
+            .strip()
+            .toUpperCase(Locale.ROOT);
+    if (!configured.equals(withSasl.name) && !configured.equals(withoutSasl.name)) {
+      throw invalid(
+          file,
+          "must set security.protocol to %s or omit it, because targetCluster.tls is %s."
+              .formatted(withSasl.name, tls ? "set" : "not set"));
+    }
+    return SecurityProtocol.forName(configured);
+  }
+
+  public boolean usesSasl() {
+    return protocol == SecurityProtocol.SASL_SSL || protocol == SecurityProtocol.SASL_PLAINTEXT;
+  }
+
+  private void validate(boolean loadStores) throws InitializationException {
+    AbstractConfig config;
+    try {
+      config = kafkaConfig();
+    } catch (RuntimeException | LinkageError e) {
+      var key =
+          definition().names().stream()
+              .filter(name -> String.valueOf(e.getMessage()).contains("configuration " + name))
+              .max(Comparator.comparingInt(String::length));
+      throw invalid(file, "has an invalid value" + key.map(" for "::concat).orElse("") + ".");
+    }
+    config
+        .values()
+        .forEach(
+            (_, value) -> {
+              if (value instanceof Password password) {
+                secrets.add(password.value());
+              }
+            });
+    config
+        .originals()
+        .forEach(
+            (key, value) -> {
+              if (SECRET_KEYS.matcher(key).matches()) {
+                secrets.add(value.toString());
+              }
+            });
+    if (usesSasl()) {
+      validateJaas(config);
+    }
+    secrets.removeIf(value -> value.isBlank() || value.equals("true") || value.equals("false"));
+    secrets.sort(Comparator.comparingInt(String::length).reversed());
+    if (loadStores) {
+      try (var factory = new SslFactory(ConnectionMode.CLIENT)) {
+        factory.configure(config.valuesWithPrefixOverride(""));
+      } catch (RuntimeException e) {
+        throw invalid(file, "has unusable ssl.* settings: " + describe(e));
+      }
+    }
+  }
+
+  private void validateJaas(AbstractConfig config) throws InitializationException {
+    try {
+      for (var entry : JaasContext.loadClientContext(config.values()).configurationEntries()) {
+        Class.forName(entry.getLoginModuleName(), false, getClass().getClassLoader());
+        entry.getOptions().values().forEach(value -> secrets.add(String.valueOf(value)));
+      }
+    } catch (ClassNotFoundException _) {
+      throw invalid(file, "names a login module in sasl.jaas.config that is not installed.");
+    } catch (RuntimeException _) {
+      throw invalid(
+          file,
+          "has no valid sasl.jaas.config. Use the form: LOGIN_MODULE required key=\"value\" ...;");
+    }
+  }
+
+  InitializationException invalid(String problem) {
+    return invalid(file, problem);
+  }
+
+  private static InitializationException invalid(Origin file, String problem) {
+    return new InitializationException(
+        file.errorCode(), file.configKey() + ": " + file.path() + " " + problem);
+  }
+
+  private static ConfigDef definition() {
+    return new ConfigDef().withClientSslSupport().withClientSaslSupport();
+  }
+
+  private AbstractConfig kafkaConfig() {
+    return new AbstractConfig(definition(), properties, /* doLog= */ false);
+  }
+
+  public Path file() {
+    return file.path();
+  }
+
+  /** Logs in, which blocks if it involves a Kerberos KDC or an OAuth token endpoint. */
+  public ChannelBuilder newChannelBuilder() {
+    OAuthAllowLists.allow(properties);
+    var config = kafkaConfig();
+    return ChannelBuilders.clientChannelBuilder(
+        protocol,
+        JaasContext.Type.CLIENT,
+        config,
+        null,
+        config.getString(SaslConfigs.SASL_MECHANISM),
+        Time.SYSTEM,
+        new LogContext("[Discovery] "));
+  }
+
+  /** Returns the message of the root cause without passwords and JAAS option values. */
+  public String describe(Throwable failure) {
+    var root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    var message =
+        root instanceof NoSuchFileException
+            ? root.getMessage() + " does not exist"
+            : Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+    for (var secret : secrets) {
+      // A short user name must not be replaced within other words.
+      message =
+          message.replaceAll(
+              "(?<!\\p{Alnum})" + Pattern.quote(secret) + "(?!\\p{Alnum})", Password.HIDDEN);
+    }
+    return message.replaceAll("//[^/@\\s]+@", "//" + Password.HIDDEN + "@").replaceAll("\\s+", " ");
+  }
+
+  /** Makes Kafka's network client use {@code targetCluster.tls}. Kafka creates it by reflection. */
+  public static final class UpstreamSslEngineFactory implements SslEngineFactory {
+
+    private @Nullable SslContext context;
+
+    @Override
+    public void configure(Map<String, ?> configs) {
+      context = (SslContext) configs.get(SSL_CONTEXT_CONFIG);
+    }
+
+    @Override
+    public SSLEngine createClientSslEngine(String host, int port, String endpointIdentification) {
+      // Kafka's client would not release a native engine.
+      return SslContextLoader.jdkContextOf(Objects.requireNonNull(context))
+          .newEngine(ByteBufAllocator.DEFAULT, host, port);
+    }
+
+    @Override
+    public SSLEngine createServerSslEngine(String host, int port) {
+      throw new UnsupportedOperationException("Discovery accepts no connections");
+    }
+
+    @Override
+    public boolean shouldBeRebuilt(Map<String, Object> nextConfigs) {
+      return false;
+    }
+
+    @Override
+    public Set<String> reconfigurableConfigs() {
+      return Set.of();
+    }
+
+    @Override
+    public @Nullable KeyStore keystore() {
+      return null;
+    }
+
+    @Override
+    public @Nullable KeyStore truststore() {
+      return null;
+    }
+
+    @Override
+    public void close() {}
+  }
+}

@@ -1,0 +1,5 @@
+/** The memory budgets of virtual clusters. ADR 0003 explains why waiting cannot deadlock. */
+@NullMarked
+package dev.sluice.proxy.runtime.memory;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,8 @@
+/**
+ * Netty infrastructure for client and broker connections: transports, executors, timers, socket
+ * options, DNS, TLS handlers and the PROXY protocol.
+ */
+@NullMarked
+package dev.sluice.proxy.runtime.net;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Discovers the brokers of the target Kafka cluster, caches their addresses, connects to them and
- * monitors their health.
- */
-@NullMarked
-package dev.sluice.proxy.upstream;
-
-import org.jspecify.annotations.NullMarked;

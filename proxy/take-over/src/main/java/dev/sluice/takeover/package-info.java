@@ -1,5 +1,0 @@
-/** Passes the listening sockets of a running proxy to a new process on the same host. */
-@NullMarked
-package dev.sluice.takeover;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Passes the listening sockets of a running proxy to a new process on the same host. */
+@NullMarked
+package dev.sluice.proxy.takeover;
+
+import org.jspecify.annotations.NullMarked;

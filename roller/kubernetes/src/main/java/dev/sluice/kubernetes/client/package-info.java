@@ -1,7 +1,0 @@
-/**
- * Access to the API server (Kubernetes 1.20 or later), with paging, throttling and error mapping.
- */
-@NullMarked
-package dev.sluice.kubernetes.client;
-
-import org.jspecify.annotations.NullMarked;

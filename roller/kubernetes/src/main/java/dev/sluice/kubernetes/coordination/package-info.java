@@ -1,8 +1,0 @@
-/**
- * The Lease that allows one roll per Kafka cluster, and the ConfigMap journal from which another
- * process can resume it.
- */
-@NullMarked
-package dev.sluice.kubernetes.coordination;
-
-import org.jspecify.annotations.NullMarked;

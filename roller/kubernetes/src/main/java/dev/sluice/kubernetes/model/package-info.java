@@ -1,5 +1,0 @@
-/** Settings and immutable views of pods, their owners and disruption budgets. */
-@NullMarked
-package dev.sluice.kubernetes.model;
-
-import org.jspecify.annotations.NullMarked;

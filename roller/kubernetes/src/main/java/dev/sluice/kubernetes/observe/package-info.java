@@ -1,5 +1,0 @@
-/** Reads and watches Kubernetes resources and maps them to the inputs of the planner. */
-@NullMarked
-package dev.sluice.kubernetes.observe;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Evicts pods, publishes restart events and removes the annotations of completed restart requests.
- */
-@NullMarked
-package dev.sluice.kubernetes.restart;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,138 @@
+package dev.sluice.roller.kubernetes;
+
+import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.roller.planner.journal.ManagedConfigs;
+import dev.sluice.roller.planner.journal.Resolution;
+import dev.sluice.roller.planner.journal.RollRequest;
+import dev.sluice.roller.planner.journal.UnfinishedRoll;
+import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.KnownHalt;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollPlan;
+import dev.sluice.roller.runtime.Observation;
+import dev.sluice.roller.runtime.RollListener;
+import dev.sluice.roller.runtime.RollOptions;
+import dev.sluice.roller.runtime.RollOutcome;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides at each poll of {@code roll serve} whether to start or resume a roll.
+ *
+ * <p>A halted roll runs again if the operator asks for a retry, or if the planner no longer reaches
+ * the same halt. Not thread-safe.
+ */
+final class Reconciler {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
+
+  private final RollListener listener;
+  private final RollControllerHealth health;
+
+  /** The halt that this process last ran into, while the journal still ends with a halt. */
+  private Optional<KnownHalt> knownHalt = Optional.empty();
+
+  /** The operations of {@link RollRunner} that need Kafka. */
+  interface Roller {
+    RollDecision nextDecision(RollOptions options, RollListener observer)
+        throws IOException, InterruptedException;
+
+    RollOutcome run(RollOptions options) throws IOException, InterruptedException;
+  }
+
+  Reconciler(RollListener listener, RollControllerHealth health) {
+    this.listener = listener;
+    this.health = health;
+  }
+
+  void reconcile(ConfigMapJournal journal, Roller roller) throws IOException, InterruptedException {
+    journal.createIfAbsent();
+    Optional<UnfinishedRoll> unfinished = journal.unfinishedRoll();
+    Optional<String> haltMessage = unfinished.flatMap(UnfinishedRoll::halt);
+    if (haltMessage.isEmpty()) {
+      knownHalt = Optional.empty();
+    }
+    Resolution resolution = journal.resolution();
+
+    boolean wasInterrupted = unfinished.isPresent() && haltMessage.isEmpty();
+    if (wasInterrupted) {
+      RollRequest request = unfinished.get().request();
+      LOG.debug("Resuming the interrupted roll that was requested at {}", request.requestedAt());
+      RollOptions sameRequest = RollOptions.of(request.reason(), request.nodeIds());
+      roll(roller, sameRequest.withResume(RollOptions.Resume.ALWAYS).withResolution(resolution));
+      return;
+    }
+
+    // Without a reason or node IDs, a roll changes only the nodes that need it.
+    RollOptions options = RollOptions.of(Optional.empty(), Set.of()).withResolution(resolution);
+    if (resolution.retry()) {
+      LOG.debug("Starting a roll because the operator has asked for a retry");
+      roll(roller, options);
+      return;
+    }
+
+    RollDecision preview = roller.nextDecision(options, new HaltReporter());
+    LOG.debug("A roll would begin with this decision: {}", preview.message());
+    if (unfinished.isEmpty() && preview instanceof RollDecision.Done) {
+      saveConfigFingerprints(journal, preview);
+      health.reportLeading("idle: no action required");
+    } else if (leadsToKnownHalt(preview)) {
+      health.reportLeading(haltMessage.orElseThrow());
+    } else {
+      roll(roller, options);
+    }
+  }
+
+  /**
+   * Saves the hashes of the configs that the nodes run with. Without them, Sluice could not tell
+   * which keys the next edit changes, and would restart the nodes even for a dynamic config.
+   */
+  private static void saveConfigFingerprints(ConfigMapJournal journal, RollDecision decision) {
+    ManagedConfigs updated = journal.managedConfigs().after(decision);
+    if (!updated.equals(journal.managedConfigs())) {
+      journal.saveManagedConfigs(updated);
+    }
+  }
+
+  /** Returns whether a roll that begins with this decision would only repeat the last halt. */
+  private boolean leadsToKnownHalt(RollDecision preview) {
+    return knownHalt.isPresent() && knownHalt.get().wouldRecurAfter(preview);
+  }
+
+  private void roll(Roller roller, RollOptions options) throws IOException, InterruptedException {
+    health.reportLeading("rolling");
+    knownHalt = Optional.empty();
+    var outcome = roller.run(options);
+    LOG.atInfo().addKeyValue("outcome", outcome.message()).log("Roll ended");
+    health.reportLeading(outcome.message());
+    if (outcome instanceof RollOutcome.Halted halted) {
+      knownHalt = Optional.of(new KnownHalt(halted.halt().reason()));
+    }
+  }
+
+  /**
+   * Forwards a previewed decision to the listener. If the decision would only lead to the last halt
+   * again, reports that halt instead, so that the status and the metrics keep showing it.
+   */
+  private final class HaltReporter implements RollListener {
+
+    @Override
+    public void onPlan(Supplier<RollPlan> planSupplier) {
+      listener.onPlan(planSupplier);
+    }
+
+    @Override
+    public void onDecision(Observation observation, RollDecision decision) {
+      RollDecision reported = decision;
+      if (leadsToKnownHalt(decision)) {
+        HaltReason reason = knownHalt.orElseThrow().reason();
+        reported = new RollDecision.Halt(decision.time(), decision.nodes(), reason);
+      }
+      listener.onDecision(observation, reported);
+    }
+  }
+}

@@ -1,0 +1,300 @@
+package dev.sluice.roller.kubernetes.coordination;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.sluice.roller.kubernetes.client.KubernetesApiException;
+import dev.sluice.roller.kubernetes.client.NamespacedApi;
+import dev.sluice.roller.kubernetes.model.Annotations;
+import dev.sluice.roller.kubernetes.model.ResourceNames;
+import dev.sluice.roller.planner.journal.JournalEntry;
+import dev.sluice.roller.planner.journal.JournalReplay;
+import dev.sluice.roller.planner.journal.ManagedConfigs;
+import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.Resolution;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.journal.UnfinishedRoll;
+import dev.sluice.roller.planner.observe.Pause;
+import dev.sluice.roller.runtime.RollJournal;
+import dev.sluice.roller.runtime.store.JournalCodec;
+import dev.sluice.roller.runtime.store.JournalReader;
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the journal of the latest roll in a ConfigMap, so that the next lease holder can resume
+ * it.
+ *
+ * <p>Writes are conditional on the resource version. If two rollers both assume that they hold the
+ * lease, one of them fails here before it acts. An operator who pauses the roll also changes the
+ * resource version, so a write is repeated if the ConfigMap's data is unchanged.
+ *
+ * <p>Not thread-safe; use only while holding the lease.
+ */
+public final class ConfigMapJournal implements RollJournal {
+
+  /** Stays well below etcd's 1.5 MB object limit, including metadata added by the API server. */
+  static final int MAX_BYTES = 900_000;
+
+  /** Older entries can be dropped because the latest checkpoint holds the complete history. */
+  static final int MAX_ENTRIES = 300;
+
+  private static final String JOURNAL_KEY = "journal.jsonl";
+  private static final Logger LOG = LoggerFactory.getLogger(ConfigMapJournal.class);
+
+  private final JournalReplay replay = new JournalReplay();
+  private final List<JournalEntry> entries = new ArrayList<>();
+  private final NamespacedApi api;
+  private final String name;
+  private @Nullable ConfigMap configMap;
+  private ManagedConfigs managedConfigs;
+  private Pause lastPause;
+
+  private ConfigMapJournal(NamespacedApi api, String clusterId) throws IOException {
+    this.api = api;
+    this.name = ResourceNames.forCluster(clusterId);
+    this.configMap = api.get(ConfigMap.class, name).orElse(null);
+    this.lastPause = pauseOf(configMap);
+    Map<String, String> data =
+        configMap == null || configMap.getData() == null ? Map.of() : configMap.getData();
+    String configs = data.get(JournalCodec.MANAGED_CONFIGS_FILE);
+    this.managedConfigs =
+        configs == null ? ManagedConfigs.NONE : JournalCodec.decodeManagedConfigs(configs);
+    String text = data.getOrDefault(JOURNAL_KEY, "");
+    var reader = new JournalReader(entries::add);
+    try {
+      for (String line : text.lines().toList()) {
+        reader.read(line);
+      }
+    } catch (IOException e) {
+      throw new IOException(
+          "Corrupt roll journal in ConfigMap %s/%s (%s). Delete the ConfigMap to start a new roll."
+              .formatted(api.namespace(), name, e.getMessage()),
+          e);
+    }
+    reader.finish(
+        "remove the key %s from ConfigMap %s/%s".formatted(JOURNAL_KEY, api.namespace(), name));
+    entries.forEach(replay);
+  }
+
+  public static ConfigMapJournal open(NamespacedApi api, String clusterId) throws IOException {
+    return new ConfigMapJournal(api, clusterId);
+  }
+
+  /** Returns all entries, oldest first. */
+  public List<JournalEntry> entries() {
+    return List.copyOf(entries);
+  }
+
+  @Override
+  public JournalReplay replay() {
+    return replay;
+  }
+
+  @Override
+  public ManagedConfigs managedConfigs() {
+    return managedConfigs;
+  }
+
+  @Override
+  public void saveManagedConfigs(ManagedConfigs configs) {
+    try {
+      configMap = write(JournalCodec.MANAGED_CONFIGS_FILE, JournalCodec.encode(configs));
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "Failed to update ConfigMap %s/%s: %s".formatted(api.namespace(), name, e.getMessage()),
+          e);
+    }
+    managedConfigs = configs;
+  }
+
+  /**
+   * Returns what the operator has asked for by annotating the ConfigMap. The next write removes the
+   * annotations, so that each answers one halt.
+   */
+  public Resolution resolution() {
+    return resolutionOf(configMap);
+  }
+
+  private static Resolution resolutionOf(@Nullable ConfigMap configMap) {
+    Map<String, String> annotations =
+        configMap == null ? Map.of() : configMap.getMetadata().getAnnotations();
+    Set<String> waivers = new HashSet<>();
+    for (String id : annotations.getOrDefault(Annotations.WAIVE, "").split(",", -1)) {
+      if (!id.isBlank()) {
+        waivers.add(id.strip());
+      }
+    }
+    boolean retry =
+        annotations.containsKey(Annotations.RETRY) || annotations.containsKey(Annotations.WAIVE);
+    return new Resolution(retry, waivers);
+  }
+
+  /** Creates the ConfigMap, so that the operator can annotate it before the first roll. */
+  public void createIfAbsent() throws IOException {
+    if (configMap == null) {
+      configMap = write(JOURNAL_KEY, "");
+    }
+  }
+
+  @Override
+  public Pause readPause() {
+    try {
+      lastPause = pauseOf(api.get(ConfigMap.class, name).orElse(null));
+    } catch (KubernetesApiException e) {
+      LOG.debug("Cannot read whether the roll is paused: {}", e.getMessage());
+      if (lastPause instanceof Pause.None) {
+        return new Pause.Unknown();
+      }
+    }
+    return lastPause;
+  }
+
+  /** Every value but "false" pauses, so that a typo such as "ture" does not let the roll go on. */
+  private Pause pauseOf(@Nullable ConfigMap current) {
+    if (current == null) {
+      return Pause.NONE;
+    }
+    String value = current.getMetadata().getAnnotations().get(Annotations.PAUSE);
+    if (value == null || value.equals("false")) {
+      return Pause.NONE;
+    }
+    return new Pause.Requested(
+        "To resume it, run 'kubectl annotate configmap %s -n %s %s-'."
+            .formatted(name, api.namespace(), Annotations.PAUSE));
+  }
+
+  /**
+   * Merges the changes and all earlier checkpoints into one, because a ConfigMap's size is limited.
+   */
+  @Override
+  public void checkpoint(RollHistory history, Instant time) {
+    RollHistory journaled = unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+    var change = JournalEntry.Checkpoint.between(journaled, history, time).orElse(null);
+    if (change == null) {
+      return;
+    }
+    Map<Integer, NodeHistory> nodes = new TreeMap<>();
+    for (JournalEntry entry : entries) {
+      if (entry instanceof JournalEntry.Checkpoint earlier) {
+        for (int nodeId : earlier.nodes().keySet()) {
+          nodes.put(nodeId, history.forNode(nodeId).withoutProgress());
+        }
+      }
+    }
+    nodes.putAll(change.nodes());
+    var baseline = change.baseline().or(journaled.health()::baseline);
+    entries.removeIf(JournalEntry.Checkpoint.class::isInstance);
+    append(
+        new JournalEntry.Checkpoint(
+            time,
+            nodes,
+            change.lastActionAt(),
+            baseline,
+            change.incidents(),
+            change.direction(),
+            change.actionFailures(),
+            change.waivers()));
+  }
+
+  @Override
+  public void append(JournalEntry entry) {
+    if (entry instanceof JournalEntry.Request) {
+      entries.clear();
+    } else if (entry instanceof JournalEntry.Forecast) {
+      entries.removeIf(JournalEntry.Forecast.class::isInstance); // Only the latest is shown.
+    }
+
+    entries.add(entry);
+    if (entries.size() > MAX_ENTRIES) {
+      // Drop the oldest entry other than the request, which comes first, and the checkpoint.
+      entries.remove(entries.get(1) instanceof JournalEntry.Checkpoint ? 2 : 1);
+    }
+    try {
+      configMap = write(JOURNAL_KEY, serialize());
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "Failed to write the journal to ConfigMap %s/%s (%s); the roll cannot continue without it"
+              .formatted(api.namespace(), name, e.getMessage()),
+          e);
+    }
+    replay.accept(entry);
+  }
+
+  private String serialize() throws IOException {
+    StringBuilder text = new StringBuilder();
+    for (JournalEntry entry : entries) {
+      text.append(JournalCodec.encode(entry)).append('\n');
+    }
+    if (text.toString().getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
+      throw new IOException(
+          "the journal exceeds " + MAX_BYTES + " bytes; delete the ConfigMap to start a new roll");
+    }
+    return text.toString();
+  }
+
+  private ConfigMap write(String key, String text) throws KubernetesApiException {
+    if (configMap == null) {
+      ConfigMap initial =
+          new ConfigMapBuilder()
+              .withNewMetadata()
+              .withName(name)
+              .withNamespace(api.namespace())
+              .addToLabels("app.kubernetes.io/managed-by", "sluice")
+              .endMetadata()
+              .withData(Map.of(key, text))
+              .build();
+      return api.create(initial);
+    }
+    ConfigMap known = requireNonNull(configMap);
+    try {
+      return update(known, key, text);
+    } catch (KubernetesApiException e) {
+      if (e.statusCode() != KubernetesApiException.CONFLICT) {
+        throw e;
+      }
+      Optional<ConfigMap> current = api.get(ConfigMap.class, name);
+      if (current.isEmpty() || !hasSameContents(known, current.get())) {
+        throw e;
+      }
+      return update(current.get(), key, text);
+    }
+  }
+
+  /** A new retry or waiver counts as a difference, because a write would remove it unread. */
+  private static boolean hasSameContents(ConfigMap known, ConfigMap current) {
+    return Objects.equals(known.getData(), current.getData())
+        && resolutionOf(known).equals(resolutionOf(current));
+  }
+
+  private ConfigMap update(ConfigMap base, String key, String text) throws KubernetesApiException {
+    ConfigMap updated =
+        new ConfigMapBuilder(base)
+            .addToData(key, text)
+            .editMetadata()
+            .removeFromAnnotations(Annotations.RETRY)
+            .removeFromAnnotations(Annotations.WAIVE)
+            .endMetadata()
+            .build();
+    return api.update(updated);
+  }
+
+  @Override
+  public void close() {
+    // No resources are held between requests.
+  }
+}

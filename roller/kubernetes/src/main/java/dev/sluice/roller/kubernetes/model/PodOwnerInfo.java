@@ -1,0 +1,64 @@
+package dev.sluice.roller.kubernetes.model;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The state of a resource that owns pods, such as a StatefulSet.
+ *
+ * @param podLabels the labels of each desired pod, by pod name
+ * @param podRevisions the desired revisions of individual pods, by pod name
+ * @param updateRevision the desired revision of all other pods, if known
+ * @param forbiddenReason the reason why Sluice must not restart the pods, if any
+ * @param annotationTimes the last write time of each annotation according to {@code managedFields}
+ */
+public record PodOwnerInfo(
+    String apiVersion,
+    String kind,
+    String name,
+    String uid,
+    SortedMap<String, Map<String, String>> podLabels,
+    SortedMap<String, String> podRevisions,
+    Optional<String> updateRevision,
+    Optional<String> forbiddenReason,
+    Map<String, String> annotations,
+    Map<String, Instant> annotationTimes) {
+
+  public PodOwnerInfo {
+    podLabels = Collections.unmodifiableSortedMap(new TreeMap<>(podLabels));
+    podRevisions = Collections.unmodifiableSortedMap(new TreeMap<>(podRevisions));
+    annotations = Map.copyOf(annotations);
+    annotationTimes = Map.copyOf(annotationTimes);
+  }
+
+  /**
+   * Returns the desired revision of a pod. A pod that already has the update revision keeps it, so
+   * raising a StatefulSet's partition does not cause a rollback.
+   */
+  public Optional<String> desiredRevision(String pod, String currentRevision) {
+    boolean alreadyUpdated = updateRevision.equals(Optional.of(currentRevision));
+    String podRevision = podRevisions.get(pod);
+    if (alreadyUpdated || podRevision == null) {
+      return updateRevision;
+    }
+    return Optional.of(podRevision);
+  }
+
+  public PodOwnerInfo withForbiddenReason(Optional<String> reason) {
+    return new PodOwnerInfo(
+        apiVersion,
+        kind,
+        name,
+        uid,
+        podLabels,
+        podRevisions,
+        updateRevision,
+        reason,
+        annotations,
+        annotationTimes);
+  }
+}

@@ -1,0 +1,234 @@
+package dev.sluice.roller.kubernetes.observe;
+
+import static java.util.Objects.requireNonNullElse;
+
+import dev.sluice.roller.kubernetes.client.NamespacedApi;
+import dev.sluice.roller.kubernetes.model.Annotations;
+import dev.sluice.roller.kubernetes.model.PodInfo;
+import dev.sluice.roller.kubernetes.model.PodRollSettings;
+import dev.sluice.roller.kubernetes.model.PodRollSettings.ConfigLocation;
+import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
+import dev.sluice.roller.kubernetes.model.TextExcerpts;
+import dev.sluice.roller.planner.config.DesiredConfig;
+import dev.sluice.roller.planner.observe.NodeRole;
+import dev.sluice.roller.runtime.Placeholders;
+import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.cluster.DesiredConfigSource;
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
+import io.fabric8.kubernetes.api.model.Secret;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Reads desired node configs from ConfigMaps or Secrets.
+ *
+ * <p>The location comes from the pod's annotation, its owner's annotation or the settings, in that
+ * order. Without a location, configs are not compared. Thread-safe.
+ */
+public final class KubernetesDesiredConfigSource implements DesiredConfigSource {
+
+  /** Lets all nodes in one observation share a single read. */
+  private static final Duration CACHE_TTL = Duration.ofSeconds(1);
+
+  private static final int MAX_CACHE_SIZE = 2_000;
+
+  private final NamespacedApi api;
+  private final PodSnapshotReader reader;
+  private final PodRollSettings settings;
+  private final Set<String> ignoredKeys;
+  private final Map<CacheKey, CacheEntry> cache = new ConcurrentHashMap<>();
+
+  public KubernetesDesiredConfigSource(
+      NamespacedApi api,
+      PodSnapshotReader reader,
+      PodRollSettings settings,
+      Set<String> ignoredKeys) {
+    this.api = api;
+    this.reader = reader;
+    this.settings = settings;
+    this.ignoredKeys = Set.copyOf(ignoredKeys);
+  }
+
+  private record CacheKey(boolean secret, String name) {}
+
+  private record CacheEntry(
+      Map<String, String> data, Optional<Instant> modifiedAt, long fetchedAtNanos) {}
+
+  @Override
+  public Optional<DesiredConfig> load(RollNode node) throws IOException {
+    Optional<ConfigLocation> source = findSource(node, readSnapshot());
+    return source.isEmpty() ? Optional.empty() : Optional.of(read(source.get()));
+  }
+
+  /**
+   * Assumes that a Strimzi pod has loaded its current ConfigMap. Strimzi also rewrites that
+   * ConfigMap for dynamic configs and log levels, so a newer ConfigMap is no reason for a restart.
+   * If a change needs a restart, Strimzi rolls it out itself.
+   */
+  @Override
+  public Optional<Map<String, String>> loadedValues(RollNode node) throws IOException {
+    PodSetSnapshot snapshot = readSnapshot();
+    Optional<PodInfo> pod = snapshot.podOf(node.id());
+    if (pod.isEmpty() || !pod.get().isOwnedByStrimzi()) {
+      return Optional.empty();
+    }
+    Optional<ConfigLocation> source = findSource(node, snapshot);
+    ConfigLocation strimziConfigMap = expand(ConfigLocation.STRIMZI, node, snapshot);
+    if (!source.equals(Optional.of(strimziConfigMap))) {
+      return Optional.empty();
+    }
+    return load(node).map(DesiredConfig::values);
+  }
+
+  private PodSetSnapshot readSnapshot() throws IOException {
+    try {
+      return reader.read();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
+
+  private Optional<ConfigLocation> findSource(RollNode node, PodSetSnapshot snapshot)
+      throws IOException {
+    Optional<String> annotation =
+        snapshot.podOf(node.id()).flatMap(pod -> findAnnotation(pod, snapshot));
+    if (annotation.isPresent()) {
+      return Optional.of(expand(parseAnnotation(annotation.get()), node, snapshot));
+    }
+    if (settings.configuration().isPresent()) {
+      return Optional.of(expand(settings.configuration().get(), node, snapshot));
+    }
+    return Optional.empty();
+  }
+
+  /** Returns the annotation that locates the config, from the pod or else from the pod's owner. */
+  private static Optional<String> findAnnotation(PodInfo pod, PodSetSnapshot snapshot) {
+    String onPod = pod.annotations().get(Annotations.CONFIGURATION);
+    if (onPod != null) {
+      return Optional.of(onPod);
+    }
+    return snapshot.ownerOf(pod).map(owner -> owner.annotations().get(Annotations.CONFIGURATION));
+  }
+
+  private static ConfigLocation parseAnnotation(String text) throws IOException {
+    String[] parts = text.strip().split("/", 3);
+    boolean secret = parts[0].equalsIgnoreCase("secret");
+    boolean validKind = secret || parts[0].equalsIgnoreCase("configmap");
+    if (parts.length < 3 || !validKind) {
+      throw new IOException(
+          "Invalid value '%s' in annotation %s: use configmap/NAME/KEY or secret/NAME/KEY"
+              .formatted(TextExcerpts.excerpt(text), Annotations.CONFIGURATION));
+    }
+    return new ConfigLocation(secret, parts[1], parts[2]);
+  }
+
+  private static ConfigLocation expand(
+      ConfigLocation source, RollNode node, PodSetSnapshot snapshot) throws IOException {
+    Optional<String> pod = snapshot.podNameOf(node.id());
+    if (pod.isEmpty() && (source.name() + source.key()).contains("{pod}")) {
+      throw new IOException("Node " + node.id() + " has no pod");
+    }
+    return new ConfigLocation(
+        source.secret(), expand(source.name(), node, pod), expand(source.key(), node, pod));
+  }
+
+  private static String expand(String text, RollNode node, Optional<String> pod)
+      throws IOException {
+    String role = "controller";
+    if (node.isBroker()) {
+      role = node.roles().contains(NodeRole.CONTROLLER) ? "combined" : "broker";
+    }
+    return Placeholders.expand(
+        text,
+        node.id(),
+        Map.of("id", Integer.toString(node.id()), "role", role, "pod", pod.orElse("")));
+  }
+
+  private DesiredConfig read(ConfigLocation source) throws IOException {
+    CacheEntry resource = fetch(new CacheKey(source.secret(), source.name()));
+    Map<String, String> data = resource.data();
+    String text = data.get(source.key());
+    String location =
+        "%s %s/%s"
+            .formatted(source.secret() ? "Secret" : "ConfigMap", api.namespace(), source.name());
+    if (text == null) {
+      throw new IOException(
+          "Key %s not found in %s; available keys: %s"
+              .formatted(source.key(), location, data.keySet()));
+    }
+    Properties properties = new Properties();
+    try {
+      properties.load(new StringReader(text));
+    } catch (IllegalArgumentException e) {
+      throw new IOException(
+          "Key " + source.key() + " in " + location + " is not a valid properties file", e);
+    }
+    TreeMap<String, String> values = new TreeMap<>();
+    properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
+    return new DesiredConfig(values, ignoredKeys, resource.modifiedAt());
+  }
+
+  private CacheEntry fetch(CacheKey source) throws IOException {
+    CacheEntry cached = cache.get(source);
+    if (cached != null && System.nanoTime() - cached.fetchedAtNanos() < CACHE_TTL.toNanos()) {
+      return cached;
+    }
+    if (cache.size() >= MAX_CACHE_SIZE) {
+      cache.clear();
+    }
+    CacheEntry entry = source.secret() ? readSecret(source.name()) : readConfigMap(source.name());
+    cache.put(source, entry);
+    return entry;
+  }
+
+  /**
+   * Kubernetes records modification times only in the managed fields, which a client can remove.
+   */
+  private static CacheEntry toEntry(Map<String, String> data, ObjectMeta metadata) {
+    Optional<Instant> modifiedAt =
+        metadata.getManagedFields().stream()
+            .map(ManagedFieldsEntry::getTime)
+            .filter(Objects::nonNull)
+            .map(Instant::parse)
+            .max(Comparator.naturalOrder());
+    return new CacheEntry(data, modifiedAt, System.nanoTime());
+  }
+
+  private CacheEntry readConfigMap(String name) throws IOException {
+    ConfigMap configMap =
+        api.get(ConfigMap.class, name).orElseThrow(() -> notFound("ConfigMap", name));
+    return toEntry(requireNonNullElse(configMap.getData(), Map.of()), configMap.getMetadata());
+  }
+
+  private CacheEntry readSecret(String name) throws IOException {
+    Secret secret = api.get(Secret.class, name).orElseThrow(() -> notFound("Secret", name));
+    Map<String, String> encoded = requireNonNullElse(secret.getData(), Map.of());
+    Map<String, String> decoded = new TreeMap<>();
+    encoded.forEach(
+        (key, value) ->
+            decoded.put(
+                key, new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8)));
+    return toEntry(decoded, secret.getMetadata());
+  }
+
+  private IOException notFound(String kind, String name) {
+    return new IOException(
+        "%s %s/%s with the desired configuration does not exist"
+            .formatted(kind, api.namespace(), name));
+  }
+}

@@ -1,0 +1,54 @@
+package dev.sluice.roller.kubernetes.observe;
+
+import dev.sluice.roller.kubernetes.client.KubernetesApiException;
+import dev.sluice.roller.kubernetes.client.NamespacedApi;
+import dev.sluice.roller.kubernetes.model.ContainerInfo;
+import dev.sluice.roller.kubernetes.model.PodInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads the log of a pod's Kafka container. */
+public final class PodLogReader {
+
+  private static final int MAX_LOG_BYTES = 64 << 10;
+
+  private final NamespacedApi api;
+  private final String containerName;
+
+  public PodLogReader(NamespacedApi api, String containerName) {
+    this.api = api;
+    this.containerName = containerName;
+  }
+
+  /**
+   * Returns termination details and the log tail, using the previous instance's log if the
+   * container is waiting.
+   */
+  public List<String> logTail(PodInfo pod, int maxLines) {
+    List<String> lines = new ArrayList<>();
+    ContainerInfo kafkaContainer = pod.kafkaContainer();
+    kafkaContainer.lastTermination().map(ContainerInfo.Termination::describe).ifPresent(lines::add);
+    if (kafkaContainer.state() instanceof ContainerInfo.State.Terminated(var termination)) {
+      lines.add(termination.describe());
+    }
+    boolean waiting = kafkaContainer.state() instanceof ContainerInfo.State.Waiting;
+    boolean neverStarted = waiting && kafkaContainer.restartCount() <= 0;
+    boolean stateUnknown = kafkaContainer.state() instanceof ContainerInfo.State.Unknown;
+    if (!neverStarted && !stateUnknown) {
+      lines.addAll(readLog(pod, maxLines, /* previous= */ waiting));
+    }
+    return lines;
+  }
+
+  private List<String> readLog(PodInfo pod, int maxLines, boolean previous) {
+    try {
+      String name =
+          pod.kafkaContainer().name().isEmpty() ? containerName : pod.kafkaContainer().name();
+      Optional<String> log = api.readLog(pod.name(), name, maxLines, MAX_LOG_BYTES, previous);
+      return log.map(text -> text.lines().toList()).orElse(List.of());
+    } catch (KubernetesApiException e) {
+      return List.of("(failed to read the log: " + e.getMessage() + ")");
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Reads and watches Kubernetes resources and maps them to the inputs of the planner. */
+@NullMarked
+package dev.sluice.roller.kubernetes.observe;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Gives tests access to the real node that {@code tools/kubernetes/node} starts. */
-@NullMarked
-package dev.sluice.kubernetes.cluster;
-
-import org.jspecify.annotations.NullMarked;

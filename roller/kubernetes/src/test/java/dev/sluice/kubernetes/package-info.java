@@ -1,4 +1,0 @@
-@NullMarked
-package dev.sluice.kubernetes;
-
-import org.jspecify.annotations.NullMarked;

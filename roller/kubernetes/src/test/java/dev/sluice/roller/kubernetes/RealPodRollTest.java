@@ -1,0 +1,210 @@
+package dev.sluice.roller.kubernetes;
+
+import static dev.sluice.roller.kubernetes.RealKubernetesFixture.FIRST_NODE;
+import static dev.sluice.roller.kubernetes.RealKubernetesFixture.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.sluice.roller.kubernetes.client.KubernetesApiException;
+import dev.sluice.roller.kubernetes.client.NamespacedApi;
+import dev.sluice.roller.kubernetes.cluster.RequiresKubernetes;
+import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.roller.kubernetes.coordination.LeaseAcquirer;
+import dev.sluice.roller.kubernetes.model.Annotations;
+import dev.sluice.roller.kubernetes.model.PodRollSettings.RestartMethod;
+import dev.sluice.roller.kubernetes.restart.PodEvictor;
+import dev.sluice.roller.kubernetes.restart.RestartAnnotationCleaner;
+import dev.sluice.roller.planner.journal.JournalEntry;
+import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.runtime.RollOutcome;
+import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.api.model.rbac.RoleBuilder;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Resources;
+
+/** Rolls pods on a real API server with the permissions granted by the manifests. */
+@RequiresKubernetes
+@ResourceLock(Resources.SYSTEM_PROPERTIES)
+class RealPodRollTest {
+
+  @TempDir private Path dir;
+
+  @AutoClose private RealKubernetesFixture cluster;
+
+  @BeforeEach
+  void setUp() throws Exception {
+    cluster = new RealKubernetesFixture();
+    cluster.startTwoBrokers();
+  }
+
+  @Test
+  void shouldReplacePodWithDesiredRevisionOnEviction() throws Exception {
+    cluster.updateRevision();
+    var before = cluster.platform(RestartMethod.EVICT).status(FIRST_NODE);
+
+    cluster.platform(RestartMethod.EVICT).restart(FIRST_NODE, Optional.of(before.since()));
+
+    var after = cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
+    assertThat(after.runningRevision())
+        .isEqualTo(before.desiredRevision())
+        .isNotEqualTo(before.runningRevision());
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-1")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldNotEvictWhenBudgetIsExhausted() throws Exception {
+    cluster.createExhaustedBudget();
+
+    assertThat(
+            cluster.platform(RestartMethod.EVICT).status(FIRST_NODE).forbiddenReason().orElse(""))
+        .contains("PodDisruptionBudget kafka allows no evictions");
+    var pod = cluster.reader(RestartMethod.EVICT).read().podOf(0).orElseThrow();
+    var retryPolicy = new PodEvictor.RetryPolicy(Duration.ofSeconds(1), Duration.ofMillis(100));
+    assertThatThrownBy(
+            () -> new PodEvictor(cluster.api(), () -> true, retryPolicy).evict(pod, "token"))
+        .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s");
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldNotDeleteReplacementPodWithSameName() throws Exception {
+    var first = cluster.reader(RestartMethod.DELETE).read().podOf(0).orElseThrow();
+    cluster.platform(RestartMethod.DELETE).restart(FIRST_NODE, Optional.empty());
+    cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
+
+    assertThatThrownBy(() -> cluster.api(RestartMethod.DELETE).deletePod(first))
+        .isInstanceOfSatisfying(
+            KubernetesApiException.class,
+            e -> assertThat(e.statusCode()).isEqualTo(KubernetesApiException.CONFLICT));
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
+  }
+
+  @Test
+  void shouldDateAnnotationByManagedFieldsAndRemoveItWhenCompleted() throws Exception {
+    var before = Instant.now().minusSeconds(2);
+    cluster.annotate(Annotations.RESTART, "new disks");
+
+    assertThat(cluster.platform(RestartMethod.EVICT).status(FIRST_NODE).restartRequests())
+        .singleElement()
+        .satisfies(
+            request -> {
+              assertThat(request.requestedAt()).isBetween(before, Instant.now().plusSeconds(1));
+              assertThat(request.detail()).contains("new disks");
+            });
+    new RestartAnnotationCleaner(cluster.api(), cluster.reader(RestartMethod.EVICT))
+        .removeCompleted();
+    assertThat(cluster.annotations())
+        .as("the restart is still pending")
+        .containsKey(Annotations.RESTART);
+    cluster.annotate(Annotations.RESTART, "2020-01-01T00:00:00Z");
+    new RestartAnnotationCleaner(cluster.api(), cluster.reader(RestartMethod.EVICT))
+        .removeCompleted();
+    assertThat(cluster.annotations())
+        .as("the restart is complete")
+        .doesNotContainKey(Annotations.RESTART);
+  }
+
+  @Test
+  void shouldAllowOnlyOneLeaseHolderAndJournalWriter() throws Exception {
+    var lossReasons = new ArrayList<String>();
+    var never = Duration.ofHours(1);
+    var other = new LeaseAcquirer(cluster.api(), "c", "other", never, never);
+    try (var lease =
+        new LeaseAcquirer(cluster.api(), "c", "one", never, never)
+            .tryAcquire(lossReasons::add)
+            .orElseThrow()) {
+      assertThat(lease.isHeld()).isTrue();
+      assertThat(other.tryAcquire(lossReasons::add)).isEmpty();
+    }
+    other.tryAcquire(lossReasons::add).orElseThrow().close();
+
+    var request =
+        new JournalEntry.Request(Instant.EPOCH, Optional.empty(), Set.of(), Optional.empty());
+    ConfigMapJournal.open(cluster.api(), "c").append(request);
+    var firstJournal = ConfigMapJournal.open(cluster.api(), "c");
+    var secondJournal = ConfigMapJournal.open(cluster.api(), "c");
+    firstJournal.append(
+        new JournalEntry.Request(
+            Instant.EPOCH, Optional.of("another"), Set.of(), Optional.empty()));
+    assertThatThrownBy(() -> secondJournal.append(request))
+        .isInstanceOf(UncheckedIOException.class);
+  }
+
+  @Test
+  void shouldReportMissingPermission() throws Exception {
+    cluster
+        .admin()
+        .rbac()
+        .roles()
+        .withName("sluice-roll")
+        .edit(role -> new RoleBuilder(role).editRule(0).withVerbs("get").endRule().build());
+    await("the permission is revoked")
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> cluster.platform(RestartMethod.EVICT).status(FIRST_NODE))
+                    .hasMessageStartingWith("Missing permission to list pods in namespace kafka"));
+  }
+
+  @Test
+  void shouldNotEvictAfterLosingLeaseAndLetNewHolderFinish() throws Exception {
+    var takeover = new LeaseTakeoverInjector(cluster.admin(), PodRollHarness.Step.LEASE_CHECKED, 1);
+    cluster.updateRevision();
+
+    var outcome =
+        PodRollHarness.runWithLease(
+            "first", cluster.api(), RealKubernetesFixture.settings(RestartMethod.EVICT), takeover);
+
+    assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Stopped.class);
+    assertThat(outcome.message()).contains("taken over by thief");
+    assertThat(cluster.creationCount("kafka-0") + cluster.creationCount("kafka-1")).isEqualTo(2);
+    var resumedOutcome =
+        PodRollHarness.runWithLease(
+            LeaseTakeoverInjector.IDENTITY,
+            cluster.api(),
+            RealKubernetesFixture.settings(RestartMethod.EVICT),
+            _ -> {});
+    assertThat(resumedOutcome)
+        .as(resumedOutcome.message())
+        .isInstanceOf(RollOutcome.Finished.class);
+    assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
+    assertThat(cluster.creationCount("kafka-1")).isEqualTo(2);
+  }
+
+  @Test
+  void shouldRollWithServiceAccountThatCannotListSecrets() throws Exception {
+    String token = cluster.kubernetes().createToken("sluice-roll");
+    cluster.updateRevision();
+    try (var _ =
+            new InClusterEnvironment(dir, token, "127.0.0.1", cluster.kubernetes().apiServerPort())
+                .withCaCertificate(cluster.kubernetes().caCertificate());
+        var client =
+            KubernetesRollContext.createClient(
+                KubernetesRollContext.clientConfig(
+                    RealKubernetesFixture.settings(RestartMethod.EVICT)))) {
+      var inCluster = new NamespacedApi(client, cluster.api().namespace());
+      var outcome =
+          PodRollHarness.runWithLease(
+              "inside", inCluster, RealKubernetesFixture.settings(RestartMethod.EVICT), _ -> {});
+
+      assertThat(outcome).as(outcome.message()).isInstanceOf(RollOutcome.Finished.class);
+      assertThat(cluster.creationCount("kafka-0")).isEqualTo(2);
+      assertThat(cluster.creationCount("kafka-1")).isEqualTo(2);
+      assertThatThrownBy(() -> inCluster.list(Secret.class, ""))
+          .hasMessageContaining("Missing permission to list secrets in namespace kafka");
+    }
+  }
+}

@@ -1,0 +1,21 @@
+package dev.sluice.roller.kubernetes.cluster;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** Gives a test class the Kubernetes node to itself, or skips the class if there is no node. */
+@Target(ElementType.TYPE)
+@Retention(RetentionPolicy.RUNTIME)
+@Tag("acceptance")
+@Tag("kubernetes")
+@ResourceLock(TestKubernetes.NODE)
+@EnabledIfEnvironmentVariable(
+    named = "SLUICE_TEST_NODE",
+    matches = ".+",
+    disabledReason = "needs a Kubernetes node, which '.ci/run kubernetes' starts as root")
+public @interface RequiresKubernetes {}

@@ -1,0 +1,5 @@
+/** Gives tests access to the real node that {@code tools/kubernetes/node} starts. */
+@NullMarked
+package dev.sluice.roller.kubernetes.cluster;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Determines the state of each node, and the action that it requires. */
-@NullMarked
-package dev.sluice.planner.classify;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** State carried between decisions, such as earlier actions and the progress of restarts. */
-@NullMarked
-package dev.sluice.planner.journal;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The results of planning: node states, decisions, plans and their reasons. */
-@NullMarked
-package dev.sluice.planner.model;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Selects the next batch, or the reason to wait or to halt. */
-@NullMarked
-package dev.sluice.planner.plan;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,0 @@
-package dev.sluice.planner.policy;
-
-import dev.sluice.planner.model.SafetyRule;
-
-/** The operator's permission to bypass one safety rule for one node. Decisions report each use. */
-public record Exemption(int nodeId, SafetyRule rule) {}

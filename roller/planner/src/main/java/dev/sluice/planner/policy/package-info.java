@@ -1,5 +1,0 @@
-/** The operator's settings for a roll: limits, timeouts, exemptions and maintenance windows. */
-@NullMarked
-package dev.sluice.planner.policy;
-
-import org.jspecify.annotations.NullMarked;

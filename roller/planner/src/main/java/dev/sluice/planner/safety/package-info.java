@@ -1,8 +1,0 @@
-/**
- * Checks whether a restart would take a partition below min ISR or cost the controller quorum its
- * majority.
- */
-@NullMarked
-package dev.sluice.planner.safety;
-
-import org.jspecify.annotations.NullMarked;

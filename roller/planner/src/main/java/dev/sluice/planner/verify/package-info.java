@@ -1,5 +1,0 @@
-/** Compares changed nodes with their baselines, and the cluster with its health before the roll. */
-@NullMarked
-package dev.sluice.planner.verify;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,90 @@
+package dev.sluice.roller.planner.change;
+
+import dev.sluice.roller.planner.observe.CanaryStatus;
+import dev.sluice.roller.planner.observe.ListenerProperty;
+import dev.sluice.roller.planner.observe.ListenerReport;
+import dev.sluice.roller.planner.observe.NodeChecks;
+import dev.sluice.roller.planner.observe.StorageReport;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/**
+ * A node's listeners, storage and other properties just before the roll first changes it. The node
+ * passes its checks only if it is no worse afterward.
+ *
+ * @param listeners the listener properties that held
+ * @param replicationEndpoint see {@link ListenerReport#replicationEndpoint}
+ * @param canaries the round trips of each canary through the node, by the canary's name
+ * @param hasHook whether the run had a verify hook
+ * @param security see {@link ListenerReport#security}
+ * @param voter whether it was a voter of the metadata quorum
+ */
+public record Baseline(
+    List<ListenerProperty> listeners,
+    Optional<String> replicationEndpoint,
+    StorageReport storage,
+    SortedMap<String, CanaryStatus.Counts> canaries,
+    boolean hasHook,
+    Map<String, String> security,
+    boolean voter) {
+
+  /** The baseline of a node that did not run. */
+  public static final Baseline NONE = of(NodeChecks.NONE, false);
+
+  public static Baseline of(NodeChecks checks, boolean voter) {
+    ListenerReport listeners = checks.listeners().toOptional().orElse(ListenerReport.EMPTY);
+    return new Baseline(
+        listeners.confirmed(),
+        listeners.replicationEndpoint(),
+        checks.storage().toOptional().orElse(StorageReport.EMPTY),
+        checks.canaryCounts(),
+        checks.hook().isPresent(),
+        listeners.security(),
+        voter);
+  }
+
+  /**
+   * Adds the logs for which a later baseline shows this node as the only in-sync replica. A failed
+   * node can take writes that no other replica has, and its repair must not lose those records.
+   */
+  public Baseline withOnlyCopiesOf(Baseline later) {
+    if (storage.directories().isEmpty()) {
+      return withStorage(later.storage);
+    }
+    Map<String, StorageReport.Log> logsByName = new LinkedHashMap<>();
+    storage.logs().forEach(log -> logsByName.put(log.name(), log));
+    for (StorageReport.Log log : later.storage.logs()) {
+      if (log.onlyCopy()) {
+        logsByName.merge(log.name(), log, Baseline::logToKeep);
+      }
+    }
+    List<StorageReport.Log> logs = List.copyOf(logsByName.values());
+    return withStorage(
+        new StorageReport(storage.directories(), logs, storage.omittedLogs(), storage.retention()));
+  }
+
+  /**
+   * Chooses which of two readings of a log the restarted node is compared with. The earlier reading
+   * wins if the log has shrunk or had no other in-sync replica, because records may have been lost
+   * in between.
+   */
+  private static StorageReport.Log logToKeep(StorageReport.Log earlier, StorageReport.Log later) {
+    boolean topicWasRecreated = !earlier.topicId().equals(later.topicId());
+    if (topicWasRecreated) {
+      return later;
+    }
+    boolean logHasShrunk = earlier.endOffset() > later.endOffset();
+    return earlier.onlyCopy() || logHasShrunk ? earlier : later;
+  }
+
+  Baseline withoutStorage() {
+    return withStorage(StorageReport.EMPTY);
+  }
+
+  private Baseline withStorage(StorageReport report) {
+    return new Baseline(listeners, replicationEndpoint, report, canaries, hasHook, security, voter);
+  }
+}

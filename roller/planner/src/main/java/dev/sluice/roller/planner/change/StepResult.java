@@ -1,0 +1,33 @@
+package dev.sluice.roller.planner.change;
+
+/** How a step ended. */
+public sealed interface StepResult {
+
+  /** Returns a clause that follows the name of the step, such as "exited with status 1". */
+  default String message() {
+    return switch (this) {
+      case Succeeded _ -> "succeeded";
+      case Failed(String reason) -> reason;
+      case Postponed(String reason) -> "is postponed to a later batch, because " + reason;
+      case Lost _ -> "was interrupted";
+      case NotNeeded _ -> "is not needed because the node has already restarted";
+    };
+  }
+
+  record Succeeded() implements StepResult {}
+
+  /** The step failed, timed out or could not run. */
+  record Failed(String reason) implements StepResult {}
+
+  /** The command never started, or it died together with an earlier roller. */
+  record Lost() implements StepResult {}
+
+  /** The node already runs a new process, so the remaining steps up to the start are skipped. */
+  record NotNeeded() implements StepResult {}
+
+  /**
+   * The cluster cannot spare the node's host now. A stopped node is started without its
+   * whileStopped hook and the reboot, and gets them in a later batch.
+   */
+  record Postponed(String reason) implements StepResult {}
+}

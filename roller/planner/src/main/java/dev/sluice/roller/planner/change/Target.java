@@ -1,0 +1,108 @@
+package dev.sluice.roller.planner.change;
+
+import dev.sluice.roller.planner.observe.NodeStatus;
+import dev.sluice.roller.planner.observe.PlatformStatus;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * The desired state that a change has applied. A part is empty until it has been observed after the
+ * node's start, because a hook or a restart command may itself deploy the change.
+ *
+ * @param configDigest see {@link StartupConfig#digest}
+ * @param superseded whether the desired state differed from this one at the latest observation
+ * @param correction the desired state that superseded this one when the platform was last read
+ */
+public record Target(
+    String revision, String configDigest, boolean superseded, Optional<Correction> correction) {
+
+  static final Target UNKNOWN = new Target("", "", false, Optional.empty());
+
+  /**
+   * The last known value of each part of the desired state.
+   *
+   * @param requestedAt the time of the latest restart request
+   */
+  public record Correction(String revision, String configDigest, Instant requestedAt) {}
+
+  /** Returns the target after an observation of the node. */
+  Target after(NodeStatus node, Change change) {
+    Optional<PlatformStatus> platform = node.platform().toOptional();
+    String desiredRevision = platform.map(PlatformStatus::desiredRevision).orElse("");
+    String desiredDigest = node.startupConfig().digest();
+    boolean outdated =
+        knownToDiffer(revision, desiredRevision) || knownToDiffer(configDigest, desiredDigest);
+    if (platform.isPresent()) {
+      outdated |= podRunsWithdrawnRevision(platform.get(), change);
+      outdated |= hasNewRestartRequest(platform.get(), change);
+    }
+    String appliedRevision = revision.isEmpty() ? desiredRevision : revision;
+    String appliedDigest = configDigest.isEmpty() ? desiredDigest : configDigest;
+    // Keep the last known value of whatever cannot be read. Otherwise, a failed read or the next
+    // successful read would count as another edit, and cause another retry.
+    Optional<Correction> latestCorrection = correction;
+    if (platform.isPresent()) {
+      Correction last = correction.orElse(new Correction(revision, configDigest, Instant.EPOCH));
+      String knownRevision = desiredRevision.isEmpty() ? last.revision() : desiredRevision;
+      String knownDigest = desiredDigest.isEmpty() ? last.configDigest() : desiredDigest;
+      var desired = new Correction(knownRevision, knownDigest, lastRequestTime(platform.get()));
+      boolean corrected =
+          outdated
+              || knownToDiffer(revision, knownRevision)
+              || knownToDiffer(configDigest, knownDigest);
+      latestCorrection = corrected ? Optional.of(desired) : Optional.empty();
+    }
+    return new Target(appliedRevision, appliedDigest, outdated, latestCorrection);
+  }
+
+  /** Returns whether the operator has made another correction since the earlier observation. */
+  public boolean isCorrectedSince(Target earlier) {
+    if (correction.isEmpty() || earlier.correction.isEmpty()) {
+      return correction.isPresent();
+    }
+    Correction before = earlier.correction.get();
+    Correction now = correction.get();
+    return knownToDiffer(before.revision(), now.revision())
+        || knownToDiffer(before.configDigest(), now.configDigest())
+        || now.requestedAt().isAfter(before.requestedAt());
+  }
+
+  private static Instant lastRequestTime(PlatformStatus platform) {
+    return platform.restartRequests().stream()
+        .map(PlatformStatus.RestartRequest::requestedAt)
+        .max(Instant::compareTo)
+        .orElse(Instant.EPOCH);
+  }
+
+  /**
+   * Returns whether the new pod was created from a revision that is no longer desired. If the
+   * operator undid that revision before the first observation, only the pod itself shows it.
+   */
+  private static boolean podRunsWithdrawnRevision(PlatformStatus platform, Change change) {
+    String running = platform.runningRevision();
+    String desired = platform.desiredRevision();
+    return change.steps().contains(MaintenanceStep.REPLACE_POD)
+        && knownToDiffer(running, desired)
+        && !wasRestartedFor(change, new RestartReason.RevisionChanged(running, desired));
+  }
+
+  private static boolean hasNewRestartRequest(PlatformStatus platform, Change change) {
+    for (PlatformStatus.RestartRequest request : platform.restartRequests()) {
+      var reason =
+          new RestartReason.Requested(request.trigger(), request.detail(), request.requestedAt());
+      if (request.requestedAt().isAfter(change.startedAt()) && !wasRestartedFor(change, reason)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean wasRestartedFor(Change change, RestartReason reason) {
+    return change.restart().isPresent() && change.restart().get().reasons().contains(reason);
+  }
+
+  /** An empty string stands for a value that is not known. */
+  private static boolean knownToDiffer(String applied, String desired) {
+    return !applied.isEmpty() && !desired.isEmpty() && !applied.equals(desired);
+  }
+}

@@ -1,0 +1,5 @@
+/** Determines the state of each node, and the action that it requires. */
+@NullMarked
+package dev.sluice.roller.planner.classify;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,596 @@
+package dev.sluice.roller.planner.journal;
+
+import dev.sluice.roller.planner.change.Baseline;
+import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.Check;
+import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.change.NodeEvent;
+import dev.sluice.roller.planner.change.Progress;
+import dev.sluice.roller.planner.change.Restart;
+import dev.sluice.roller.planner.change.RestartReason;
+import dev.sluice.roller.planner.change.Steps;
+import dev.sluice.roller.planner.config.ConfigOperation;
+import dev.sluice.roller.planner.config.ConfigUpdateMode;
+import dev.sluice.roller.planner.config.OriginalConfig;
+import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.Incident;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.NodeState;
+import dev.sluice.roller.planner.model.RequiredAction;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.observe.Hosts;
+import dev.sluice.roller.planner.observe.NodeStatus;
+import dev.sluice.roller.planner.observe.PlatformStatus;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The immutable state that the planner carries between decisions. Its size depends only on the
+ * number of nodes. After a crash, it is rebuilt from the journal.
+ *
+ * @param nodes the history by node ID, omitting nodes that have none
+ * @param lastActionAt the time of the last action; earlier observations are stale
+ * @param blockedSince when all actions became blocked; empty if the roll can proceed
+ * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
+ * @param steps the steps of a restart that the platform has; not journaled
+ * @param waivers describes what the operator has accepted, for the summary
+ * @param actionFailures the last error of each node that is not up to date yet, by node ID
+ */
+public record RollHistory(
+    SortedMap<Integer, NodeHistory> nodes,
+    Optional<Instant> lastActionAt,
+    Optional<Instant> blockedSince,
+    ManagedConfigs managedConfigs,
+    List<MaintenanceStep> steps,
+    RollDirection direction,
+    Map<Integer, String> actionFailures,
+    HealthHistory health,
+    List<String> waivers) {
+  public static final RollHistory EMPTY =
+      new RollHistory(
+          new TreeMap<>(),
+          Optional.empty(),
+          Optional.empty(),
+          ManagedConfigs.NONE,
+          List.of(),
+          RollDirection.FORWARD,
+          Map.of(),
+          HealthHistory.NONE,
+          List.of());
+
+  public RollHistory {
+    actionFailures = Map.copyOf(actionFailures);
+    nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
+  }
+
+  public RollHistory withHealth(HealthHistory newHealth) {
+    var next = new Builder(this);
+    next.health = newHealth;
+    return next.build();
+  }
+
+  /** Returns a copy in which the given nodes have the given histories. */
+  public RollHistory withNodes(
+      Map<Integer, NodeHistory> changed, Optional<Instant> newLastActionAt) {
+    var next = new Builder(this);
+    next.nodes.putAll(changed);
+    next.nodes.values().removeIf(NodeHistory.EMPTY::equals);
+    next.lastActionAt = newLastActionAt;
+    return next.build();
+  }
+
+  public RollHistory withManagedConfigs(ManagedConfigs configs) {
+    var next = new Builder(this);
+    next.managedConfigs = configs;
+    return next.build();
+  }
+
+  public RollHistory withSteps(List<MaintenanceStep> newSteps) {
+    var next = new Builder(this);
+    next.steps = newSteps;
+    return next.build();
+  }
+
+  public RollHistory withActionFailure(int nodeId, String message) {
+    var next = new Builder(this);
+    next.actionFailures.put(nodeId, message);
+    return next.build();
+  }
+
+  /** Gives every node new attempts and timeouts, and allows the repair of the failed nodes. */
+  public RollHistory afterRetry() {
+    var next = new Builder(this);
+    for (int nodeId : nodes.keySet()) {
+      NodeHistory reset = forNode(nodeId).withoutProgress().with(NodeHistory.Attempts.NONE);
+      next.nodes.put(nodeId, reset.after(new NodeEvent.Retried()));
+    }
+    next.blockedSince = Optional.empty();
+    // Forget the last observed health, so that the roll is not blamed for what happened to the
+    // cluster while it was halted.
+    next.health = new HealthHistory(health.baseline(), Optional.empty(), health.incidents());
+    return next.build();
+  }
+
+  /** Returns a description of each failure and incident that the operator can waive, by its ID. */
+  public SortedMap<String, String> waivable() {
+    SortedMap<String, String> descriptions = new TreeMap<>();
+    for (int nodeId : nodes.keySet()) {
+      Optional<Change> change = forNode(nodeId).waivableChange();
+      if (change.isPresent()) {
+        String cause = change.get().failure().orElseThrow().cause();
+        descriptions.put(change.get().failureId(nodeId), "node " + nodeId + " " + cause);
+      }
+    }
+    for (Incident incident : health.incidents()) {
+      descriptions.put(incident.id(), incident.message());
+    }
+    return descriptions;
+  }
+
+  /** Accepts the failures and incidents that have the given IDs. Other IDs have no effect. */
+  public RollHistory afterWaivers(Set<String> ids) {
+    var next = new Builder(this);
+    SortedMap<String, String> waived = waivable();
+    waived.keySet().retainAll(ids);
+    next.waivers.addAll(waived.values());
+    for (int nodeId : nodes.keySet()) {
+      Optional<Change> change = forNode(nodeId).waivableChange();
+      if (change.isPresent() && ids.contains(change.get().failureId(nodeId))) {
+        next.nodes.put(nodeId, forNode(nodeId).after(new NodeEvent.Waived()));
+      }
+    }
+    next.health = health.without(incident -> ids.contains(incident.id()));
+    return next.build();
+  }
+
+  /**
+   * Returns the history that a different roll starts with. The new roll inherits every change that
+   * has not passed its checks and every incident that was not waived, so that starting a new roll
+   * is no way around a failure.
+   */
+  public RollHistory forNextRoll() {
+    var next = new Builder(EMPTY);
+    nodes.forEach((nodeId, node) -> next.nodes.put(nodeId, node.forNextRoll()));
+    next.nodes.values().removeIf(NodeHistory.EMPTY::equals);
+    next.managedConfigs = managedConfigs;
+    next.health = new HealthHistory(Optional.empty(), Optional.empty(), health.incidents());
+    next.waivers.addAll(waivers);
+    return next.build();
+  }
+
+  /**
+   * Returns a copy that no longer verifies the given nodes, unless they have lost their storage.
+   */
+  public RollHistory withoutNodes(Set<Integer> nodeIds) {
+    Map<Integer, NodeHistory> forgotten = new TreeMap<>();
+    for (int nodeId : nodeIds) {
+      Optional<Change> pending = forNode(nodeId).change().pending();
+      boolean lostStorage = pending.isPresent() && pending.get().hasLostStorage();
+      if (!lostStorage) {
+        NodeHistory node = forNode(nodeId);
+        forgotten.put(
+            nodeId, NodeHistory.EMPTY.withReverted(node.reverted()).withHost(node.host()));
+      }
+    }
+    return withNodes(forgotten, lastActionAt);
+  }
+
+  /** Returns the history that includes an event of one node. */
+  public RollHistory after(int nodeId, NodeEvent event) {
+    if (event instanceof NodeEvent.RollbackBegan rollback) {
+      return afterRollbackBegan(nodeId, rollback);
+    }
+    var next = new Builder(this);
+    next.nodes.put(nodeId, forNode(nodeId).after(event));
+    return next.build();
+  }
+
+  private RollHistory afterRollbackBegan(int nodeId, NodeEvent.RollbackBegan rollback) {
+    // When the roll begins to roll back, reset the counts of config updates. Otherwise, applying
+    // the bad value could have used up the attempts that are needed to restore the old value.
+    RollHistory before = direction.isForward() ? withoutUpdateAttempts() : this;
+    var next = new Builder(before);
+    next.nodes.put(nodeId, before.forNode(nodeId).after(rollback).withReverted(true));
+    next.direction = direction.rollingBack(nodeId, rollback.cause());
+    return next.build();
+  }
+
+  /** Returns a copy in which no dynamic update counts against any node. */
+  public RollHistory withoutUpdateAttempts() {
+    var next = new TreeMap<>(nodes);
+    next.replaceAll((_, node) -> node.withUpdates(0, Optional.empty()));
+    return withNodes(next, lastActionAt);
+  }
+
+  /** Returns the state of each node for which a command or hook must still run, by node ID. */
+  public SortedMap<Integer, NodeChange> inMaintenance() {
+    SortedMap<Integer, NodeChange> states = new TreeMap<>();
+    nodes.forEach((id, node) -> states.put(id, node.change()));
+    states.values().removeIf(state -> state.owedSteps().isEmpty());
+    return states;
+  }
+
+  /**
+   * Returns the node's pending change, marked as superseded if the observation shows that the
+   * desired state has changed since the change was applied.
+   */
+  public Optional<Change> pendingChange(NodeStatus node) {
+    NodeChange state = forNode(node.id()).change();
+    // Ignore edits to the desired state during a rollback, which does not apply that state. Also
+    // ignore them until the node's commands and hooks have ended, because a hook may be working on
+    // its disk.
+    if (!direction.isForward() || !state.steps().isEmpty()) {
+      return state.pending();
+    }
+    return state.pending().map(change -> change.withDesiredStateOf(node));
+  }
+
+  /** Returns whether the node is being rolled back and has yet to be stopped for that. */
+  public boolean awaitsRollback(int nodeId) {
+    NodeChange state = forNode(nodeId).change();
+    return direction.rollsBack(nodeId)
+        && state instanceof NodeChange.AwaitingRepair
+        && !state.steps().isEmpty();
+  }
+
+  /** Returns the incidents that keep the roll from changing another healthy node. */
+  public List<Incident> blockingIncidents() {
+    return direction.blocking(health.incidents());
+  }
+
+  /**
+   * Returns the steps that restart a node after its rollback hook. They include no other hook,
+   * because such a hook could apply the bad change again.
+   */
+  public List<MaintenanceStep> rollbackSteps() {
+    return steps.stream().filter(step -> !step.isHook() && !step.affectsHost()).toList();
+  }
+
+  /** Returns whether this run reboots each host, instead of only restarting its nodes. */
+  public boolean rebootsHosts() {
+    return steps.contains(MaintenanceStep.REBOOT);
+  }
+
+  /**
+   * Returns whether the node has a pending restart, or a hook on its host may have restarted it.
+   */
+  public boolean explainsRestartOf(int nodeId, Hosts hosts) {
+    for (int id : hosts.nodesOnHostOf(nodeId)) {
+      Optional<Restart> restart = forNode(id).pendingRestart();
+      if (restart.isPresent()
+          && (id == nodeId || restart.get().steps().contains(MaintenanceStep.WHILE_STOPPED))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Returns the commands and hooks that the node's next restart runs. */
+  private List<MaintenanceStep> restartSteps(NodeAssessment node, RequiredAction action) {
+    if (action.reboot().isPresent()) {
+      return rebootSteps(node, action.reboot().get());
+    }
+    List<MaintenanceStep> nodeSteps = new ArrayList<>(stepsWithoutReboot(node));
+    if (rebootsHosts()) {
+      // The hook belongs to the reboot. A stopped or broken node only gets its process back.
+      nodeSteps.removeIf(MaintenanceStep::affectsHost);
+    }
+    return nodeSteps;
+  }
+
+  private List<MaintenanceStep> rebootSteps(NodeAssessment node, RestartReason.Reboot reboot) {
+    List<MaintenanceStep> nodeSteps = new ArrayList<>(steps);
+    nodeSteps.remove(MaintenanceStep.ROLLBACK);
+    Steps begun = node.change().steps();
+    if (begun.awaitsBatch() && !begun.remaining().contains(MaintenanceStep.BEFORE_STOP)) {
+      nodeSteps.remove(MaintenanceStep.BEFORE_STOP); // The hook has already run.
+    }
+    if (node.nodeId() != reboot.ownerId()) {
+      nodeSteps.remove(MaintenanceStep.WHILE_STOPPED);
+    }
+    return nodeSteps;
+  }
+
+  private List<MaintenanceStep> stepsWithoutReboot(NodeAssessment node) {
+    Steps begun = node.change().steps();
+    if (begun.awaitsBatch()) {
+      return begun.remaining();
+    }
+    if (needsOnlyAnotherStart(node)) {
+      return List.of(MaintenanceStep.START);
+    }
+    if (direction.rollsBack(node.nodeId())) {
+      return rollbackSteps();
+    }
+    return steps.stream().filter(step -> step != MaintenanceStep.ROLLBACK).toList();
+  }
+
+  /**
+   * Returns whether the node exited after its start command, so that its hooks have already run.
+   * After a correction the hooks run again, because they may be what deploys the correction.
+   */
+  private static boolean needsOnlyAnotherStart(NodeAssessment node) {
+    Optional<Change> pending = node.change().pending();
+    if (pending.isEmpty() || !(node.state() instanceof NodeState.NotRunning)) {
+      return false;
+    }
+    return pending.get().hasStartCommand() && !pending.get().isSuperseded();
+  }
+
+  /**
+   * Returns the beforeStop hooks that a batch must run first, by node ID. If there are any, the
+   * caller must begin them instead of the batch, which is decided again after them.
+   */
+  public SortedMap<Integer, NodeEvent> hooksBefore(RollDecision.Execute batch) {
+    SortedMap<Integer, NodeEvent> hooks = new TreeMap<>();
+    for (NodeAssessment node : batch.nodes()) {
+      if (batch.targets().get(node.nodeId()) instanceof RequiredAction.Restart restart) {
+        List<MaintenanceStep> nodeSteps = restartSteps(node, restart);
+        if (nodeSteps.contains(MaintenanceStep.BEFORE_STOP)) {
+          hooks.put(node.nodeId(), new NodeEvent.HookBegan(batch.time(), nodeSteps));
+        }
+      }
+    }
+    return hooks;
+  }
+
+  public NodeHistory forNode(int nodeId) {
+    return nodes.getOrDefault(nodeId, NodeHistory.EMPTY);
+  }
+
+  /** Returns the history that includes what was seen of some nodes. */
+  public RollHistory afterObservation(List<NodeAssessment> observed, Instant time) {
+    Map<Integer, NodeHistory> next = new TreeMap<>();
+    observed.forEach(node -> next.put(node.nodeId(), forNode(node.nodeId()).after(node, time)));
+    return withNodes(next, lastActionAt);
+  }
+
+  /** Returns the history that includes the decision. Call this before executing the decision. */
+  public RollHistory after(RollDecision decision) {
+    var next = new Builder(this);
+    next.nodes.clear();
+    boolean anyNodeProgressed = false;
+    for (NodeAssessment node : decision.nodes()) {
+      NodeHistory before = forNode(node.nodeId());
+      NodeHistory observed = before.after(node, decision.time());
+      anyNodeProgressed |= hasProgressed(before, observed);
+      next.nodes.put(node.nodeId(), applyDecision(observed, node, decision));
+      if (node.isReady() && node.isUpToDate()) {
+        next.actionFailures.remove(node.nodeId());
+      }
+    }
+    next.nodes.values().removeIf(NodeHistory.EMPTY::equals);
+
+    if (decision instanceof RollDecision.Execute) {
+      next.lastActionAt = Optional.of(decision.time());
+    }
+    boolean blocked = decision instanceof RollDecision.Wait wait && wait.reason().isBlocked();
+    if (!blocked || anyNodeProgressed || awaitedReplicasHaveFetched(decision)) {
+      next.blockedSince = Optional.empty();
+    } else if (blockedSince.isEmpty()) {
+      next.blockedSince = Optional.of(decision.time());
+    }
+    next.managedConfigs = managedConfigs.after(decision, direction.isForward());
+    next.health = healthAfter(decision);
+    return next.build();
+  }
+
+  private NodeHistory applyDecision(
+      NodeHistory before, NodeAssessment node, RollDecision decision) {
+    if (decision instanceof RollDecision.Execute batch
+        && batch.targets().containsKey(node.nodeId())) {
+      return beginAction(before, node, batch);
+    }
+    if (decision instanceof RollDecision.Halt halt && isAccessError(halt.reason())) {
+      return before.after(new NodeEvent.AccessLost(unconfirmedFailure(node)));
+    }
+    return before;
+  }
+
+  private HealthHistory healthAfter(RollDecision decision) {
+    if (health.baseline().isEmpty() && changesServingNode(decision)) {
+      // The cluster's health could not be observed before this change. A later baseline could
+      // include damage from the change, so the roll must end with a fully healthy cluster.
+      return new HealthHistory(
+          Optional.of(ClusterHealth.PERFECT), health.latest(), health.incidents(), health.recent());
+    }
+    if (decision instanceof RollDecision.Halt halt
+        && halt.reason().condition() instanceof HaltReason.RestartFailed failure) {
+      return health.without(incident -> isExplainedBy(failure, incident));
+    }
+    return health;
+  }
+
+  private static boolean changesServingNode(RollDecision decision) {
+    if (!(decision instanceof RollDecision.Execute batch)) {
+      return false;
+    }
+    Set<Integer> targetIds = batch.targets().keySet();
+    return batch.nodes().stream()
+        .anyMatch(node -> node.isActive() && targetIds.contains(node.nodeId()));
+  }
+
+  /**
+   * Returns whether an incident occurred during the restart of a node that turned out to be broken.
+   * Such an incident needs no waiver, because the node's failure already halts the roll.
+   */
+  private static boolean isExplainedBy(HaltReason.RestartFailed failure, Incident incident) {
+    if (incident.type() == Incident.Type.UNCLEAN_SHUTDOWN) {
+      return false; // The stop command is at fault, and would kill the next node too.
+    }
+    boolean nodeIsBroken =
+        failure.type() == Failure.Type.DEFECT || failure.type() == Failure.Type.STORAGE_LOST;
+    return nodeIsBroken && incident.nodeIds().contains(failure.nodeId());
+  }
+
+  /** Returns whether a node has just been accepted, or has come closer to being ready. */
+  private static boolean hasProgressed(NodeHistory before, NodeHistory after) {
+    if (after.change() instanceof NodeChange.Accepted && !after.change().equals(before.change())) {
+      return true;
+    }
+    boolean tracked = !after.progress().equals(Progress.NONE);
+    return tracked && !after.progress().progressAt().equals(before.progress().progressAt());
+  }
+
+  /** Returns whether a blocked roll waits for replicas that have advanced during the wait. */
+  private boolean awaitedReplicasHaveFetched(RollDecision decision) {
+    if (blockedSince.isEmpty() || !(decision instanceof RollDecision.Wait wait)) {
+      return false;
+    }
+    return wait.awaitedReplicas().stream().anyMatch(lag -> lag.hasFetchedAfter(blockedSince.get()));
+  }
+
+  /** Records the start of a node's restart or update, with the baseline that it must return to. */
+  private NodeHistory beginAction(
+      NodeHistory before, NodeAssessment node, RollDecision.Execute batch) {
+    Set<Integer> voterIds = health.latest().map(ClusterHealth::voters).orElse(Set.of());
+    Baseline baseline = Baseline.of(node.checks(), voterIds.contains(node.nodeId()));
+    RequiredAction action = batch.actionFor(node.nodeId());
+    Instant now = batch.time();
+    if (action instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
+      boolean causesOutage = !batch.outages().isEmpty();
+      Optional<Instant> oldProcess = node.processStartedAt();
+      var restart =
+          new Restart(
+              now,
+              oldProcess,
+              reasons,
+              node.isActive(),
+              causesOutage,
+              restartSteps(node, action),
+              Optional.empty());
+      NodeHistory restarting = before.afterRestart(restart, baseline);
+      if (stopsAfterBrokers(node, batch)) {
+        return restarting.after(new NodeEvent.StopDelayed());
+      }
+      return restarting;
+    }
+    if (action instanceof RequiredAction.Reconfigure(List<ConfigOperation> operations)) {
+      List<OriginalConfig> originals = new ArrayList<>();
+      for (ConfigOperation operation : operations) {
+        if (!hasRecordedOriginal(node.nodeId(), operation)) {
+          originals.add(node.configDiff().orElseThrow().originalOf(operation));
+        }
+      }
+      return before.afterUpdate(now, baseline, originals);
+    }
+    return before;
+  }
+
+  /**
+   * A broker hands over its partitions through the quorum, so a controller on the same host keeps
+   * running until the broker is down.
+   */
+  private static boolean stopsAfterBrokers(NodeAssessment node, RollDecision.Execute batch) {
+    Optional<RestartReason.Reboot> reboot = batch.actionFor(node.nodeId()).reboot();
+    if (reboot.isEmpty() || !node.isController()) {
+      return false;
+    }
+    List<Integer> hostIds = reboot.get().nodeIds();
+    return batch.nodes().stream()
+        .anyMatch(other -> !other.isController() && hostIds.contains(other.nodeId()));
+  }
+
+  /**
+   * Returns whether an earlier update has recorded the value that the config had before the roll. A
+   * cluster-wide config is recorded with whichever node changed it first.
+   */
+  private boolean hasRecordedOriginal(int nodeId, ConfigOperation operation) {
+    List<OriginalConfig> recorded = new ArrayList<>();
+    if (operation.scope() == ConfigUpdateMode.CLUSTER_WIDE) {
+      nodes.values().forEach(node -> recorded.addAll(node.originalConfigs()));
+    } else {
+      recorded.addAll(forNode(nodeId).originalConfigs());
+    }
+    return recorded.stream().anyMatch(original -> original.isChangedBy(operation));
+  }
+
+  private static boolean isAccessError(HaltReason reason) {
+    return reason.condition() instanceof HaltReason.PermanentErrors
+        || reason.condition() instanceof HaltReason.MissingAcls;
+  }
+
+  private static Failure unconfirmedFailure(NodeAssessment node) {
+    return new Failure(
+        Failure.Type.UNCONFIRMED,
+        Check.REGISTRATION,
+        "is " + node.state().message(),
+        node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE),
+        Optional.empty());
+  }
+
+  /** Returns whether the node has passed a restart that shows that the change works. */
+  public boolean hasProvenRestart(int nodeId) {
+    NodeHistory node = forNode(nodeId);
+    if (node.hasPendingRestart() || node.lastRestart().isEmpty()) {
+      return false;
+    }
+    boolean lacksHookOrReboot =
+        node.host() == HostMaintenance.POSTPONED
+            || (rebootsHosts() && node.host() != HostMaintenance.REBOOTED);
+    return !lacksHookOrReboot && node.isValidTrial(node.lastRestart().get());
+  }
+
+  /** Returns whether the node has passed a dynamic config update since the last retry. */
+  public boolean hasProvenUpdate(int nodeId) {
+    return forNode(nodeId).attempts().updates() > 0
+        && forNode(nodeId).change() instanceof NodeChange.Accepted;
+  }
+
+  /** Returns when this roll restarted a node that now runs the given process. */
+  public Optional<Instant> restartedAt(int nodeId, Instant processStartedAt) {
+    NodeHistory node = forNode(nodeId);
+    if (node.isReplacing(Optional.of(processStartedAt))) {
+      return Optional.empty();
+    }
+    return node.pendingRestart().or(node::lastRestart).map(Restart::startedAt);
+  }
+
+  /** A mutable copy of a history, so that each method above names only what it changes. */
+  private static final class Builder {
+    final SortedMap<Integer, NodeHistory> nodes;
+    final Map<Integer, String> actionFailures;
+    final List<String> waivers;
+    Optional<Instant> lastActionAt;
+    Optional<Instant> blockedSince;
+    ManagedConfigs managedConfigs;
+    List<MaintenanceStep> steps;
+    RollDirection direction;
+    HealthHistory health;
+
+    Builder(RollHistory history) {
+      nodes = new TreeMap<>(history.nodes);
+      actionFailures = new HashMap<>(history.actionFailures);
+      waivers = new ArrayList<>(history.waivers);
+      lastActionAt = history.lastActionAt;
+      blockedSince = history.blockedSince;
+      managedConfigs = history.managedConfigs;
+      steps = history.steps;
+      direction = history.direction;
+      health = history.health;
+    }
+
+    RollHistory build() {
+      return new RollHistory(
+          nodes,
+          lastActionAt,
+          blockedSince,
+          managedConfigs,
+          steps,
+          direction,
+          actionFailures,
+          health,
+          List.copyOf(waivers));
+    }
+  }
+}

@@ -1,0 +1,224 @@
+package dev.sluice.roller.planner.model;
+
+import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.Check;
+import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.config.ConfigChange;
+import dev.sluice.roller.planner.config.ConfigDiff;
+import dev.sluice.roller.planner.config.ConfigOperation;
+import dev.sluice.roller.planner.model.NodeState.Ready;
+import dev.sluice.roller.planner.observe.ListenerReport;
+import dev.sluice.roller.planner.observe.NodeChecks;
+import dev.sluice.roller.planner.observe.NodeRole;
+import dev.sluice.roller.planner.observe.ServedCertificate;
+import dev.sluice.roller.planner.observe.ServerInfo;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The state and required action of one node.
+ *
+ * @param selected whether the roll may act on the node
+ * @param configDiff the difference from the desired configuration; empty if unknown
+ * @param processStartedAt when the process started or, if it is not running, entered its current
+ *     state; empty if the platform status is unknown. Compared with the value recorded before a
+ *     restart to tell whether the restart has begun.
+ * @param outOfSyncCount the number of the node's replicas that are not in the ISR
+ * @param fenced whether the broker is known to be fenced
+ * @param change what the roll is doing to the node, after this observation
+ * @param failedCheck why a check of the changed node fails now; only a lasting failure is a defect
+ * @param cutOff whether this observation, and those before it, show that none of the changed
+ *     broker's followers can fetch from it
+ */
+public record NodeAssessment(
+    int nodeId,
+    Set<NodeRole> roles,
+    boolean selected,
+    NodeState state,
+    RequiredAction requiredAction,
+    Optional<ConfigDiff> configDiff,
+    Optional<Instant> processStartedAt,
+    int outOfSyncCount,
+    boolean fenced,
+    NodeChange change,
+    ServerInfo server,
+    NodeChecks checks,
+    Optional<String> failedCheck,
+    boolean cutOff) {
+
+  /** Returns whether the roll must wait for the node to complete a restart or a config update. */
+  public boolean isChanging() {
+    if (change instanceof NodeChange.Applying(Change applied, _, _)) {
+      // The roll does not wait for an incomplete update, but sends the update again.
+      boolean incompleteUpdate = applied.isUpdate() && needsConfigUpdate();
+      return !incompleteUpdate;
+    }
+    return change instanceof NodeChange.Verifying;
+  }
+
+  /** Returns whether the node is known to need a dynamic config update. */
+  public boolean needsConfigUpdate() {
+    return configDiff.isPresent() && !configDiff.get().operations().isEmpty();
+  }
+
+  public boolean needsRestart() {
+    return requiredAction instanceof RequiredAction.Restart;
+  }
+
+  /** Returns whether the node is known to need neither a restart nor a config update. */
+  public boolean isUpToDate() {
+    return requiredAction instanceof RequiredAction.None;
+  }
+
+  public static List<Integer> ids(List<NodeAssessment> nodes) {
+    return nodes.stream().map(NodeAssessment::nodeId).toList();
+  }
+
+  /** Returns whether the node is waiting for the given check. */
+  public boolean awaits(Check check) {
+    return state instanceof NodeState.CatchingUp waiting && waiting.check() == check;
+  }
+
+  /** Returns the certificates of the node's TLS listeners, or none if the node is not serving. */
+  public List<ServedCertificate> certificates() {
+    return checks.listeners().toOptional().orElse(ListenerReport.EMPTY).certificates();
+  }
+
+  public NodeAssessment withChecks(NodeChecks newChecks) {
+    return new NodeAssessment(
+        nodeId,
+        roles,
+        selected,
+        state,
+        requiredAction,
+        configDiff,
+        processStartedAt,
+        outOfSyncCount,
+        fenced,
+        change,
+        server,
+        newChecks,
+        failedCheck,
+        cutOff);
+  }
+
+  /** Returns the pending dynamic updates, or empty if the configuration is unknown. */
+  public Optional<List<ConfigOperation>> operations() {
+    return configDiff.map(ConfigDiff::operations);
+  }
+
+  public List<ConfigChange> configChanges() {
+    return configDiff.map(ConfigDiff::changes).orElse(List.of());
+  }
+
+  public boolean isBroker() {
+    return roles.contains(NodeRole.BROKER);
+  }
+
+  public boolean isController() {
+    return roles.contains(NodeRole.CONTROLLER);
+  }
+
+  /** Returns whether the node has passed the checks of its latest change. */
+  public boolean hasPassed() {
+    return change instanceof NodeChange.Accepted || change instanceof NodeChange.Finishing;
+  }
+
+  /** Returns whether the node has failed its change, and is due for another restart. */
+  public boolean needsRepair() {
+    return change instanceof NodeChange.AwaitingRepair;
+  }
+
+  /** Returns whether the node is due for a repair, although no evidence shows that it is broken. */
+  public boolean needsUnconfirmedRepair() {
+    boolean unconfirmed =
+        needsRepair() && change.pending().orElseThrow().hasFailure(Failure.Type.UNCONFIRMED);
+    return unconfirmed && !cutOff && !(state instanceof NodeState.Faulty);
+  }
+
+  /** Returns whether the roll has changed the node, and the node has since failed or gone down. */
+  boolean isBrokenByRoll() {
+    boolean failed =
+        failedCheck.isPresent() || change.pending().flatMap(Change::failure).isPresent();
+    boolean changed = hasPassed() || change.unaccepted().isPresent();
+    return needsRepair() || failed || (changed && isConfirmedDown());
+  }
+
+  /** Returns whether the roll has broken the node, and has an action left that may repair it. */
+  public boolean isDueForRepair() {
+    return isBrokenByRoll() && selected && !isUpToDate();
+  }
+
+  /** Returns whether the node serves clients or votes. */
+  public boolean isActive() {
+    return state.isServing() && !fenced;
+  }
+
+  public boolean isReady() {
+    return state instanceof Ready;
+  }
+
+  /** Returns whether the changed node passes every check, and is only being watched for longer. */
+  public boolean isSoaking() {
+    return awaits(Check.SOAK);
+  }
+
+  /** Returns whether the node is known not to be serving. False if its state is unknown. */
+  public boolean isConfirmedDown() {
+    return state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
+  }
+
+  /** Describes the state in a clause, with the check that keeps the node from being ready. */
+  public String stateMessage() {
+
+    if (failedCheck.isPresent() && !(state instanceof NodeState.Faulty)) {
+      return "failing a check: " + failedCheck.get();
+    }
+    return state.message();
+  }
+
+  /** Describes the required action, and says so if the roll excludes the node. */
+  public String actionMessage() {
+    if (selected) {
+      return requiredAction.message();
+    }
+    return requiredAction instanceof RequiredAction.None
+        ? "not selected"
+        : "not selected (" + requiredAction.message() + ")";
+  }
+
+  /** Describes each check that a selected node failed, although the roll has accepted the node. */
+  public static List<String> describeToleratedFailures(List<NodeAssessment> nodes) {
+    List<String> failures = new ArrayList<>();
+    for (NodeAssessment node : nodes) {
+      if (node.selected() && node.change() instanceof NodeChange.Accepted accepted) {
+        for (var failure : accepted.toleratedFailures().entrySet()) {
+          failures.add(
+              "the %s check of node %d: %s"
+                  .formatted(failure.getKey().label(), node.nodeId(), failure.getValue()));
+        }
+      }
+    }
+    return failures;
+  }
+
+  /** Returns the sorted, distinct keys of the config changes that have the given action. */
+  public static List<String> configKeys(List<NodeAssessment> nodes, ConfigChange.Action action) {
+    return nodes.stream()
+        .flatMap(node -> node.configChanges().stream())
+        .filter(change -> change.action() == action)
+        .map(ConfigChange::key)
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /** Returns whether the node is known to have no desired configuration. */
+  public boolean lacksDesiredConfig() {
+    return configDiff.isPresent() && !configDiff.get().compared();
+  }
+}

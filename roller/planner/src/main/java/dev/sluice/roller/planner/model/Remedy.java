@@ -1,0 +1,34 @@
+package dev.sluice.roller.planner.model;
+
+import java.util.List;
+
+/**
+ * A way out of a halt. Each command words it for the place where it is shown: {@code roll run} as
+ * options, and {@code roll serve} as {@code kubectl} commands.
+ */
+public sealed interface Remedy {
+
+  /** The roll can go on as soon as the cause that the halt names is gone. */
+  record EndCause() implements Remedy {}
+
+  /** Changing the desired state makes the roll repair the node. */
+  record Correct() implements Remedy {}
+
+  /** After fixing a cause that the roll cannot see, the operator must ask for another try. */
+  record Retry() implements Remedy {}
+
+  /** The node needs a repair, but the roll may not act on it. */
+  record SelectNode(int nodeId) implements Remedy {}
+
+  /** The node must start again with the storage that it had before. */
+  record RestoreStorage(int nodeId) implements Remedy {}
+
+  /** The nodes need a restart that no detected change asks for. */
+  record RequestRestart(List<Integer> nodeIds) implements Remedy {}
+
+  /** A rollback that cannot finish can be given up for a roll toward the desired state. */
+  record NewRoll() implements Remedy {}
+
+  /** The operator can accept the failures or incidents that have these IDs. */
+  record Waive(List<String> ids) implements Remedy {}
+}

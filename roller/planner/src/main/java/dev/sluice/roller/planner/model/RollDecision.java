@@ -1,0 +1,187 @@
+package dev.sluice.roller.planner.model;
+
+import dev.sluice.roller.planner.config.ConfigChange;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.observe.ReplicaLag;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The next step of a roll and the reason for it. */
+public sealed interface RollDecision {
+
+  /** Returns the time of the snapshot on which the decision is based. */
+  Instant time();
+
+  /** Returns the assessment of every node, ordered by node ID. */
+  List<NodeAssessment> nodes();
+
+  /** Describes the decision in one line. */
+  String message();
+
+  /**
+   * The roll is complete.
+   *
+   * @param skippedNodes nodes that require an action but are excluded by the policy
+   * @param waivers what the operator has accepted during the roll
+   */
+  record Done(
+      Instant time,
+      List<NodeAssessment> nodes,
+      List<BlockedNode> skippedNodes,
+      List<String> waivers)
+      implements RollDecision {
+    public Done {
+      nodes = List.copyOf(nodes);
+      skippedNodes = List.copyOf(skippedNodes);
+    }
+
+    @Override
+    public String message() {
+      List<String> drift = NodeAssessment.configKeys(nodes, ConfigChange.Action.DRIFT);
+      return "done"
+          + BlockedNode.formatSuffix(skippedNodes)
+          + (waivers.isEmpty() ? "" : "; accepted by a waiver: " + String.join("; ", waivers))
+          + (drift.isEmpty()
+              ? ""
+              : "; dynamic config drift left unchanged: " + String.join(", ", drift));
+    }
+  }
+
+  /** The roller must wait and observe the cluster again. */
+  record Wait(Instant time, List<NodeAssessment> nodes, WaitReason reason) implements RollDecision {
+    public Wait {
+      nodes = List.copyOf(nodes);
+    }
+
+    @Override
+    public String message() {
+      return "waiting: " + reason.message();
+    }
+
+    /** Returns the lag of the replicas whose catching up can unblock the roll. */
+    public List<ReplicaLag> awaitedReplicas() {
+      List<ReplicaLag> awaited = new ArrayList<>();
+      boolean needsLargerIsr = reason instanceof WaitReason.ClusterDegraded;
+      if (reason instanceof WaitReason.AllBlocked(List<BlockedNode> blocked)) {
+        for (BlockedNode node : blocked) {
+          needsLargerIsr |=
+              !node.reason().examples().isEmpty()
+                  || node.reason() instanceof BlockReason.HookAftermath;
+          if (node.reason() instanceof BlockReason.ReassignmentInProgress(_, var lag)) {
+            lag.ifPresent(awaited::add);
+          }
+        }
+      }
+      if (needsLargerIsr) {
+        nodes.forEach(node -> node.checks().lag().ifPresent(awaited::add));
+      }
+      return awaited;
+    }
+  }
+
+  /**
+   * The roller must act on the target nodes concurrently.
+   *
+   * @param targets the actions by node ID; either restarts or a single reconfiguration
+   * @param warnings the expected impact on availability
+   * @param exempted the rule violations that the operator's exemptions allow
+   * @param blocked the nodes that were passed over
+   */
+  record Execute(
+      Instant time,
+      List<NodeAssessment> nodes,
+      RollStage stage,
+      SortedMap<Integer, RequiredAction> targets,
+      List<AvailabilityWarning> warnings,
+      List<BlockedNode> exempted,
+      List<BlockedNode> blocked)
+      implements RollDecision {
+
+    public Execute {
+      nodes = List.copyOf(nodes);
+      targets = Collections.unmodifiableSortedMap(new TreeMap<>(targets));
+      warnings = List.copyOf(warnings);
+      exempted = List.copyOf(exempted);
+      blocked = List.copyOf(blocked);
+      if (targets.isEmpty()) {
+        throw new IllegalArgumentException("A batch requires at least one node");
+      }
+    }
+
+    /** Returns a copy whose nodes get their baselines from a later observation. */
+    public Execute withChecksFrom(ClusterSnapshot snapshot) {
+      List<NodeAssessment> updated = new ArrayList<>();
+      for (NodeAssessment node : nodes) {
+        updated.add(node.withChecks(snapshot.node(node.nodeId()).checks()));
+      }
+      return new Execute(time, updated, stage, targets, warnings, exempted, blocked);
+    }
+
+    /**
+     * Returns whether the batch helps to repair a node that the roll broke, and touches no healthy
+     * node. That includes starting other nodes that are down, because the repair may need them.
+     */
+    public boolean isRepair() {
+      boolean repairDue = false;
+      for (NodeAssessment node : nodes) {
+        if (node.isBrokenByRoll()) {
+          repairDue |= node.isDueForRepair();
+        } else if (targets.containsKey(node.nodeId()) && !node.isConfirmedDown()) {
+          return false;
+        }
+      }
+      return repairDue;
+    }
+
+    public List<Outage> outages() {
+      List<Outage> outages = new ArrayList<>();
+      for (AvailabilityWarning warning : warnings) {
+        if (warning instanceof AvailabilityWarning.ExpectedOutage(Outage outage)) {
+          outages.add(outage);
+        }
+      }
+      return outages;
+    }
+
+    public RequiredAction actionFor(int nodeId) {
+      RequiredAction requiredAction = targets.get(nodeId);
+      if (requiredAction == null) {
+        throw new IllegalArgumentException(
+            "Node " + nodeId + " is not in batch " + targets.keySet());
+      }
+      return requiredAction;
+    }
+
+    @Override
+    public String message() {
+      StringBuilder message = new StringBuilder(stage.describe(targets.values()));
+      targets.forEach(
+          (id, requiredAction) ->
+              message.append("; node ").append(id).append(": ").append(requiredAction.message()));
+      warnings.forEach(warning -> message.append("; ").append(warning.message()));
+      exempted.forEach(
+          exemption ->
+              message
+                  .append("; safety check bypassed by an exemption: ")
+                  .append(exemption.message()));
+      return message.toString();
+    }
+  }
+
+  /** The roll must stop until the operator intervenes. */
+  record Halt(Instant time, List<NodeAssessment> nodes, HaltReason reason) implements RollDecision {
+    public Halt {
+      nodes = List.copyOf(nodes);
+    }
+
+    @Override
+    public String message() {
+      return (reason instanceof HaltReason.RolledBack ? "rolled back: " : "halted: ")
+          + reason.message();
+    }
+  }
+}

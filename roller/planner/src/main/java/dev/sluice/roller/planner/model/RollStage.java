@@ -1,0 +1,47 @@
+package dev.sluice.roller.planner.model;
+
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.Set;
+
+/**
+ * The stages of a roll in order of priority. Unhealthy nodes come first, so that a bad
+ * configuration is detected before it affects a healthy node.
+ */
+public enum RollStage {
+  NOT_RUNNING("start stopped nodes"),
+  NOT_READY("restart an unready node"),
+  RECONFIGURE("update dynamic configs"),
+  CONTROLLER("restart a controller"),
+  COMBINED("restart a combined node"),
+  ACTIVE_CONTROLLER("restart the active controller"),
+  BROKER("restart brokers");
+
+  private final String description;
+
+  RollStage(String description) {
+    this.description = description;
+  }
+
+  public String description() {
+    return description;
+  }
+
+  /** Describes a batch of this stage, and names the hosts if it reboots any. */
+  public String describe(Collection<RequiredAction> actions) {
+    Set<String> hosts = new LinkedHashSet<>();
+    for (RequiredAction action : actions) {
+      action.reboot().ifPresent(reboot -> hosts.add(reboot.host()));
+    }
+    if (hosts.isEmpty()) {
+      return description;
+    }
+    String suffix = this == ACTIVE_CONTROLLER ? " with the active controller" : "";
+    return "reboot " + String.join(", ", hosts) + suffix;
+  }
+
+  /** Returns whether the stage restarts nodes that are healthy. */
+  public boolean stopsHealthyNodes() {
+    return this != NOT_RUNNING && this != NOT_READY && this != RECONFIGURE;
+  }
+}

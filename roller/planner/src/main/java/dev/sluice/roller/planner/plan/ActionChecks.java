@@ -1,0 +1,227 @@
+package dev.sluice.roller.planner.plan;
+
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.BlockReason;
+import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.PartitionSet;
+import dev.sluice.roller.planner.model.RollStage;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.observe.Observed;
+import dev.sluice.roller.planner.observe.PartitionTable;
+import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.safety.QuorumSafety;
+import dev.sluice.roller.planner.safety.SafetyChecks;
+import dev.sluice.roller.planner.verify.ClientChecks;
+import dev.sluice.roller.planner.verify.HealthTracker;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides whether the roller may restart or update nodes now. It applies {@link SafetyChecks},
+ * which bind everyone who stops a node, and adds the rules that bind only the roller.
+ */
+final class ActionChecks {
+
+  private final ClusterSnapshot snapshot;
+  private final List<NodeAssessment> nodes;
+  private final RollHistory history;
+  private final RollPolicy policy;
+  private final QuorumSafety quorum;
+  private final SafetyChecks safety;
+  private final StageAssigner stages;
+  private final HostChecks hostChecks;
+  private final HealthTracker health;
+
+  ActionChecks(
+      ClusterSnapshot snapshot,
+      List<NodeAssessment> nodes,
+      RollHistory history,
+      RollPolicy policy,
+      QuorumSafety quorum,
+      SafetyChecks safety,
+      StageAssigner stages,
+      HostChecks hostChecks,
+      HealthTracker health) {
+    this.snapshot = snapshot;
+    this.nodes = nodes;
+    this.history = history;
+    this.policy = policy;
+    this.quorum = quorum;
+    this.safety = safety;
+    this.stages = stages;
+    this.hostChecks = hostChecks;
+    this.health = health;
+  }
+
+  /**
+   * Returns the rules that acting on each node alone, or rebooting its host, would violate, before
+   * exemptions.
+   */
+  List<BlockedNode> checkEach(RollStage stage, List<NodeAssessment> candidates) {
+    List<List<NodeAssessment>> batches = new ArrayList<>();
+    for (NodeAssessment node : hostChecks.onePerReboot(stage, candidates)) {
+      batches.add(hostChecks.withRebootedNodes(stage, List.of(node)));
+    }
+    return check(stage, batches);
+  }
+
+  /** Returns the rules that acting on all the nodes at once would violate, before exemptions. */
+  List<BlockedNode> checkBatch(RollStage stage, List<NodeAssessment> batch) {
+    return check(stage, List.of(batch));
+  }
+
+  private List<BlockedNode> check(RollStage stage, List<List<NodeAssessment>> batches) {
+    List<BlockedNode> violations = new ArrayList<>();
+    if (stage != RollStage.RECONFIGURE) {
+      violations.addAll(hostChecks.checkStop(safety, stage, batches));
+    }
+    Optional<BlockReason> hookAftermath = checkHookAftermath(stage);
+    List<NodeAssessment> candidates = new ArrayList<>();
+    for (List<NodeAssessment> batch : batches) {
+      for (NodeAssessment node : batch) {
+        candidates.add(node);
+        List<BlockReason> reasons = checkRollerRules(stage, node, batch);
+        hookAftermath.ifPresent(reasons::add);
+        reasons.forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
+      }
+    }
+    violations.addAll(hostChecks.blockWholeHosts(stage, candidates, violations));
+    return violations;
+  }
+
+  /**
+   * Holds back the next batch until each node that another node's hook has taken down is in sync
+   * again. The roll does not verify such a node, and the rule for min ISR alone would let the next
+   * host stop while the node still catches up.
+   */
+  private Optional<BlockReason> checkHookAftermath(RollStage stage) {
+    if (!stage.stopsHealthyNodes()) {
+      return Optional.empty();
+    }
+    for (NodeAssessment node : hostChecks.findNodesTakenDownByHooks()) {
+      Optional<String> problem = health.findRegression(node);
+      if (problem.isPresent()) {
+        return Optional.of(new BlockReason.HookAftermath(problem.get()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private List<BlockReason> checkRollerRules(
+      RollStage stage, NodeAssessment node, List<NodeAssessment> batch) {
+    List<BlockReason> reasons = new ArrayList<>();
+    checkLockHeld(node).ifPresent(reasons::add);
+    if (stage == RollStage.ACTIVE_CONTROLLER && node.isController()) {
+      checkOtherControllersDone(batch).ifPresent(reasons::add);
+    }
+    if (stage != RollStage.RECONFIGURE) {
+      checkPlatform(node).ifPresent(reasons::add);
+      checkMetadataLog(node).ifPresent(reasons::add);
+    }
+    checkVerifiable(node).ifPresent(reasons::add);
+    return reasons;
+  }
+
+  private Optional<BlockReason> checkLockHeld(NodeAssessment node) {
+    // The lock is stored in Kafka, so it may be unavailable until the nodes that are down start.
+    if (node.isConfirmedDown()) {
+      return Optional.empty();
+    }
+    return snapshot.obstacles().lockFailure().map(BlockReason.LockNotHeld::new);
+  }
+
+  /** The active controller restarts after the other controllers, so that one election is enough. */
+  private Optional<BlockReason> checkOtherControllersDone(List<NodeAssessment> batch) {
+    // The controller became active after the steps of its batch began. Let that restart finish,
+    // because the other nodes are waiting for it.
+    if (batch.stream().anyMatch(node -> node.change().steps().awaitsBatch())) {
+      return Optional.empty();
+    }
+    List<NodeAssessment> pending = new ArrayList<>(stages.candidatesFor(RollStage.CONTROLLER));
+    pending.addAll(stages.candidatesFor(RollStage.COMBINED));
+    pending.removeIf(node -> !node.isController()); // A broker can be in those stages for a reboot.
+    if (pending.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(new BlockReason.OtherControllersPending(NodeAssessment.ids(pending)));
+  }
+
+  /**
+   * Blocks a restart that the platform would reject, or that would erase the only copy of a log.
+   */
+  Optional<BlockReason> checkPlatform(NodeAssessment node) {
+    if (policy.verify().ephemeralStorage() && node.isActive() && holdsOnlyCopy(node.nodeId())) {
+      return Optional.of(new BlockReason.OnlyCopy());
+    }
+    Optional<PlatformStatus> platform = snapshot.node(node.nodeId()).platform().toOptional();
+    Optional<String> forbiddenReason = platform.flatMap(PlatformStatus::forbiddenReason);
+    return forbiddenReason.map(BlockReason.ForbiddenByPlatform::new);
+  }
+
+  /** Returns whether the node is the only voter, or the only in-sync replica of a partition. */
+  private boolean holdsOnlyCopy(int nodeId) {
+    if (quorum.isOnlyVoter(nodeId)) {
+      return true;
+    }
+    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    PartitionSet unreplicated =
+        PartitionSet.of(table, partition -> partition.isLedBy(nodeId) && partition.isrSize() == 1);
+    return !unreplicated.isEmpty();
+  }
+
+  /**
+   * Blocks the start of a controller while a majority of the controllers is down. If they have lost
+   * their logs, they can elect a leader with an empty log, which erases the cluster's metadata.
+   */
+  private Optional<BlockReason> checkMetadataLog(NodeAssessment node) {
+    // If this roll has stopped the controller, the roll has recorded its storage, and the storage
+    // check detects a lost log.
+    if (node.change().pending().isPresent()) {
+      return Optional.empty();
+    }
+    if (node.isController() && node.isConfirmedDown() && quorum.hasMajorityDown()) {
+      return Optional.of(new BlockReason.MetadataLogUnknown());
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Blocks the change of a healthy node while its checks do not work. If a check fails before the
+   * change, its failure afterward would say nothing about the change.
+   */
+  private Optional<BlockReason> checkVerifiable(NodeAssessment node) {
+    boolean alreadyChanged =
+        node.needsRepair() || history.forNode(node.nodeId()).hasPendingUpdate();
+    if (alreadyChanged || !node.state().isServing() || !history.direction().isForward()) {
+      return Optional.empty();
+    }
+    if (node.checks().listeners() instanceof Observed.Missing<?>(String reason)) {
+      return Optional.of(new BlockReason.Unverifiable("its listeners cannot be listed: " + reason));
+    }
+    if (node.checks().storage() instanceof Observed.Missing<?>(String reason)) {
+      return Optional.of(new BlockReason.Unverifiable("its storage cannot be read: " + reason));
+    }
+    Optional<String> canaryFailure =
+        ClientChecks.findCanaryFailure(snapshot)
+            .or(() -> ClientChecks.findNoisyCanary(node.checks()));
+    if (canaryFailure.isPresent()) {
+      return Optional.of(new BlockReason.Unverifiable(canaryFailure.get()));
+    }
+    return findHookFailure().map(BlockReason.Unverifiable::new);
+  }
+
+  /** Describes a failure of the verify hook on any node that has no pending change. */
+  private Optional<String> findHookFailure() {
+    for (NodeAssessment node : nodes) {
+      Optional<String> failure = node.checks().hookFailure();
+      if (failure.isPresent() && node.change().pending().isEmpty()) {
+        return Optional.of(
+            "the verify hook already fails for node " + node.nodeId() + ": " + failure.get());
+      }
+    }
+    return Optional.empty();
+  }
+}

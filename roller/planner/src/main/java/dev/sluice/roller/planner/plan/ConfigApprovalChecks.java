@@ -1,0 +1,224 @@
+package dev.sluice.roller.planner.plan;
+
+import dev.sluice.roller.planner.config.ConfigChange;
+import dev.sluice.roller.planner.config.ConfigChange.Action;
+import dev.sluice.roller.planner.config.ConfigDiff;
+import dev.sluice.roller.planner.config.ConfigOperation;
+import dev.sluice.roller.planner.config.ConfigUpdateMode;
+import dev.sluice.roller.planner.journal.RollDirection;
+import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.Remedy;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+
+/** Rejects config changes that are invalid, or that go beyond what the operator asked for. */
+final class ConfigApprovalChecks {
+
+  private final List<NodeAssessment> nodes;
+  private final List<NodeAssessment> selected;
+  private final ClusterSnapshot snapshot;
+  private final RollPolicy policy;
+  private final RollDirection direction;
+
+  ConfigApprovalChecks(
+      List<NodeAssessment> nodes,
+      ClusterSnapshot snapshot,
+      RollPolicy policy,
+      RollDirection direction) {
+    this.direction = direction;
+    this.snapshot = snapshot;
+    this.nodes = nodes;
+    this.selected = nodes.stream().filter(NodeAssessment::selected).toList();
+    this.policy = policy;
+  }
+
+  /** Returns why the desired configuration forbids every action, or empty if it is acceptable. */
+  Optional<HaltReason> findRejection() {
+    return findInvalidValue()
+        .or(this::findUnsafeClusterWideChange)
+        .or(() -> findUnapprovedChanges(selected))
+        .or(this::findUnsafeStart)
+        .or(this::findRestartThatDropsDynamicConfigs)
+        .map(HaltReason.ConfigRejected::new);
+  }
+
+  /** At the end of a roll, finds desired values that are not, or may not be, in effect. */
+  Optional<HaltReason> findUnappliedConfig() {
+    return findOverriddenKeys().or(this::findUnverifiedKeys);
+  }
+
+  private Optional<HaltReason> findOverriddenKeys() {
+    String keys = String.join(",", NodeAssessment.configKeys(selected, Action.CONFLICT));
+    if (keys.isEmpty()) {
+      return Optional.empty();
+    }
+    String message =
+        "The desired value of %s was not applied because a dynamic config overrides it. Change the dynamic config with kafka-configs, or pass --overwrite-dynamic-config %s (not possible for secrets, plugin configs and placeholders; add those to configuration.ignored)."
+            .formatted(keys, keys);
+    return Optional.of(new HaltReason.ConfigRejected(message));
+  }
+
+  private Optional<String> findInvalidValue() {
+    if (!direction.isForward()) {
+      return Optional.empty(); // A rollback does not apply the desired configuration.
+    }
+    for (NodeAssessment node : selected) {
+      List<String> errors = snapshot.node(node.nodeId()).startupConfig().typeErrors();
+      if (!errors.isEmpty()) {
+        return Optional.of(
+            "Kafka would reject the desired configuration of node %d: %s. Correct the file. If a start script replaces the value, add its key to configuration.ignored."
+                .formatted(node.nodeId(), String.join("; ", errors)));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<HaltReason> findUnverifiedKeys() {
+    List<Integer> nodeIds = new ArrayList<>();
+    for (NodeAssessment node : selected) {
+      if (node.configChanges().stream().anyMatch(change -> change.action() == Action.UNVERIFIED)) {
+        nodeIds.add(node.nodeId());
+      }
+    }
+    if (nodeIds.isEmpty()) {
+      return Optional.empty();
+    }
+    String keys = String.join(", ", NodeAssessment.configKeys(selected, Action.UNVERIFIED));
+    String message =
+        "Cannot verify that nodes %s use the desired value of %s. Kafka does not report these values, and it is unknown whether they changed after the nodes started. Add the keys to configuration.ignored, or restart the nodes once."
+            .formatted(nodeIds, keys);
+    List<Remedy> remedies = List.of(new Remedy.RequestRestart(nodeIds));
+    return Optional.of(new HaltReason.ConfigRejected(message, remedies));
+  }
+
+  /** Describes the destructive changes that lack an approval, with one example for each key. */
+  private Optional<String> findUnapprovedChanges(List<NodeAssessment> candidates) {
+    Map<String, String> examplesByKey = new LinkedHashMap<>();
+    for (NodeAssessment node : candidates) {
+      for (ConfigChange change : changesOf(node)) {
+        if (lacksApproval(change, node)) {
+          String example = change.key() + " " + describeValues(change);
+          examplesByKey.putIfAbsent(change.key(), example + " on node " + node.nodeId());
+        }
+      }
+    }
+    if (examplesByKey.isEmpty()) {
+      return Optional.empty();
+    }
+    String examples = String.join(" and ", examplesByKey.values());
+    String keys = String.join(",", new TreeSet<>(examplesByKey.keySet()));
+    return Optional.of(
+        "Changing %s can delete data, or weaken durability or security. To proceed, pass --allow-destructive-config %s."
+            .formatted(examples, keys));
+  }
+
+  private boolean lacksApproval(ConfigChange change, NodeAssessment node) {
+    // A value that Sluice cannot read, such as one from a config provider, changes only in a
+    // restart. If the node does not restart, no approval is needed.
+    if (hasUnknownValues(change) && !node.needsRestart()) {
+      return false;
+    }
+    return change.destructive() && !policy.configApprovals().allowsDestructive(change.key());
+  }
+
+  private static boolean hasUnknownValues(ConfigChange change) {
+    return change.current() == null && change.desired() == null;
+  }
+
+  private static String describeValues(ConfigChange change) {
+    if (hasUnknownValues(change)) {
+      return "to a value that cannot be compared";
+    }
+    String from = Objects.toString(change.current(), "unset");
+    String to = change.action() == Action.SKIPPED ? change.desired() : change.resulting();
+    return "from " + from + " to " + Objects.toString(to, "unset");
+  }
+
+  /** Returns the node's config changes, estimated from its peers if the node cannot be asked. */
+  private List<ConfigChange> changesOf(NodeAssessment node) {
+    if (node.configDiff().isEmpty() && node.needsRestart()) {
+      return snapshot.node(node.nodeId()).startupConfig().estimatedChanges();
+    }
+    return node.configChanges();
+  }
+
+  private Optional<String> findRestartThatDropsDynamicConfigs() {
+    for (NodeAssessment node : selected) {
+      var keys = node.configDiff().map(ConfigDiff::rejectedAtStartup).orElse(List.of());
+      if (node.needsRestart() && !keys.isEmpty()) {
+        return Optional.of(
+            "Cannot restart node "
+                + node.nodeId()
+                + ": the dynamic value of "
+                + String.join(", ", keys)
+                + " is less than half or more than double the value in its properties file."
+                + " Kafka would ignore its other dynamic configs too, including retention."
+                + " Bring the two values within a factor of two first.");
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Finds a node that is down and may start with an unapproved change. Its configuration cannot be
+   * read, so the changes pending on all other nodes stand in for it, even on excluded nodes.
+   */
+  private Optional<String> findUnsafeStart() {
+    for (NodeAssessment node : selected) {
+      boolean aboutToStart = node.isConfirmedDown() && node.needsRestart() && !node.isChanging();
+      if (aboutToStart && node.configDiff().isEmpty()) {
+        String risk =
+            "Node %d is down and may start with a change that is pending on other nodes."
+                .formatted(node.nodeId());
+        return findUnapprovedChanges(nodes).map(changes -> risk + " " + changes);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** A cluster default affects every broker, so all brokers must be in the roll and agree on it. */
+  private Optional<String> findUnsafeClusterWideChange() {
+    for (NodeAssessment node : selected) {
+      for (ConfigOperation operation : node.operations().orElse(List.of())) {
+        if (operation.scope() != ConfigUpdateMode.CLUSTER_WIDE) {
+          continue;
+        }
+        if (selected.size() < nodes.size()) {
+          return Optional.of(
+              "Cannot change the cluster-wide config %s in a roll that excludes nodes %s."
+                  .formatted(operation.key(), policy.skippedNodes()));
+        }
+        Optional<String> disagreement = findDisagreement(node, operation.key());
+        if (disagreement.isPresent()) {
+          return disagreement;
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> findDisagreement(NodeAssessment node, String key) {
+    for (NodeAssessment other : nodes) {
+      boolean comparable = other.isBroker() && other.configDiff().isPresent();
+      if (comparable
+          && !desiredClusterDefault(other, key).equals(desiredClusterDefault(node, key))) {
+        return Optional.of(
+            "Nodes %d and %d have different desired values for the cluster-wide config %s."
+                .formatted(node.nodeId(), other.nodeId(), key));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> desiredClusterDefault(NodeAssessment node, String key) {
+    return node.configDiff().map(config -> config.desiredClusterDefaults().get(key));
+  }
+}

@@ -1,0 +1,5 @@
+/** Selects the next batch, or the reason to wait or to halt. */
+@NullMarked
+package dev.sluice.roller.planner.plan;
+
+import org.jspecify.annotations.NullMarked;

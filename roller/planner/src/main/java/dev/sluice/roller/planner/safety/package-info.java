@@ -1,0 +1,8 @@
+/**
+ * Checks whether a restart would take a partition below min ISR or cost the controller quorum its
+ * majority.
+ */
+@NullMarked
+package dev.sluice.roller.planner.safety;
+
+import org.jspecify.annotations.NullMarked;

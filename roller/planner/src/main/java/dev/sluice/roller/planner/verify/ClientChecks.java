@@ -1,0 +1,343 @@
+package dev.sluice.roller.planner.verify;
+
+import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.Check;
+import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.config.SecurityConfigs;
+import dev.sluice.roller.planner.model.SafetyRule;
+import dev.sluice.roller.planner.observe.CanaryStatus;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.observe.ListenerProperty;
+import dev.sluice.roller.planner.observe.ListenerReport;
+import dev.sluice.roller.planner.observe.NodeChecks;
+import dev.sluice.roller.planner.observe.NodeStatus;
+import dev.sluice.roller.planner.observe.Observed;
+import dev.sluice.roller.planner.observe.Observed.Known;
+import dev.sluice.roller.planner.observe.Observed.Missing;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that clients can use a changed node as before. A <em>canary</em> is a client that the
+ * roller runs, which keeps producing and consuming records on one partition for each broker.
+ */
+public final class ClientChecks {
+
+  /**
+   * The fewest canary errors that can fail a node. Even a normal leader change makes one or two of
+   * the canary's round trips fail.
+   */
+  private static final int MIN_CANARY_ERRORS = 3;
+
+  private static final int MIN_CANARY_ROUND_TRIPS = 20;
+  private static final double CANARY_RATE_FACTOR = 2;
+  private static final double CANARY_RATE_MARGIN = 0.05;
+
+  /** With a higher error rate before a change, a node could fail half its round trips and pass. */
+  private static final double MAX_CANARY_RATE_BEFORE_CHANGE = 0.2;
+
+  /**
+   * The result for a node that was down before its change. Other nodes may still be down, so a
+   * client's errors cannot be blamed on this node.
+   */
+  private static final CheckResult WAS_DOWN =
+      new CheckResult.NotVerifiable("it was not serving before the change");
+
+  private final NodeStatus node;
+  private final Change change;
+  private final RollPolicy policy;
+
+  ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
+    this.node = node;
+    this.change = change;
+    this.policy = policy;
+  }
+
+  /** Returns whether the run that changed a controller could connect to it, and this run cannot. */
+  static boolean hasLostConnection(NodeStatus node, Change change) {
+    Optional<ListenerReport> report = node.checks().listeners().toOptional();
+    return !change.baseline().listeners().isEmpty()
+        && report.equals(Optional.of(ListenerReport.NO_CONNECTION));
+  }
+
+  /** Checks that every listener still does what it was confirmed to do before the change. */
+  CheckResult listeners() {
+    List<ListenerProperty> expected = new ArrayList<>(change.baseline().listeners());
+    expected.removeIf(property -> policy.verify().ignoredListeners().contains(property.listener()));
+    if (expected.isEmpty()) {
+      // There is nothing to compare. UnverifiedChecks reports the listeners that were unreachable.
+      return CheckResult.passed();
+    }
+    if (node.checks().listeners() instanceof Missing<ListenerReport>(String reason)) {
+      return new CheckResult.Failing("its listeners cannot be listed: " + reason);
+    }
+    Optional<ListenerReport> report = observedAfterChange(node.checks().listeners());
+    if (report.isEmpty()) {
+      return new CheckResult.Pending("its listeners are not verified yet", 0);
+    }
+    Optional<String> lost = report.get().findLost(expected);
+    return lost.isPresent() ? new CheckResult.Failing(lost.get()) : CheckResult.passed();
+  }
+
+  /** Checks that no security setting is weaker than before, unless the operator has approved it. */
+  CheckResult security() {
+    Map<String, String> before = change.baseline().security();
+    if (before.isEmpty()) {
+      // There is nothing to compare. UnverifiedChecks reports settings that could not be read.
+      return change.nodeServedBefore() ? CheckResult.passed() : WAS_DOWN;
+    }
+    Optional<ListenerReport> report = observedAfterChange(node.checks().listeners());
+    if (report.isEmpty() || report.get().security().isEmpty()) {
+      return new CheckResult.Unconfirmed("its security settings have not been read yet");
+    }
+    Map<String, String> after = report.get().security();
+    List<String> weakenedKeys = new ArrayList<>(SecurityConfigs.findWeakened(before, after));
+    weakenedKeys.removeIf(policy.configApprovals()::allowsDestructive);
+    if (!weakenedKeys.isEmpty()) {
+      return CheckResult.defect(describeWeakening(weakenedKeys, before, after));
+    }
+    Optional<String> hidden = SecurityConfigs.describeHidden(after);
+    if (hidden.isPresent()) {
+      return new CheckResult.NotVerifiable(hidden.get());
+    }
+    return CheckResult.passed();
+  }
+
+  private static String describeWeakening(
+      List<String> keys, Map<String, String> before, Map<String, String> after) {
+    var changes = new StringJoiner(", ");
+    for (String key : keys) {
+      String from = describeValue(before.get(key));
+      String to = describeValue(after.get(key));
+      changes.add(key + " changed from " + from + " to " + to);
+    }
+    return "it is running with settings that may protect less than before: %s. Undo that change or, if you intend it, pass --allow-destructive-config %s"
+        .formatted(changes, String.join(",", keys));
+  }
+
+  private static String describeValue(@Nullable String value) {
+    return value == null || value.isBlank() ? "unset" : value;
+  }
+
+  /** Checks that the broker's group and transaction coordinators have loaded their state. */
+  CheckResult coordinators() {
+    Observed<Boolean> loaded = node.checks().coordinatorsLoaded();
+    if (loaded instanceof Missing<Boolean>(String reason)) {
+      return new CheckResult.Unconfirmed("its coordinators cannot be checked: " + reason);
+    }
+    if (!loaded.toOptional().orElseThrow()) {
+      return new CheckResult.Unconfirmed("its group or transaction coordinators are loading");
+    }
+    return CheckResult.passed();
+  }
+
+  /**
+   * Checks the latest round trip and the error rate of every canary. The caller must consider
+   * whether other brokers have caused a failure.
+   *
+   * @param startCounts each canary's counts from when the changed node first served it, by name
+   */
+  CheckResult canary(Map<String, CanaryStatus.Counts> startCounts) {
+    if (!change.nodeServedBefore()) {
+      return node.checks().canaries().isEmpty() ? CheckResult.passed() : WAS_DOWN;
+    }
+    CheckResult overall = CheckResult.passed();
+    for (CanaryStatus canary : node.checks().canaries()) {
+      CheckResult result = checkCanary(canary, countsAfterChange(canary, startCounts));
+      if (result instanceof CheckResult.Inconclusive) {
+        overall = result; // Keep looking, because another canary may already have failed.
+      } else if (!(result instanceof CheckResult.Passed)) {
+        return result;
+      }
+    }
+    return overall;
+  }
+
+  private CheckResult checkCanary(CanaryStatus canary, CanaryStatus.Counts after) {
+    CanaryStatus.Counts before = countsBeforeChange(canary);
+    if (after.disturbed() >= MIN_CANARY_ERRORS && errorRateRose(before, after)) {
+      return CheckResult.defect(
+          "%d of its %d round trips with the canary %s failed or needed a retry, against %d of %d before the change"
+              .formatted(
+                  after.disturbed(),
+                  after.total(),
+                  canary.name(),
+                  before.disturbed(),
+                  before.total()));
+    }
+    if (canary.error().isPresent()) {
+      return new CheckResult.Failing(
+          "it does not serve the canary " + canary.name() + ": " + canary.error().get());
+    }
+    if (canary.route() == CanaryStatus.Route.NO_PARTITION) {
+      return new CheckResult.NotVerifiable(
+          "it is cordoned, or its partition of the canary's topic was reassigned, so the canary does not use it");
+    }
+    boolean usedOldConnection = !isAfterChange(canary.connectedAt());
+    boolean mustLead = !policy.isExempt(node.id(), SafetyRule.LEADERSHIP);
+    boolean servedByOtherBroker = canary.route() != CanaryStatus.Route.OWN_BROKER;
+    if (usedOldConnection || (mustLead && servedByOtherBroker)) {
+      // A reassignment may have made another broker the preferred leader of the partition.
+      return new CheckResult.Inconclusive(
+          "it has not served the canary as a leader yet", 0, List.of());
+    }
+    if (after.needsKey() && !before.needsKey()) {
+      return CheckResult.defect(
+          "it now rejects the canary's records without a key; check log.cleanup.policy");
+    }
+    return CheckResult.passed();
+  }
+
+  /** Returns whether enough round trips show that the error rates are no worse than before. */
+  boolean hasCanarySample(Map<String, CanaryStatus.Counts> startCounts) {
+    if (!change.nodeServedBefore()) {
+      return true; // There is no earlier error rate to compare with.
+    }
+    for (CanaryStatus canary : node.checks().canaries()) {
+      CanaryStatus.Counts before = countsBeforeChange(canary);
+      CanaryStatus.Counts after = countsAfterChange(canary, startCounts);
+      if (after.total() < MIN_CANARY_ROUND_TRIPS || errorRateRose(before, after)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Returns the canary's counts from before the change. A canary that was added when the roll was
+   * resumed has none. It is then assumed to have had no errors, and its topic to have required
+   * record keys only if it does now.
+   */
+  private CanaryStatus.Counts countsBeforeChange(CanaryStatus canary) {
+    var assumed = new CanaryStatus.Counts(0, 0, canary.counts().needsKey());
+    return change.baseline().canaries().getOrDefault(canary.name(), assumed);
+  }
+
+  /** Returns the round trips since the changed node first served the canary; zero until then. */
+  private static CanaryStatus.Counts countsAfterChange(
+      CanaryStatus canary, Map<String, CanaryStatus.Counts> startCounts) {
+    return canary.counts().minus(startCounts.getOrDefault(canary.name(), canary.counts()));
+  }
+
+  private static boolean errorRateRose(CanaryStatus.Counts before, CanaryStatus.Counts after) {
+    return after.errorRate() > CANARY_RATE_FACTOR * before.errorRate() + CANARY_RATE_MARGIN;
+  }
+
+  /** Checks that the operator's verify hook, if there is one, has succeeded since the change. */
+  CheckResult hook() {
+    if (node.checks().hook().isEmpty()) {
+      return CheckResult.passed();
+    }
+    if (!change.nodeServedBefore()) {
+      return WAS_DOWN;
+    }
+    Optional<NodeChecks.HookResult> run = observedAfterChange(node.checks().hook().get());
+    if (run.isEmpty()) {
+      return new CheckResult.Inconclusive("the verify hook has not passed yet", 0, List.of());
+    }
+    Optional<String> failure = run.get().failure();
+    if (failure.isPresent() && run.get().temporary()) {
+      return new CheckResult.Inconclusive(
+          "the verify hook has not passed yet: " + failure.get(), 0, List.of());
+    }
+    if (failure.isPresent()) {
+      return new CheckResult.Failing("its verify hook fails: " + failure.get());
+    }
+    return CheckResult.passed();
+  }
+
+  /**
+   * Returns the command line options that an earlier run used to check this change and that this
+   * run lacks, by check. Leaving out an option must not be a way around a failing check.
+   */
+  SortedMap<Check, String> findMissingOptions() {
+    SortedMap<Check, String> missing = new TreeMap<>();
+    if (hasLostConnection(node, change)) {
+      missing.put(Check.LISTENERS, "a connection to the controllers");
+    }
+    if (change.nodeServedBefore()) {
+      Set<String> missingCanaries = new TreeSet<>(change.baseline().canaries().keySet());
+      node.checks().canaries().forEach(canary -> missingCanaries.remove(canary.name()));
+      if (!missingCanaries.isEmpty()) {
+        missing.put(Check.CANARY, "--canary " + String.join(" and ", missingCanaries));
+      }
+      if (change.baseline().hasHook() && node.checks().hook().isEmpty()) {
+        missing.put(Check.HOOK, "--verify-command");
+      }
+    }
+    Optional<Failure> failure = change.failure();
+    boolean failedVersionCheck = failure.isPresent() && failure.get().check() == Check.VERSION;
+    if (failedVersionCheck && policy.expectedVersion().isEmpty()) {
+      missing.put(Check.VERSION, "--expect-version");
+    }
+    missing.keySet().removeAll(change.waived());
+    return missing;
+  }
+
+  /** Describes a canary whose latest round trip has failed, on any broker's partition. */
+  public static Optional<String> findCanaryFailure(ClusterSnapshot snapshot) {
+    return findCanary(snapshot, canary -> canary.error().isPresent());
+  }
+
+  /** Describes a canary whose errors so far would hide those that a change of the node causes. */
+  public static Optional<String> findNoisyCanary(NodeChecks checks) {
+    for (CanaryStatus canary : checks.canaries()) {
+      CanaryStatus.Counts counts = canary.counts();
+      if (counts.errorRate() > MAX_CANARY_RATE_BEFORE_CHANGE) {
+        return Optional.of(
+            "%d of its %d round trips with the canary %s have failed or needed a retry, which is too many to notice a bad change"
+                .formatted(counts.disturbed(), counts.total(), canary.name()));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Describes a canary that has failed for the given time, and has never worked in this run. */
+  public static Optional<String> findUnusableCanary(ClusterSnapshot snapshot, Duration duration) {
+    return findCanary(
+        snapshot,
+        canary -> canary.counts().clean() == 0 && canary.hasFailedFor(duration, snapshot.now()));
+  }
+
+  private static Optional<String> findCanary(
+      ClusterSnapshot snapshot, Predicate<CanaryStatus> fails) {
+    for (NodeStatus node : snapshot.nodes().values()) {
+      for (CanaryStatus canary : node.checks().canaries()) {
+        if (fails.test(canary)) {
+          return Optional.of(describeFailure(canary, node.id()));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  static String describeFailure(CanaryStatus canary, int brokerId) {
+    return "the canary %s fails on the partition of node %d: %s"
+        .formatted(canary.name(), brokerId, canary.error().orElseThrow());
+  }
+
+  /** Returns the value of an observation, unless it is missing or predates the change. */
+  private <T> Optional<T> observedAfterChange(Observed<T> observed) {
+    if (observed instanceof Known<T>(T value, Instant observedAt) && isAfterChange(observedAt)) {
+      return Optional.of(value);
+    }
+    return Optional.empty();
+  }
+
+  /** Returns whether a time precedes neither the change nor the start of the node's process. */
+  private boolean isAfterChange(Instant time) {
+    return !time.isBefore(change.since()) && !node.processChangedAfter(time);
+  }
+}

@@ -1,0 +1,354 @@
+package dev.sluice.roller.planner;
+
+import static dev.sluice.roller.planner.MockCluster.replicas;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.Incident;
+import dev.sluice.roller.planner.model.SafetyRule;
+import dev.sluice.roller.planner.observe.NodeChecks.HookResult;
+import dev.sluice.roller.planner.observe.ReplicationStatus;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.policy.RollTimeouts;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests whom a roll of broker 1 blames while other brokers are in trouble. */
+class BlameTest {
+
+  private static final RollTimeouts TIMEOUTS = RollTimeouts.DEFAULT;
+  private static final Duration HOURS = Duration.ofHours(2);
+
+  private final MockCluster cluster =
+      MockCluster.create().brokers(1, 2, 3, 4).controllers(7, 8, 9).outdated(1);
+
+  @Test
+  void shouldWaitForOnlyFollowerThatCatchesUpSlowlyAfterPause() {
+    var roll = begin(cluster.topic("pair", 1, replicas(1, 2), 1, 2));
+    cluster.unresponsive(2).fenced(true, 2).isr("pair", 1);
+    roll.runFor(Duration.ofSeconds(12));
+    cluster.responsive(2).fenced(false, 2);
+    roll.runFor(Duration.ofSeconds(12));
+    cluster.fetches(true, 2);
+    roll.runFor(HOURS);
+    cluster.isr("pair", 1, 2);
+
+    assertDoneAfterOneRestart(roll);
+  }
+
+  @Test
+  void shouldNameBothNodesAndKeepOnlyReplicaIfOnlyFollowerStaysDown() {
+    var roll = begin(cluster.topic("pair", 1, replicas(1, 2), 1, 2));
+    cluster.unresponsive(2).fenced(true, 2).isr("pair", 1).agentUnavailable(2);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "the cause may be this node or node 2");
+
+    var retry = roll.resume().runFor(Duration.ofMinutes(5));
+    assertThat(retry.blockingRules()).contains(SafetyRule.MIN_ISR);
+    cluster.responsive(2).fenced(false, 2).isr("pair", 1, 2);
+    assertThat(retry.finish().isDone()).isTrue();
+    assertThat(retry.restartOrder()).isEmpty();
+  }
+
+  @Test
+  void shouldNotPassLeaderInNextRollWhileItsOnlyFollowerIsStillDown() {
+    var roll = begin(cluster.topic("pair", 1, replicas(1, 2), 1, 2));
+    cluster.unresponsive(2).fenced(true, 2).isr("pair", 1).agentUnavailable(2);
+    RollHistory inherited = roll.finish().history.afterRetry().forNextRoll();
+
+    var next = new RollTestDriver(cluster, RollPolicy.DEFAULT, inherited);
+
+    assertThat(next.runFor(Duration.ofMinutes(5)).history.forNode(1).hasPendingRestart()).isTrue();
+  }
+
+  @Test
+  void shouldRestartUnconfirmedNodeOnceOnRetry() {
+    var roll = begin(cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3));
+    cluster.isr("a", 1, 2);
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "the cause may be this node or node 3");
+
+    var retry = roll.resume();
+
+    assertFailure(retry, Failure.Type.UNCONFIRMED, "node 3");
+    assertThat(retry.restartOrder()).containsExactly(1);
+  }
+
+  @Test
+  void shouldLiftNoRuleToRestartUnconfirmedNode() {
+    var roll = begin(cluster.topic("a", 2, replicas(2, 1, 3), 1, 2, 3));
+    cluster.isr("a", 2);
+    var retry = roll.finish().resumeWithWaivers().runFor(Duration.ofMinutes(5));
+
+    assertThat(retry.blockingRules()).containsExactly(SafetyRule.MIN_ISR);
+    assertThat(retry.restartOrder()).isEmpty();
+  }
+
+  @Test
+  void shouldNotCountFollowerThatAlsoLagsBehindOtherLeaders() {
+    cluster.topic("pair", 1, replicas(1, 2), 1, 2).topic("other", 1, replicas(3, 2), 3, 2);
+    var roll = begin(cluster);
+    cluster.isr("pair", 1).isr("other", 3);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "node 2");
+  }
+
+  @Test
+  void shouldPassLeaderWhoseFollowerStaysInIsrOfIdlePartition() {
+    cluster.topic("stuck", 1, replicas(1, 2), 1, 2).topic("idle", 1, replicas(1, 2), 1, 2);
+    var roll = begin(cluster);
+    cluster.isr("stuck", 1);
+
+    assertDoneAfterOneRestart(roll);
+  }
+
+  @Test
+  void shouldFailCutOffLeaderAlthoughNewTopicsBeginWithFullIsr() {
+    var roll = begin(cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3));
+    cluster.isr("a", 1);
+    roll.step();
+    cluster.topic("new", 2, replicas(1, 2, 3), 1, 2, 3);
+
+    assertFailure(roll, Failure.Type.DEFECT, "none has fetched from it for 30s");
+  }
+
+  @Test
+  void shouldFailCutOffLeaderWhileAnotherFollowerIsDownAndPartitionsMove() {
+    cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3).topic("moving", 1, replicas(2, 3), 2, 3);
+    var roll = begin(cluster);
+    cluster.isr("a", 1).unresponsive(3).fenced(true, 3).addReplica("moving", 4);
+
+    assertFailure(roll, Failure.Type.DEFECT, "inter-broker listener");
+  }
+
+  @Test
+  void shouldRepairCutOffLeaderThatKeepsReassignmentFromFinishing() {
+    var roll = begin(cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3));
+    cluster.isr("a", 1).addReplica("a", 4);
+
+    assertThat(roll.finish().resume().finish().restartOrder()).containsExactly(1);
+  }
+
+  @Test
+  void shouldHaltIfFollowersLoseLeaderAfterItHasPassed() {
+    cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3).outdated(4);
+    var roll = begin(cluster);
+    while (roll.batches.size() < 2) {
+      roll.step();
+    }
+    cluster.isr("a", 1);
+
+    assertThat(roll.finish().lastMessage())
+        .contains("node 1 passed its checks, but none of its followers");
+  }
+
+  @Test
+  void shouldBlameFollowerOnlyIfItLagsBehindEveryLeader() {
+    cluster.topic("a", 1, replicas(2, 1), 2, 1).topic("b", 1, replicas(3, 1), 3, 1);
+    var roll = begin(cluster);
+    cluster.isr("a", 2);
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "the cause may be this node or node 2");
+
+    cluster.isr("b", 3);
+
+    assertFailure(roll.resume(), Failure.Type.DEFECT, "check that it can reach the leaders");
+  }
+
+  @Test
+  void shouldNotBlameLeaderForOneSlowFollowerInIsr() {
+    var roll = begin(cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3));
+    cluster.replication(1, ReplicationStatus.STALLED);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "this node or nodes 2, 3");
+  }
+
+  @Test
+  void shouldNotBlameNodeThatCannotStartWhileOtherVotersKeepQuorumDown() {
+    var roll = begin(cluster.neverReadyAgain(1));
+    cluster.unresponsive(8, 9).agentUnavailable(8, 9).noLeader();
+    roll.step();
+    cluster.responsive(8).responsive(9).activeController(7);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "the metadata quorum was down");
+  }
+
+  @Test
+  void shouldDiscardCanaryErrorsFromPauseOfAnotherBroker() {
+    var roll = begin(cluster.withCanary().advanceTime(Duration.ofMinutes(1)));
+    roll.step();
+    cluster.unresponsive(2).agentUnavailable(2).canaryErrorsPerSecond(4, 1);
+    cluster.advanceTime(Duration.ofSeconds(6));
+    roll.runFor(Duration.ofMinutes(2));
+    cluster.responsive(2).canaryErrorsPerSecond(0, 1);
+
+    assertDoneAfterOneRestart(roll);
+  }
+
+  @Test
+  void shouldFailNodeWhoseCanaryErrorsOutlastTroubleOfAnotherBroker() {
+    var roll = begin(cluster.withCanary().advanceTime(Duration.ofMinutes(1)));
+    cluster.unresponsive(2).agentUnavailable(2).canaryErrorsPerSecond(2, 1);
+    roll.runFor(Duration.ofMinutes(2));
+    cluster.responsive(2);
+
+    assertFailure(roll, Failure.Type.DEFECT, "round trips with the canary");
+  }
+
+  @Test
+  void shouldNotExcuseCanaryErrorsWithOutageFromBeforeRoll() {
+    cluster.topic("b", 2, replicas(2, 3), 2).withCanary().advanceTime(Duration.ofMinutes(1));
+    var roll = begin(cluster);
+    cluster.canaryErrorsPerSecond(2, 1);
+
+    assertFailure(roll, Failure.Type.DEFECT, "round trips with the canary");
+  }
+
+  @Test
+  void shouldNotChangeNodeWhileEarlierCanaryErrorsWouldHideBadChange() {
+    cluster.withCanary().canaryErrorsPerSecond(4, 1).advanceTime(Duration.ofMinutes(1));
+    cluster.canaryErrorsPerSecond(0, 1);
+    var roll = idleRoll().runFor(Duration.ofSeconds(30));
+    assertThat(roll.lastMessage()).contains("too many to notice a bad change");
+
+    assertDoneAfterOneRestart(roll);
+  }
+
+  @Test
+  void shouldOnlyReportOutageOfUnchangedBrokersOnce() {
+    var roll = begin(cluster.topic("b", 2, replicas(2, 3, 4), 2, 3, 4));
+    cluster.fenced(true, 3, 4).isr("b", 2);
+
+    assertDoneAfterOneRestart(roll);
+    assertThat(unrelated(roll))
+        .satisfiesExactly(
+            message -> assertThat(message).startsWith("node 3, which this roll has not changed"),
+            message -> assertThat(message).startsWith("node 4, which this roll has not changed"),
+            message ->
+                assertThat(message).contains("(b-0) dropped below", "missing on nodes 3, 4"));
+  }
+
+  @Test
+  void shouldHaltForOutageOfBrokerOnHostOfChangedNode() {
+    cluster.topic("b", 2, replicas(2, 3), 2, 3).onHost("left", 1, 3).onHost("right", 2, 4);
+    var roll = begin(cluster);
+    cluster.isr("b", 2);
+
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.Incidents.class);
+  }
+
+  @Test
+  void shouldCompareNodesIfOneHostHoldsWholeCluster() {
+    cluster.topic("b", 2, replicas(2, 3), 2, 3).onHost("localhost", 1, 2, 3, 4, 7, 8, 9);
+    var roll = begin(cluster);
+    cluster.isr("b", 2);
+
+    assertDoneAfterOneRestart(roll);
+  }
+
+  @Test
+  void shouldNameReassignmentThatTakesPartitionBelowMinIsr() {
+    var roll = begin(cluster.topic("single", 2, replicas(3), 3));
+    cluster.addReplica("single", 1);
+
+    assertDoneAfterOneRestart(roll);
+    assertThat(unrelated(roll)).singleElement().asString().contains("single-0", "a reassignment");
+  }
+
+  @Test
+  void shouldWaitForReassignmentOnlyWhileItCopies() {
+    cluster.topic("a", 1, replicas(1, 2), 1, 2).addReplica("a", 3).fetches(true, 3);
+    var roll = idleRoll().runFor(HOURS);
+    assertThat(roll.lastMessage()).contains("reassignment of a-0", "1 record left to copy");
+
+    cluster.fetches(false, 3);
+
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.BlockedTimeout.class);
+  }
+
+  @Test
+  void shouldWaitForUnchangedBrokerOnlyWhileItCatchesUp() {
+    cluster.topic("a", 2, replicas(2, 1, 3), 2, 1).fetches(true, 3);
+    var roll = idleRoll().runFor(HOURS);
+
+    cluster.fetches(false, 3);
+
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.BlockedTimeout.class);
+  }
+
+  @Test
+  void shouldWaitForHookThatSaysNotYetAndThenBlameNoNode() {
+    var roll = begin(cluster.withVerifyHook());
+    cluster.hookResult(HookResult.notYet("lag is 1200"), 1);
+    roll.runFor(TIMEOUTS.restartProgressTimeout().minusMinutes(1));
+    assertThat(roll.lastMessage()).contains("lag is 1200");
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "lag is 1200");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20, 600})
+  void shouldLoadUndoIfHookStillSaysNotYetOnRetry(int progressTimeoutSeconds) {
+    var timeouts =
+        new RollTimeouts(
+            TIMEOUTS.observationTimeout(),
+            TIMEOUTS.startupTimeout(),
+            TIMEOUTS.minReadyTime(),
+            Duration.ofSeconds(progressTimeoutSeconds),
+            TIMEOUTS.blockedTimeout());
+    var roll =
+        RollTestDriver.begin(
+            cluster.withVerifyHook(), TestPolicies.withTimeouts(RollPolicy.DEFAULT, timeouts));
+    cluster.hookResult(HookResult.notYet("lag is 1200"), 1);
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "lag is 1200");
+
+    assertThat(roll.resume().finish().restartOrder()).containsExactly(1);
+  }
+
+  @Test
+  void shouldNotBlameNodeForStateThatBeginsJustBeforeWaitTimesOut() {
+    var roll = begin(cluster.topic("a", 1, replicas(2, 1, 3), 1, 2, 3).withVerifyHook());
+    cluster.hookResult(HookResult.notYet("lag is 1200"), 1);
+    roll.runFor(TIMEOUTS.restartProgressTimeout().minusSeconds(12));
+    cluster.isr("a", 2, 3);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "not yet in the ISR");
+  }
+
+  @Test
+  void shouldBlockNodeWhileHookFailsBeforeChange() {
+    cluster.withVerifyHook().hookFails(true, 1);
+    var roll = idleRoll().runFor(TIMEOUTS.blockedTimeout().minusMinutes(1));
+    cluster.hookFails(false, 1);
+
+    assertDoneAfterOneRestart(roll);
+  }
+
+  private static RollTestDriver begin(MockCluster cluster) {
+    return RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+  }
+
+  private RollTestDriver idleRoll() {
+    return new RollTestDriver(cluster, RollPolicy.DEFAULT, RollHistory.EMPTY);
+  }
+
+  private static List<String> unrelated(RollTestDriver roll) {
+    return roll.history.health().recent().unrelated().stream().map(Incident::message).toList();
+  }
+
+  private static void assertDoneAfterOneRestart(RollTestDriver roll) {
+    assertThat(roll.finish().isDone()).as(roll.lastMessage()).isTrue();
+    assertThat(roll.restartOrder()).containsExactly(1);
+  }
+
+  private static void assertFailure(RollTestDriver roll, Failure.Type type, String text) {
+    assertThat(roll.finish().haltReason())
+        .isInstanceOfSatisfying(
+            HaltReason.RestartFailed.class,
+            failed -> assertThat(failed.type()).as(failed.message()).isEqualTo(type));
+    assertThat(roll.lastMessage()).contains(text);
+  }
+}

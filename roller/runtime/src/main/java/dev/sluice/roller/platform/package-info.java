@@ -1,5 +1,0 @@
-/** Observes and restarts nodes by running commands that the operator configures. */
-@NullMarked
-package dev.sluice.roller.platform;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,53 @@
+package dev.sluice.roller.runtime;
+
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
+import dev.sluice.roller.planner.observe.ClusterSnapshot;
+import dev.sluice.roller.planner.observe.Hosts;
+import dev.sluice.roller.planner.observe.NodeStatus;
+import dev.sluice.roller.planner.observe.Observed.Known;
+import dev.sluice.roller.planner.observe.PlatformStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Detects node restarts that this roll did not initiate. Use only on the roll thread. */
+final class ExternalRestartDetector {
+
+  private final Map<Integer, Instant> startTimes = new HashMap<>();
+  private Optional<String> lastRestartMessage = Optional.empty();
+  private Instant lastDetectedAt = Instant.MIN;
+
+  /**
+   * Returns a copy of the snapshot that reports any external restart within the cooldown period.
+   */
+  ClusterSnapshot detect(ClusterSnapshot snapshot, RollHistory history, Duration cooldown) {
+    Hosts hosts = Hosts.of(snapshot);
+    for (NodeStatus node : snapshot.nodes().values()) {
+      if (node.platform() instanceof Known<PlatformStatus>(var process, _) && process.isRunning()) {
+        boolean causedByRoll = history.explainsRestartOf(node.id(), hosts);
+        recordStartTime(node.id(), process.since(), snapshot.now(), causedByRoll);
+      }
+    }
+    boolean inCooldown = Duration.between(lastDetectedAt, snapshot.now()).compareTo(cooldown) < 0;
+    Optional<String> recentRestart = inCooldown ? lastRestartMessage : Optional.empty();
+    return snapshot.withObstacles(snapshot.obstacles().withConcurrentRoll(recentRestart));
+  }
+
+  private void recordStartTime(int nodeId, Instant startedAt, Instant now, boolean causedByRoll) {
+    Instant previous = startTimes.put(nodeId, startedAt);
+    boolean restarted = previous != null && !previous.equals(startedAt);
+
+    if (restarted && !causedByRoll) {
+      lastRestartMessage =
+          Optional.of(
+              "node "
+                  + nodeId
+                  + " was restarted outside this roll at "
+                  + PlannerMessageFormat.time(startedAt));
+      lastDetectedAt = now;
+    }
+  }
+}

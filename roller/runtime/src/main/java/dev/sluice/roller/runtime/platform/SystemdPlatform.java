@@ -1,0 +1,285 @@
+package dev.sluice.roller.runtime.platform;
+
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
+import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.runtime.Platform;
+import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.StepExecutor;
+import dev.sluice.roller.runtime.platform.StatusCommandOutput.UnitFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages nodes that run as systemd units, over SSH.
+ *
+ * <p>The script {@code systemd-host.sh} answers every question about a host. Stops, starts and
+ * hooks are ordinary commands, which a {@link CommandPlatform} runs. They do not use the shared
+ * login, because they must outlive the roller.
+ */
+public final class SystemdPlatform implements Platform {
+
+  private static final String LOG_PREFIX = "log=";
+
+  /**
+   * What systemd logs when it refuses to start a unit that has reached its start limit. The unit's
+   * Result property does not show this, because it keeps the earlier failure.
+   */
+  private static final String START_LIMIT_HIT = "Start request repeated too quickly";
+
+  private static final String SCRIPT = loadScript();
+  private static final Logger LOG = LoggerFactory.getLogger(SystemdPlatform.class);
+
+  private final SystemdUnit unit;
+  private final CommandPlatform commandPlatform;
+  private final SharedSshLogins logins;
+  private final Duration timeout;
+  private final Optional<StepCommand> reboot;
+
+  /** Creates the platform for a unit, whose stop and start commands must be among the commands. */
+  public SystemdPlatform(
+      SystemdUnit unit,
+      CommandPlatform.Commands commands,
+      SortedMap<Integer, Map<String, String>> variables,
+      Path stateDir,
+      SharedSshLogins logins) {
+    this.logins = logins;
+    this.unit = unit;
+    this.commandPlatform = new CommandPlatform(commands, variables, stateDir);
+    this.timeout = commands.statusTimeout();
+    this.reboot = commands.reboot();
+  }
+
+  @Override
+  public String name() {
+    return commandPlatform.nameWithHooks(unit.describe());
+  }
+
+  @Override
+  public void verify(List<RollNode> nodes, Set<Integer> skippedIds)
+      throws IOException, InterruptedException {
+    SortedMap<Integer, Map<String, String>> deniedByNode = new ConcurrentSkipListMap<>();
+    SortedMap<Integer, UnitFiles> unitFilesByNode = new ConcurrentSkipListMap<>();
+    SortedMap<Integer, String> wrongUnits = new ConcurrentSkipListMap<>();
+    boolean rebootsWithSystemctl = reboot.isPresent() && reboot.get().template().isRemote();
+    List<String> extraRights = rebootsWithSystemctl ? List.of("reboot") : List.of();
+    commandPlatform.verify(
+        nodes,
+        skippedIds,
+        node -> {
+          StatusCommandOutput status = readStatus(node);
+          if (!skippedIds.contains(node.id())) {
+            deniedByNode.put(
+                node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", extraRights)));
+            unitFilesByNode.put(node.id(), status.unitFiles());
+            findWrongUnit(node).ifPresent(problem -> wrongUnits.put(node.id(), problem));
+          }
+          return status;
+        });
+    if (!wrongUnits.isEmpty()) {
+      throw new IOException(
+          "Sluice would stop the wrong process, because %s. Check --systemd-unit and --controller-systemd-unit, and the node's host."
+              .formatted(wrongUnits.firstEntry().getValue()));
+    }
+    List<String> required = describeDenied(deniedByNode, "stop", "start", "reboot");
+    List<String> optional = describeDenied(deniedByNode, "journal");
+    if (!optional.isEmpty()) {
+      LOG.warn(
+          "The SSH user is not allowed to read systemd's journal, so Sluice cannot show Kafka's error if a node fails. Allow in sudoers: {}",
+          String.join("; ", optional));
+    }
+    if (!required.isEmpty()) {
+      throw new IOException(
+          "The SSH user lacks sudo rights that this roll needs. Allow these commands in sudoers, with NOPASSWD:\n  "
+              + String.join("\n  ", required));
+    }
+    checkUnitFiles(unitFilesByNode);
+  }
+
+  /** Describes a unit that is known to run another node, whose stop would be unchecked. */
+  private Optional<String> findWrongUnit(RollNode node) throws IOException, InterruptedException {
+    String actualId = StatusCommandOutput.parsePairs(ask(node, "node_id", List.of())).get("nodeId");
+    if (actualId == null || actualId.equals(Integer.toString(node.id()))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the unit %s on %s runs node %s, not node %d"
+            .formatted(
+                expand(unit.nameFor(node), node), expand("{host}", node), actualId, node.id()));
+  }
+
+  private void checkUnitFiles(SortedMap<Integer, UnitFiles> unitFilesByNode) throws IOException {
+    List<Integer> editedIds = new ArrayList<>();
+    List<Integer> unknownIds = new ArrayList<>();
+    for (var node : unitFilesByNode.entrySet()) {
+      if (node.getValue() == UnitFiles.EDITED) {
+        editedIds.add(node.getKey());
+      } else if (node.getValue() == UnitFiles.UNKNOWN) {
+        unknownIds.add(node.getKey());
+      }
+    }
+    if (reboot.isPresent()) {
+      // A reboot loads the unit files anyway, but the repair of a rebooted host does not.
+      if (!editedIds.isEmpty()) {
+        LOG.warn(
+            "systemd has not loaded the edited unit files of {}. A reboot loads them, but if that host has already rebooted in this roll, run 'systemctl daemon-reload' there as root.",
+            PlannerMessageFormat.nodes(editedIds));
+      }
+      return;
+    }
+    if (!editedIds.isEmpty()) {
+      throw new IOException(
+          "systemd has not loaded the edited unit files of %s, so Kafka would restart with the old settings. Run 'systemctl daemon-reload' there as root."
+              .formatted(PlannerMessageFormat.nodes(editedIds)));
+    }
+    if (!unknownIds.isEmpty()) {
+      LOG.warn(
+          "On the host of {}, a systemd unit was enabled or disabled without a reload, so Sluice cannot tell whether Kafka's unit was edited too. If it was, run 'systemctl daemon-reload' there as root first, or Kafka restarts with the old settings.",
+          PlannerMessageFormat.nodes(unknownIds));
+    }
+  }
+
+  /** Returns each denied command once, with the nodes on which it is denied. */
+  private static List<String> describeDenied(
+      SortedMap<Integer, Map<String, String>> deniedByNode, String... keys) {
+    Map<String, List<Integer>> nodeIdsByCommand = new LinkedHashMap<>();
+    for (var node : deniedByNode.entrySet()) {
+      for (String key : keys) {
+        String command = node.getValue().get(key);
+        if (command != null) {
+          nodeIdsByCommand.computeIfAbsent(command, _ -> new ArrayList<>()).add(node.getKey());
+        }
+      }
+    }
+    List<String> lines = new ArrayList<>();
+    nodeIdsByCommand.forEach(
+        (command, ids) -> lines.add(command + " (" + PlannerMessageFormat.nodes(ids) + ")"));
+    return lines;
+  }
+
+  @Override
+  public Optional<String> hostOf(RollNode node) {
+    return commandPlatform.hostOf(node);
+  }
+
+  @Override
+  public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
+    return commandPlatform.status(node, this::readStatus);
+  }
+
+  private StatusCommandOutput readStatus(RollNode node) throws IOException, InterruptedException {
+    List<String> command = command(node, "status", List.of());
+    return StatusCommandOutput.of(command, CommandResult.run(command, SCRIPT, timeout));
+  }
+
+  @Override
+  public Optional<ProcessExit> exitOf(RollNode node, Instant processStartedAt) {
+    return commandPlatform.exitOf(node, processStartedAt);
+  }
+
+  @Override
+  public Map<String, String> storageIds(RollNode node, List<String> logDirs)
+      throws IOException, InterruptedException {
+    Map<String, String> idsByIndex =
+        StatusCommandOutput.parsePairs(ask(node, "directory_ids", logDirs));
+    Map<String, String> ids = new HashMap<>();
+    for (int i = 0; i < logDirs.size(); i++) {
+      String id = idsByIndex.getOrDefault(Integer.toString(i), "");
+      if (!id.isEmpty()) {
+        ids.put(logDirs.get(i), id);
+      }
+    }
+    return ids;
+  }
+
+  @Override
+  public Optional<String> explainMissingStorageId(String logDir) {
+    return Optional.of(
+        "the SSH user cannot read the directory ID that Kafka has written since 3.7 (allow '/usr/bin/cat %s/meta.properties' in sudoers)"
+            .formatted(logDir));
+  }
+
+  @Override
+  public List<String> logTail(RollNode node, int maxLines) {
+    try {
+      String output = ask(node, "log", List.of());
+      String deniedCommand = StatusCommandOutput.parsePairs(output).get("journal");
+      if (deniedCommand != null) {
+        return List.of(
+            "(The SSH user is not allowed to read systemd's journal. Allow '%s' in sudoers, or read Kafka's server.log.)"
+                .formatted(deniedCommand));
+      }
+      List<String> lines = new ArrayList<>();
+      for (String line : output.lines().toList()) {
+        if (line.startsWith(LOG_PREFIX)) {
+          lines.add(line.substring(LOG_PREFIX.length()));
+        }
+      }
+      lines.add(
+          "(These are the journal's last errors and lines. If Kafka logs to files, read server.log on %s.)"
+              .formatted(expand("{host}", node)));
+      if (output.contains(START_LIMIT_HIT)) {
+        lines.add(
+            "(The unit has reached its StartLimitBurst, so systemd may refuse to start it even after the error is fixed. Run 'systemctl reset-failed %s' on %s as root, or allow that command in sudoers so that Sluice runs it.)"
+                .formatted(expand(unit.nameFor(node), node), expand("{host}", node)));
+      }
+      return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
+    } catch (IOException e) {
+      return List.of("(failed to read the log: " + e.getMessage() + ")");
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      return List.of();
+    }
+  }
+
+  @Override
+  public StepExecutor stepExecutor(List<RollNode> nodes) {
+    return commandPlatform.stepExecutor(nodes);
+  }
+
+  /** Runs one function of the script on the node's host, and returns its output. */
+  private String ask(RollNode node, String question, List<String> arguments)
+      throws IOException, InterruptedException {
+    List<String> command = command(node, question, arguments);
+    return CommandResult.run(command, SCRIPT, timeout).outputOrThrow(command);
+  }
+
+  private List<String> command(RollNode node, String question, List<String> arguments)
+      throws IOException, InterruptedException {
+    String host = expand("{host}", node);
+    var command = new ArrayList<>(commandPlatform.expand(unit.client(), node));
+    command.addAll(logins.optionsFor(command, host, timeout));
+    List<String> call =
+        SystemdUnit.scriptCall(question, expand(unit.nameFor(node), node), arguments);
+    command.addAll(List.of("--", host, CommandTemplate.toShellCommand(call)));
+    return command;
+  }
+
+  private String expand(String text, RollNode node) throws IOException {
+    return commandPlatform.expand(new CommandTemplate(List.of(text)), node).getFirst();
+  }
+
+  private static String loadScript() {
+    try (InputStream in = SystemdPlatform.class.getResourceAsStream("systemd-host.sh")) {
+      return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

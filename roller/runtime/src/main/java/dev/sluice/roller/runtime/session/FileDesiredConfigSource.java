@@ -1,0 +1,66 @@
+package dev.sluice.roller.runtime.session;
+
+import dev.sluice.roller.planner.config.DesiredConfig;
+import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.cluster.DesiredConfigSource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Reads desired node configs from properties files. */
+public record FileDesiredConfigSource(FileLocator desiredFile, Set<String> ignoredKeys)
+    implements DesiredConfigSource {
+
+  /** Finds the file of a node. */
+  @FunctionalInterface
+  public interface FileLocator {
+    Path locate(RollNode node) throws IOException;
+  }
+
+  @Override
+  public Optional<DesiredConfig> load(RollNode node) throws IOException {
+    var file = desiredFile.locate(node);
+    // Read the time last, so that it covers a concurrent edit.
+    var values = read(file);
+    return Optional.of(new DesiredConfig(values, ignoredKeys, Optional.of(changedAt(file))));
+  }
+
+  private static SortedMap<String, String> read(Path file) throws IOException {
+    var properties = new Properties();
+    try (var reader = Files.newBufferedReader(file)) {
+      properties.load(reader);
+    }
+    var values = new TreeMap<String, String>();
+    properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
+    return values;
+  }
+
+  /**
+   * Prefers the inode change time, which {@code mv} and {@code rsync -a} do not preserve, and
+   * includes symbolic links.
+   */
+  private static Instant changedAt(Path file) throws IOException {
+    var attribute =
+        file.getFileSystem().supportedFileAttributeViews().contains("unix")
+            ? "unix:ctime"
+            : "lastModifiedTime";
+    var times = new ArrayList<FileTime>();
+    times.add((FileTime) Files.getAttribute(file, attribute));
+    for (Path path = file.toAbsolutePath(); path != null; path = path.getParent()) {
+      if (Files.isSymbolicLink(path)) {
+        times.add((FileTime) Files.getAttribute(path, attribute, LinkOption.NOFOLLOW_LINKS));
+      }
+    }
+    return Collections.max(times).toInstant();
+  }
+}

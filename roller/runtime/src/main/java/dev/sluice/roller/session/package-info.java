@@ -1,5 +1,0 @@
-/** Connects one command to a cluster: finds its nodes, and starts them if none of them runs. */
-@NullMarked
-package dev.sluice.roller.session;
-
-import org.jspecify.annotations.NullMarked;

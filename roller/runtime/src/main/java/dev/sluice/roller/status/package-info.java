@@ -1,5 +1,0 @@
-/** Tracks and forecasts the progress of a roll for reports. */
-@NullMarked
-package dev.sluice.roller.status;
-
-import org.jspecify.annotations.NullMarked;

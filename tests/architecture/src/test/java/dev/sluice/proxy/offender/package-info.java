@@ -1,7 +1,0 @@
-/**
- * Deliberate violations of the rules for the proxy runtime, used by {@code ArchitectureRulesTest}.
- */
-@NullMarked
-package dev.sluice.proxy.offender;
-
-import org.jspecify.annotations.NullMarked;
