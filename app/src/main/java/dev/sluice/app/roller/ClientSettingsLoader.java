@@ -3,7 +3,7 @@ package dev.sluice.app.roller;
 import dev.sluice.app.roller.config.KafkaClientConfig;
 import dev.sluice.proxy.runtime.tls.OAuthAllowLists;
 import dev.sluice.proxy.runtime.tls.TlsMaterialException;
-import dev.sluice.roller.runtime.cluster.client.ClientSettings;
+import dev.sluice.roller.runtime.client.ClientSettings;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Optional;

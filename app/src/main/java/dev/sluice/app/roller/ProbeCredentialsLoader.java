@@ -2,7 +2,7 @@ package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.ProbeSecurityConfig;
 import dev.sluice.proxy.runtime.tls.TlsMaterialException;
-import dev.sluice.roller.runtime.recovery.ProbeCredentials;
+import dev.sluice.roller.runtime.observe.recovery.ProbeCredentials;
 import java.io.IOException;
 import java.util.Optional;
 import org.slf4j.Logger;

@@ -7,7 +7,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.localcluster.tls.IssuedCertificate;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.roller.planner.journal.JournalEntry;
-import dev.sluice.roller.runtime.store.JournalCodec;
+import dev.sluice.roller.runtime.journal.JournalCodec;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

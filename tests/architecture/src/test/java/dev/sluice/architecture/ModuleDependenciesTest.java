@@ -57,7 +57,7 @@ class ModuleDependenciesTest {
   static final ArchRule ONLY_NODE_CONNECTION_USES_KAFKAS_NETWORK_CLIENT =
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("dev.sluice.roller.runtime.cluster.client.NodeConnection")
+          .doNotHaveFullyQualifiedName("dev.sluice.roller.runtime.client.NodeConnection")
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName("org.apache.kafka.clients.NetworkClient")

@@ -37,9 +37,9 @@ class PackageStructureTest {
 
       proxy.protocol: rewrite > scan > .
 
-      roller.planner: . > act > plan > classify > verify > safety journal > policy > model > change > batching observe > config
+      roller.planner: . > steps > plan > classify > verify > safety journal > policy > model > change > batching snapshot > config
 
-      roller.runtime: session > cluster platform recovery store > cluster.partition status verify > cluster.client > .
+      roller.runtime: session > act > observe journal status > observe.check observe.partition observe.recovery lock > platform client > . > model
 
       roller.kubernetes: . > restart > observe coordination > client > model
 

@@ -97,7 +97,7 @@ class RuntimeModulesTest {
           .and(describe("are declared in source code", RuntimeModulesTest::isDeclaredInSource))
           // RMI consults only the JVM-wide filter, so a thread has no other way to opt in.
           .and()
-          .doNotHaveFullName("dev.sluice.roller.runtime.recovery.JmxDeserializationFilter.ENABLED")
+          .doNotHaveFullName("dev.sluice.roller.runtime.observe.recovery.JmxDeserializationFilter.ENABLED")
           .should()
           .haveRawType(describe("that is mutable", RuntimeModulesTest::isMutable));
 

@@ -1,7 +1,7 @@
 package dev.sluice.app.cli.roller;
 
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
-import dev.sluice.roller.planner.observe.ServedCertificate;
+import dev.sluice.roller.planner.snapshot.ServedCertificate;
 import dev.sluice.roller.runtime.status.CertificateStatus;
 import dev.sluice.roller.runtime.status.CertificateStatus.Renewal;
 import java.time.Instant;

@@ -4,7 +4,7 @@ import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.model.NodeAssessment;
-import dev.sluice.roller.runtime.RollOptions;
+import dev.sluice.roller.runtime.session.RollOptions;
 import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;

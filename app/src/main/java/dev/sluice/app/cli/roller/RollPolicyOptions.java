@@ -3,7 +3,7 @@ package dev.sluice.app.cli.roller;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
-import dev.sluice.roller.runtime.cluster.client.MetadataVersion;
+import dev.sluice.roller.runtime.client.MetadataVersion;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.sluice.app.roller.api;
 
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.runtime.Observation;
 import dev.sluice.roller.runtime.RollListener;
-import dev.sluice.roller.runtime.RollOutcome;
+import dev.sluice.roller.runtime.model.Observation;
+import dev.sluice.roller.runtime.model.RollOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.PartitionIsrStatus;
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.model.RollNode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -8,7 +8,7 @@ import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.roller.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.roller.planner.change.MaintenanceStep;
-import dev.sluice.roller.planner.observe.NodeRole;
+import dev.sluice.roller.planner.snapshot.NodeRole;
 import dev.sluice.roller.runtime.platform.CommandPlatform.Commands;
 import dev.sluice.roller.runtime.platform.CommandTemplate;
 import dev.sluice.roller.runtime.platform.StepCommand;

@@ -3,7 +3,7 @@ package dev.sluice.app.roller.config;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.planner.config.ConfigApprovals;
 import dev.sluice.roller.planner.policy.RollPolicy;
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.platform.CommandPlatform;
 import dev.sluice.roller.runtime.platform.CommandTemplate;
 import dev.sluice.roller.runtime.platform.StepCommand;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.ListenerReport;
-import dev.sluice.roller.planner.observe.NodeChecks;
-import dev.sluice.roller.planner.observe.Observed;
-import dev.sluice.roller.planner.observe.ServedCertificate;
+import dev.sluice.roller.planner.snapshot.ListenerReport;
+import dev.sluice.roller.planner.snapshot.NodeChecks;
+import dev.sluice.roller.planner.snapshot.Observed;
+import dev.sluice.roller.planner.snapshot.ServedCertificate;
 import dev.sluice.roller.runtime.status.CertificateStatus;
 import java.time.Duration;
 import java.time.Instant;

@@ -6,7 +6,7 @@ import dev.sluice.roller.kubernetes.coordination.RollLease;
 import dev.sluice.roller.kubernetes.observe.PodWatcher;
 import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
-import dev.sluice.roller.runtime.RollStore;
+import dev.sluice.roller.runtime.journal.RollStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;

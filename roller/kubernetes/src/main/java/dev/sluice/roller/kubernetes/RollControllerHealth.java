@@ -1,8 +1,8 @@
 package dev.sluice.roller.kubernetes;
 
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.runtime.Observation;
 import dev.sluice.roller.runtime.RollListener;
+import dev.sluice.roller.runtime.model.Observation;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

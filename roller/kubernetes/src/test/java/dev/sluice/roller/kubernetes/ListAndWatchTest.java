@@ -9,7 +9,7 @@ import dev.sluice.roller.kubernetes.model.PodNodeMapping;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.roller.kubernetes.observe.PodWatcher;
-import dev.sluice.roller.planner.observe.NodeRole;
+import dev.sluice.roller.planner.snapshot.NodeRole;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.client.ConfigBuilder;

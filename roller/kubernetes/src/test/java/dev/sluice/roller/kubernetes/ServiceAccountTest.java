@@ -6,7 +6,7 @@ import dev.sluice.roller.kubernetes.client.KubernetesApiException;
 import dev.sluice.roller.kubernetes.model.PodNodeMapping;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.kubernetes.model.PodRollSettings.RestartMethod;
-import dev.sluice.roller.planner.observe.NodeRole;
+import dev.sluice.roller.planner.snapshot.NodeRole;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.sluice.roller.planner;
 
-import dev.sluice.roller.planner.act.StepScheduler;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -8,11 +7,12 @@ import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.StepDecision;
 import dev.sluice.roller.planner.model.StopCheckResult;
-import dev.sluice.roller.planner.observe.ClusterSnapshot;
 import dev.sluice.roller.planner.plan.DecisionExplainer;
 import dev.sluice.roller.planner.plan.NextStepPlanner;
 import dev.sluice.roller.planner.plan.RollPlanBuilder;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.steps.StepScheduler;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -6,9 +6,9 @@ import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.ClusterSnapshot;
-import dev.sluice.roller.planner.observe.NodeStatus;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.NodeStatus;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 

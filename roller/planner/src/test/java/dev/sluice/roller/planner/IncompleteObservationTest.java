@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.Obstacles;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.Obstacles;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;

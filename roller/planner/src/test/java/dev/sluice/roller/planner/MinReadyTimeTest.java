@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.ReplicationStatus;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.policy.RollTimeouts;
+import dev.sluice.roller.planner.snapshot.ReplicationStatus;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.QuorumStatus;
-import dev.sluice.roller.planner.observe.QuorumStatus.Replica;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.QuorumStatus;
+import dev.sluice.roller.planner.snapshot.QuorumStatus.Replica;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;

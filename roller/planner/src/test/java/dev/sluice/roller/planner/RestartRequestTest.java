@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.WaitReason;
-import dev.sluice.roller.planner.observe.PlatformStatus.RestartTrigger;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartTrigger;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

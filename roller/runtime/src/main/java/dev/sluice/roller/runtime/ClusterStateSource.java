@@ -3,6 +3,7 @@ package dev.sluice.roller.runtime;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.runtime.model.Observation;
 
 /** Collects the cluster state that the planner needs. */
 @FunctionalInterface

@@ -4,8 +4,8 @@ import dev.sluice.roller.planner.Planner;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.ClusterSnapshot;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import java.util.Map;
 import org.slf4j.Logger;
 

@@ -2,11 +2,11 @@ package dev.sluice.roller.runtime;
 
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
-import dev.sluice.roller.planner.observe.ClusterSnapshot;
-import dev.sluice.roller.planner.observe.Hosts;
-import dev.sluice.roller.planner.observe.NodeStatus;
-import dev.sluice.roller.planner.observe.Observed.Known;
-import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.Hosts;
+import dev.sluice.roller.planner.snapshot.NodeStatus;
+import dev.sluice.roller.planner.snapshot.Observed.Known;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

@@ -5,7 +5,7 @@ import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
-import dev.sluice.roller.planner.observe.Pause;
+import dev.sluice.roller.planner.snapshot.Pause;
 import java.io.Closeable;
 import java.time.Instant;
 import java.util.Optional;

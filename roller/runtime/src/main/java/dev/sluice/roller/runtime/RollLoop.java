@@ -18,11 +18,13 @@ import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.WaitReason;
-import dev.sluice.roller.planner.observe.ClusterSnapshot;
-import dev.sluice.roller.planner.observe.PartitionCursor;
-import dev.sluice.roller.planner.observe.PartitionTable;
 import dev.sluice.roller.planner.policy.MaintenanceWindow;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.PartitionCursor;
+import dev.sluice.roller.planner.snapshot.PartitionTable;
+import dev.sluice.roller.runtime.model.Observation;
+import dev.sluice.roller.runtime.model.RollOutcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -107,7 +109,7 @@ public final class RollLoop {
   }
 
   /** Like {@link #stopAfterBatch}, but also ends a rollback, as the loss of the lock requires. */
-  void cancel(String reason) {
+  public void cancel(String reason) {
     cancelled = true;
     stopAfterBatch(reason);
   }

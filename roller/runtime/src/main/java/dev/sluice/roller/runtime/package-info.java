@@ -1,9 +1,11 @@
 /**
- * Runs a roll. {@link dev.sluice.roller.runtime.RollLoop} observes the cluster, calls the planner, confirms
- * an action with a second observation, journals it and executes it.
+ * Runs the loop of a roll. {@link dev.sluice.roller.runtime.RollLoop} observes the cluster, lets
+ * the planner classify the nodes and choose an action, confirms that action with a second
+ * observation, journals it and executes it.
  *
- * <p>One thread makes all decisions. Probes and actions run on other threads with timeouts. The
- * subpackages implement the interfaces declared here.
+ * <p>The loop knows only the interfaces in this package. The packages {@code observe}, {@code
+ * journal} and {@code act} implement them, and {@code session} connects everything. One thread
+ * makes all decisions. Probes and actions run on other threads with timeouts.
  */
 @NullMarked
 package dev.sluice.roller.runtime;

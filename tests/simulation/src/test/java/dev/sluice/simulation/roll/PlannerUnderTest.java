@@ -6,8 +6,8 @@ import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.StepDecision;
-import dev.sluice.roller.planner.observe.ClusterSnapshot;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import java.util.List;
 import java.util.Optional;
 

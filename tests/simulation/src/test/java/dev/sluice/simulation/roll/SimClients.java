@@ -2,12 +2,12 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollStage;
-import dev.sluice.roller.planner.observe.CanaryStatus;
-import dev.sluice.roller.planner.observe.ListenerProperty;
-import dev.sluice.roller.planner.observe.ListenerReport;
-import dev.sluice.roller.planner.observe.NodeChecks;
-import dev.sluice.roller.planner.observe.NodeChecks.HookResult;
-import dev.sluice.roller.planner.observe.Observed;
+import dev.sluice.roller.planner.snapshot.CanaryStatus;
+import dev.sluice.roller.planner.snapshot.ListenerProperty;
+import dev.sluice.roller.planner.snapshot.ListenerReport;
+import dev.sluice.roller.planner.snapshot.NodeChecks;
+import dev.sluice.roller.planner.snapshot.NodeChecks.HookResult;
+import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.simulation.SeededRandom;
 import java.time.Duration;
 import java.time.Instant;

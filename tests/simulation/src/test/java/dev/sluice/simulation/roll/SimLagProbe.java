@@ -1,6 +1,6 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.roller.planner.observe.ReplicaLag;
+import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

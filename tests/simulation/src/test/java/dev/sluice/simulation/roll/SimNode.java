@@ -1,6 +1,6 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.roller.planner.observe.NodeRole;
+import dev.sluice.roller.planner.snapshot.NodeRole;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;

@@ -1,7 +1,7 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.Pause;
+import dev.sluice.roller.planner.snapshot.Pause;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Instant;

@@ -1,12 +1,12 @@
 package dev.sluice.simulation.roll;
 
-import dev.sluice.roller.planner.observe.CanaryStatus;
-import dev.sluice.roller.planner.observe.ListenerReport;
-import dev.sluice.roller.planner.observe.NodeChecks;
-import dev.sluice.roller.planner.observe.Observed;
 import dev.sluice.roller.planner.policy.Exemption;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.policy.VerifyPolicy;
+import dev.sluice.roller.planner.snapshot.CanaryStatus;
+import dev.sluice.roller.planner.snapshot.ListenerReport;
+import dev.sluice.roller.planner.snapshot.NodeChecks;
+import dev.sluice.roller.planner.snapshot.Observed;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -2,10 +2,10 @@ package dev.sluice.tools.demo;
 
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.Observed.Known;
-import dev.sluice.roller.planner.observe.QuorumStatus;
-import dev.sluice.roller.runtime.Observation;
+import dev.sluice.roller.planner.snapshot.Observed.Known;
+import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.runtime.RollListener;
+import dev.sluice.roller.runtime.model.Observation;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.kubernetes.model;
 
-import dev.sluice.roller.planner.observe.NodeRole;
+import dev.sluice.roller.planner.snapshot.NodeRole;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Map;

@@ -24,7 +24,7 @@ import dev.sluice.roller.planner.journal.RollRequest;
 import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.RollProgress;
 import dev.sluice.roller.planner.model.RollStage;
-import dev.sluice.roller.planner.observe.Pause;
+import dev.sluice.roller.planner.snapshot.Pause;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import java.io.UncheckedIOException;

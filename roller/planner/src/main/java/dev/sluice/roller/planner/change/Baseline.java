@@ -1,10 +1,10 @@
 package dev.sluice.roller.planner.change;
 
-import dev.sluice.roller.planner.observe.CanaryStatus;
-import dev.sluice.roller.planner.observe.ListenerProperty;
-import dev.sluice.roller.planner.observe.ListenerReport;
-import dev.sluice.roller.planner.observe.NodeChecks;
-import dev.sluice.roller.planner.observe.StorageReport;
+import dev.sluice.roller.planner.snapshot.CanaryStatus;
+import dev.sluice.roller.planner.snapshot.ListenerProperty;
+import dev.sluice.roller.planner.snapshot.ListenerReport;
+import dev.sluice.roller.planner.snapshot.NodeChecks;
+import dev.sluice.roller.planner.snapshot.StorageReport;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

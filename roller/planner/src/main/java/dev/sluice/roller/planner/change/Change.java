@@ -1,7 +1,7 @@
 package dev.sluice.roller.planner.change;
 
-import dev.sluice.roller.planner.observe.NodeStatus;
-import dev.sluice.roller.planner.observe.ShutdownReport;
+import dev.sluice.roller.planner.snapshot.NodeStatus;
+import dev.sluice.roller.planner.snapshot.ShutdownReport;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

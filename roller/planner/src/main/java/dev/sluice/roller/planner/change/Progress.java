@@ -1,7 +1,7 @@
 package dev.sluice.roller.planner.change;
 
-import dev.sluice.roller.planner.observe.CanaryStatus;
-import dev.sluice.roller.planner.observe.ReplicaLag;
+import dev.sluice.roller.planner.snapshot.CanaryStatus;
+import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.planner.change;
 
-import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.planner.change;
 
-import dev.sluice.roller.planner.observe.PlatformStatus.RestartTrigger;
+import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartTrigger;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

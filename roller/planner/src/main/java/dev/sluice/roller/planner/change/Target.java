@@ -1,7 +1,7 @@
 package dev.sluice.roller.planner.change;
 
-import dev.sluice.roller.planner.observe.NodeStatus;
-import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.NodeStatus;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.time.Instant;
 import java.util.Optional;
 

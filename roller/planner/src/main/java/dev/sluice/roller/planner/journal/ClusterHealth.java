@@ -1,9 +1,9 @@
 package dev.sluice.roller.planner.journal;
 
 import dev.sluice.roller.planner.model.PartitionSet;
-import dev.sluice.roller.planner.observe.PartitionCursor;
-import dev.sluice.roller.planner.observe.PartitionTable;
-import dev.sluice.roller.planner.observe.Reassignments;
+import dev.sluice.roller.planner.snapshot.PartitionCursor;
+import dev.sluice.roller.planner.snapshot.PartitionTable;
+import dev.sluice.roller.planner.snapshot.Reassignments;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;

@@ -13,7 +13,7 @@ import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.config.OriginalConfig;
 import dev.sluice.roller.planner.model.NodeAssessment;
-import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.planner.model;
 
-import dev.sluice.roller.planner.observe.ReplicaLag;
+import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;

@@ -2,7 +2,7 @@ package dev.sluice.roller.planner.model;
 
 import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Progress;
-import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.sluice.roller.planner.model;
 
-import dev.sluice.roller.planner.observe.PartitionCursor;
-import dev.sluice.roller.planner.observe.PartitionTable;
+import dev.sluice.roller.planner.snapshot.PartitionCursor;
+import dev.sluice.roller.planner.snapshot.PartitionTable;
 import java.util.Collections;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.planner.model;
 
-import dev.sluice.roller.planner.observe.ReplicaLag;
+import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

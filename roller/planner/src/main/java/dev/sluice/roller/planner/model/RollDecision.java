@@ -1,8 +1,8 @@
 package dev.sluice.roller.planner.model;
 
 import dev.sluice.roller.planner.config.ConfigChange;
-import dev.sluice.roller.planner.observe.ClusterSnapshot;
-import dev.sluice.roller.planner.observe.ReplicaLag;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

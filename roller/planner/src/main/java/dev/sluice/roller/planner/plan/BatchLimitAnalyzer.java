@@ -1,8 +1,8 @@
 package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.model.RollPlan.BatchConflict;
-import dev.sluice.roller.planner.observe.PartitionCursor;
 import dev.sluice.roller.planner.safety.PartitionSafety;
+import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -2,11 +2,11 @@ package dev.sluice.roller.planner.verify;
 
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
-import dev.sluice.roller.planner.observe.ClusterSnapshot;
-import dev.sluice.roller.planner.observe.Hosts;
-import dev.sluice.roller.planner.observe.NodeStatus;
-import dev.sluice.roller.planner.observe.PartitionCursor;
-import dev.sluice.roller.planner.observe.QuorumStatus;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.Hosts;
+import dev.sluice.roller.planner.snapshot.NodeStatus;
+import dev.sluice.roller.planner.snapshot.PartitionCursor;
+import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;

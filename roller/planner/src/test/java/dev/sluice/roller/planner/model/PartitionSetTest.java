@@ -2,7 +2,7 @@ package dev.sluice.roller.planner.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.roller.planner.observe.PartitionTable;
+import dev.sluice.roller.planner.snapshot.PartitionTable;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

@@ -2,11 +2,10 @@ package dev.sluice.roller.runtime.platform;
 
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
-import dev.sluice.roller.planner.observe.PlatformStatus;
-import dev.sluice.roller.planner.observe.ProcessState;
-import dev.sluice.roller.runtime.Platform;
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.runtime.StepExecutor;
+import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.platform.CommandPreflightCheck.StatusReader;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.sluice.roller.runtime.platform;
 
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.model.RollNode;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

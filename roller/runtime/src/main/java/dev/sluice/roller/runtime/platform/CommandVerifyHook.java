@@ -1,8 +1,7 @@
 package dev.sluice.roller.runtime.platform;
 
-import dev.sluice.roller.planner.observe.NodeChecks.HookResult;
-import dev.sluice.roller.runtime.RollNode;
-import dev.sluice.roller.runtime.verify.VerifyHook;
+import dev.sluice.roller.planner.snapshot.NodeChecks.HookResult;
+import dev.sluice.roller.runtime.model.RollNode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

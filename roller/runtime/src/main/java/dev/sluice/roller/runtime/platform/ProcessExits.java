@@ -1,6 +1,6 @@
 package dev.sluice.roller.runtime.platform;
 
-import dev.sluice.roller.runtime.Platform.ProcessExit;
+import dev.sluice.roller.runtime.platform.Platform.ProcessExit;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

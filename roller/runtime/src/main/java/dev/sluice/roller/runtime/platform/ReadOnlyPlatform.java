@@ -1,10 +1,9 @@
 package dev.sluice.roller.runtime.platform;
 
-import dev.sluice.roller.planner.observe.PlatformStatus;
-import dev.sluice.roller.planner.observe.ProcessState;
-import dev.sluice.roller.runtime.Platform;
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.runtime.StepExecutor;
+import dev.sluice.roller.runtime.model.RollNode;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package dev.sluice.roller.runtime.platform;
 
-import dev.sluice.roller.planner.observe.PlatformStatus;
-import dev.sluice.roller.planner.observe.ProcessState;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.ProcessState;
 import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

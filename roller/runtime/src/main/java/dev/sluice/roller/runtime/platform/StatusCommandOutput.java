@@ -1,8 +1,8 @@
 package dev.sluice.roller.runtime.platform;
 
-import dev.sluice.roller.planner.observe.PlatformStatus;
-import dev.sluice.roller.planner.observe.ProcessState;
-import dev.sluice.roller.runtime.Platform.ProcessExit;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.ProcessState;
+import dev.sluice.roller.runtime.platform.Platform.ProcessExit;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;

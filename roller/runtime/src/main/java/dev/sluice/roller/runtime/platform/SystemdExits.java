@@ -1,6 +1,6 @@
 package dev.sluice.roller.runtime.platform;
 
-import dev.sluice.roller.runtime.Platform.ProcessExit;
+import dev.sluice.roller.runtime.platform.Platform.ProcessExit;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Map;

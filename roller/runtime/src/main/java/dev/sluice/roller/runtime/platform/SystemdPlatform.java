@@ -1,10 +1,9 @@
 package dev.sluice.roller.runtime.platform;
 
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
-import dev.sluice.roller.planner.observe.PlatformStatus;
-import dev.sluice.roller.runtime.Platform;
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.runtime.StepExecutor;
+import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.platform.StatusCommandOutput.UnitFiles;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,7 @@
 package dev.sluice.roller.runtime.platform;
 
-import dev.sluice.roller.planner.observe.NodeRole;
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.planner.snapshot.NodeRole;
+import dev.sluice.roller.runtime.model.RollNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,7 @@
-/** Observes and restarts nodes by running commands that the operator configures. */
+/**
+ * Reads the status of a node's process, and stops and starts it, with systemd or with the
+ * operator's own commands.
+ */
 @NullMarked
 package dev.sluice.roller.runtime.platform;
 

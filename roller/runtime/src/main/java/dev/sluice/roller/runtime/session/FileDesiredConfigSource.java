@@ -1,8 +1,8 @@
 package dev.sluice.roller.runtime.session;
 
 import dev.sluice.roller.planner.config.DesiredConfig;
-import dev.sluice.roller.runtime.RollNode;
-import dev.sluice.roller.runtime.cluster.DesiredConfigSource;
+import dev.sluice.roller.runtime.model.RollNode;
+import dev.sluice.roller.runtime.observe.DesiredConfigSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;

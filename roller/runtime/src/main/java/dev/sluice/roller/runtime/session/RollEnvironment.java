@@ -1,10 +1,9 @@
 package dev.sluice.roller.runtime.session;
 
-import dev.sluice.roller.runtime.Platform;
-import dev.sluice.roller.runtime.RollNode;
-import dev.sluice.roller.runtime.RollStore;
-import dev.sluice.roller.runtime.cluster.RollRunner;
-import dev.sluice.roller.runtime.cluster.client.AdminClients;
+import dev.sluice.roller.runtime.client.AdminClients;
+import dev.sluice.roller.runtime.journal.RollStore;
+import dev.sluice.roller.runtime.model.RollNode;
+import dev.sluice.roller.runtime.platform.Platform;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,10 +1,10 @@
 package dev.sluice.roller.runtime.session;
 
-import dev.sluice.roller.runtime.RollNode;
-import dev.sluice.roller.runtime.cluster.DiscoveredNodes;
-import dev.sluice.roller.runtime.cluster.NodeDiscovery;
-import dev.sluice.roller.runtime.cluster.client.AdminClients;
-import dev.sluice.roller.runtime.cluster.client.NodeInventory;
+import dev.sluice.roller.runtime.client.AdminClients;
+import dev.sluice.roller.runtime.client.NodeInventory;
+import dev.sluice.roller.runtime.model.RollNode;
+import dev.sluice.roller.runtime.observe.DiscoveredNodes;
+import dev.sluice.roller.runtime.observe.NodeDiscovery;
 import dev.sluice.roller.runtime.platform.CommandPlatform;
 import java.io.IOException;
 import java.util.List;

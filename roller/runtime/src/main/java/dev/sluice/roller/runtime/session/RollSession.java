@@ -1,11 +1,10 @@
 package dev.sluice.roller.runtime.session;
 
 import dev.sluice.roller.planner.journal.JournalEntry;
-import dev.sluice.roller.runtime.cluster.KafkaRollLockInspector;
-import dev.sluice.roller.runtime.cluster.MetadataVersionProbe;
-import dev.sluice.roller.runtime.cluster.RollRunner;
-import dev.sluice.roller.runtime.cluster.client.AdminClients;
-import dev.sluice.roller.runtime.cluster.client.NodeInventory;
+import dev.sluice.roller.runtime.client.AdminClients;
+import dev.sluice.roller.runtime.client.NodeInventory;
+import dev.sluice.roller.runtime.lock.KafkaRollLockInspector;
+import dev.sluice.roller.runtime.observe.MetadataVersionProbe;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.file.Path;

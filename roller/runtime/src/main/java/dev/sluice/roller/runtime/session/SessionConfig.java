@@ -1,7 +1,7 @@
 package dev.sluice.roller.runtime.session;
 
 import dev.sluice.roller.planner.policy.RollPolicy;
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.platform.CommandPlatform;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,4 +1,8 @@
-/** Connects one command to a cluster: finds its nodes, and starts them if none of them runs. */
+/**
+ * Connects one command to a cluster. {@link dev.sluice.roller.runtime.session.RollSession} finds
+ * the nodes and creates the clients, and {@link dev.sluice.roller.runtime.session.RollRunner} takes
+ * the locks and starts the loop.
+ */
 @NullMarked
 package dev.sluice.roller.runtime.session;
 

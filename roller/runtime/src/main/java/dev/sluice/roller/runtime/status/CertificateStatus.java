@@ -3,7 +3,7 @@ package dev.sluice.roller.runtime.status;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.observe.ServedCertificate;
+import dev.sluice.roller.planner.snapshot.ServedCertificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package dev.sluice.roller.runtime.platform;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.roller.planner.observe.NodeChecks.HookResult;
-import dev.sluice.roller.planner.observe.NodeRole;
-import dev.sluice.roller.runtime.RollNode;
+import dev.sluice.roller.planner.snapshot.NodeChecks.HookResult;
+import dev.sluice.roller.planner.snapshot.NodeRole;
+import dev.sluice.roller.runtime.model.RollNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

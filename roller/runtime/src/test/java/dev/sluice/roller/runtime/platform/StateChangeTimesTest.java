@@ -3,7 +3,7 @@ package dev.sluice.roller.runtime.platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.roller.planner.observe.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,0 @@
-/** Decides when the next step of a restart may run. */
-@NullMarked
-package dev.sluice.roller.planner.act;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,109 @@
+package dev.sluice.roller.planner.snapshot;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The result of connecting to each listener that a node advertises.
+ *
+ * @param checks ordered by listener and then by kind. A property is absent if an earlier failure
+ *     kept it from being tested.
+ * @param obstacle why the listeners cannot be listed, if trying again will not help
+ * @param replicationEndpoint describes the inter-broker listener if Sluice reached the right node
+ *     through it, and followers need no certificate, login or ACL that Sluice could not test
+ * @param security the settings that {@link SecurityConfigs} compares; empty if they cannot be read
+ * @param certificates what each TLS listener presented, if Sluice could reach it
+ * @param replicaLagTime the node's {@code replica.lag.time.max.ms}; empty if it cannot be read
+ */
+public record ListenerReport(
+    List<Check> checks,
+    Optional<String> obstacle,
+    Optional<String> replicationEndpoint,
+    Map<String, String> security,
+    List<ServedCertificate> certificates,
+    Optional<Duration> replicaLagTime) {
+
+  public static final ListenerReport EMPTY =
+      new ListenerReport(List.of(), Optional.empty(), Optional.empty());
+
+  /** The report for a dedicated controller if this run has no connection to the controllers. */
+  public static final ListenerReport NO_CONNECTION =
+      unlisted(
+          "access to a dedicated controller needs a connection to its listener (--bootstrap-controller and --controller-command-config), and metadata.version 3.7 or later");
+
+  public ListenerReport {
+    checks = List.copyOf(checks);
+    certificates = List.copyOf(certificates);
+    security = Collections.unmodifiableMap(new TreeMap<>(security));
+  }
+
+  /** Creates a report without any of the node's settings or certificates. */
+  public ListenerReport(
+      List<Check> checks, Optional<String> obstacle, Optional<String> replicationEndpoint) {
+    this(checks, obstacle, replicationEndpoint, Map.of(), List.of(), Optional.empty());
+  }
+
+  public static ListenerReport unlisted(String obstacle) {
+    return new ListenerReport(List.of(), Optional.of(obstacle), Optional.empty());
+  }
+
+  /**
+   * The test of one property.
+   *
+   * @param address the advertised {@code host:port}
+   * @param failure why the property does not hold or cannot be confirmed
+   * @param lacksCredentials whether the test failed because Sluice has no login, certificate or ACL
+   *     for the listener
+   */
+  public record Check(
+      ListenerProperty property,
+      String address,
+      Optional<String> failure,
+      boolean lacksCredentials) {
+
+    public Check(ListenerProperty property, String address, Optional<String> failure) {
+      this(property, address, failure, false);
+    }
+  }
+
+  /** Returns the properties that hold. */
+  public List<ListenerProperty> confirmed() {
+    return checks.stream().filter(check -> check.failure().isEmpty()).map(Check::property).toList();
+  }
+
+  /**
+   * Describes the first of the properties that does not hold, in a clause that starts with "its".
+   */
+  public Optional<String> findLost(List<ListenerProperty> expected) {
+    List<ListenerProperty> confirmed = confirmed();
+    return expected.stream()
+        .filter(property -> !confirmed.contains(property))
+        .findFirst()
+        .map(this::describeLoss);
+  }
+
+  private String describeLoss(ListenerProperty lost) {
+    if (obstacle.isPresent()) {
+      return "its listeners cannot be listed: " + obstacle.get();
+    }
+    List<Check> ofListener =
+        checks.stream()
+            .filter(check -> check.property().listener().equals(lost.listener()))
+            .toList();
+    if (ofListener.isEmpty()) {
+      return "its listener %s is no longer advertised".formatted(lost.listener());
+    }
+    String listener = lost.listener() + " at " + ofListener.getFirst().address();
+    String loss = "its listener " + listener + " no longer " + lost.predicate();
+    for (Check check : ofListener) {
+      if (check.property().equals(lost) && check.failure().isPresent()) {
+        return loss + " (" + check.failure().get() + ")";
+      }
+    }
+    return loss;
+  }
+}

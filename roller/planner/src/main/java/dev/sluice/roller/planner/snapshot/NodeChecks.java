@@ -1,0 +1,82 @@
+package dev.sluice.roller.planner.snapshot;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The observations of one node that only a change to it needs.
+ *
+ * @param listeners may be as old as the node's process
+ * @param canaries one for each canary client; empty for a dedicated controller
+ * @param hook the latest result of the operator's verify hook; empty if there is no such hook
+ * @param storage may be as old as the node's process, unless the node is about to be changed or is
+ *     being verified
+ * @param shutdown how the process that the pending restart stopped has ended, if that was seen
+ * @param lag the lag of the node's out-of-sync replicas, except for those that a reassignment is
+ *     adding; empty if there are none, or if their end offsets cannot be read
+ * @param followerLag by the ID of the follower, the lag of its out-of-sync replicas that this node
+ *     leads; lacks the followers whose end offsets cannot be read
+ * @param coordinatorsLoaded whether the broker's group and transaction coordinators have loaded
+ */
+public record NodeChecks(
+    Observed<ListenerReport> listeners,
+    List<CanaryStatus> canaries,
+    Optional<Observed<HookResult>> hook,
+    Observed<StorageReport> storage,
+    Optional<ShutdownReport> shutdown,
+    Optional<ReplicaLag> lag,
+    Map<Integer, ReplicaLag> followerLag,
+    Observed<Boolean> coordinatorsLoaded) {
+
+  /** For an observation that precedes no change, and so needs no checks. */
+  public static final NodeChecks NONE =
+      new NodeChecks(
+          Observed.known(ListenerReport.EMPTY, Instant.EPOCH),
+          List.of(),
+          Optional.empty(),
+          Observed.known(StorageReport.EMPTY, Instant.EPOCH),
+          Optional.empty(),
+          Optional.empty(),
+          Map.of(),
+          Observed.known(true, Instant.EPOCH));
+
+  public NodeChecks {
+    canaries = List.copyOf(canaries);
+    followerLag = Map.copyOf(followerLag);
+  }
+
+  /**
+   * One run of the verify hook.
+   *
+   * @param failure empty if the hook exited with status 0
+   * @param temporary whether the hook answered "not yet", which says nothing against the node
+   */
+  public record HookResult(Optional<String> failure, boolean temporary) {
+    public static final HookResult PASSED = new HookResult(Optional.empty(), false);
+
+    public static HookResult failed(String reason) {
+      return new HookResult(Optional.of(reason), false);
+    }
+
+    public static HookResult notYet(String reason) {
+      return new HookResult(Optional.of(reason), true);
+    }
+  }
+
+  /** Returns why the latest run of the verify hook failed, if it did. */
+  public Optional<String> hookFailure() {
+    return hook.flatMap(Observed::toOptional).flatMap(HookResult::failure);
+  }
+
+  /** Returns the round trips of each canary so far, by the canary's name. */
+  public SortedMap<String, CanaryStatus.Counts> canaryCounts() {
+    SortedMap<String, CanaryStatus.Counts> counts = new TreeMap<>();
+    canaries.forEach(canary -> counts.put(canary.name(), canary.counts()));
+    return Collections.unmodifiableSortedMap(counts);
+  }
+}

@@ -1,0 +1,65 @@
+package dev.sluice.roller.planner.snapshot;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Conditions outside the nodes that keep a roll from proceeding or completing.
+ *
+ * @param concurrentRoll why another tool or operator appears to be restarting nodes
+ * @param lockFailure why the roller does not hold the cluster's lock now
+ * @param missingAcls missing cluster ACLs that make requests fail, so that retrying is futile
+ * @param permanentErrors authentication, authorization and version errors that have persisted
+ * @param unmanagedNodes by node ID, why a member of the cluster is not among the nodes
+ * @param pause whether the operator has paused the roll
+ */
+public record Obstacles(
+    Optional<String> concurrentRoll,
+    Optional<String> lockFailure,
+    List<String> missingAcls,
+    List<String> permanentErrors,
+    Map<Integer, String> unmanagedNodes,
+    Pause pause) {
+  public static final Obstacles NONE =
+      new Obstacles(Optional.empty(), Optional.empty(), List.of(), List.of(), Map.of(), Pause.NONE);
+
+  public Obstacles {
+    missingAcls = List.copyOf(missingAcls);
+    permanentErrors = List.copyOf(permanentErrors);
+    unmanagedNodes = Collections.unmodifiableMap(new TreeMap<>(unmanagedNodes));
+  }
+
+  public Obstacles withConcurrentRoll(Optional<String> description) {
+    return new Obstacles(
+        description, lockFailure, missingAcls, permanentErrors, unmanagedNodes, pause);
+  }
+
+  public Obstacles withLockFailure(String reason) {
+    return new Obstacles(
+        concurrentRoll, Optional.of(reason), missingAcls, permanentErrors, unmanagedNodes, pause);
+  }
+
+  public Obstacles withUnmanagedNodes(Map<Integer, String> reasons) {
+    return new Obstacles(concurrentRoll, lockFailure, missingAcls, permanentErrors, reasons, pause);
+  }
+
+  public Obstacles withPause(Pause newPause) {
+    return new Obstacles(
+        concurrentRoll, lockFailure, missingAcls, permanentErrors, unmanagedNodes, newPause);
+  }
+
+  /** Returns a copy that also has the given missing ACLs and permanent errors. */
+  public Obstacles plusErrors(List<String> acls, List<String> errors) {
+    return new Obstacles(
+        concurrentRoll,
+        lockFailure,
+        Stream.concat(missingAcls.stream(), acls.stream()).toList(),
+        Stream.concat(permanentErrors.stream(), errors.stream()).toList(),
+        unmanagedNodes,
+        pause);
+  }
+}

@@ -1,0 +1,303 @@
+package dev.sluice.roller.planner.snapshot;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * A compact table of the partitions of a cluster.
+ *
+ * <p>A partition with up to six replicas takes at most 16 bytes: one byte each for the replica
+ * count and the leader and, per replica, an ISR bit, an ELR bit and a two-byte node index. The name
+ * and min ISR are stored per topic.
+ *
+ * <p>Immutable and thread-safe; each {@link #forEach} call has its own cursor.
+ */
+public final class PartitionTable {
+
+  public static final PartitionTable EMPTY = builder().build();
+
+  /** The maximum number of partitions, about twice that of the largest known clusters. */
+  public static final int MAX_PARTITIONS = 4_000_000;
+
+  /** The maximum number of distinct nodes that host replicas. */
+  public static final int MAX_NODES = 65_535;
+
+  private static final int HEADER_BYTES = 2;
+  private static final int MIN_CHUNK_BYTES = 1 << 9;
+  private static final int MAX_CHUNK_BYTES = 1 << 16;
+
+  private final List<byte[]> chunks;
+  private final List<Run> runs;
+  private final int[] nodeIds;
+  private final int[] outOfSyncCounts;
+  private final int count;
+  private final int fragileCount;
+  private final long sizeInBytes;
+  private final PartitionVisibility visibility;
+  private final Map<Integer, ReplicationStatus> replication;
+
+  private PartitionTable(Builder builder) {
+    this.chunks = List.copyOf(builder.chunks);
+    this.runs = List.copyOf(builder.runs);
+    this.nodeIds = Arrays.copyOf(builder.nodeIds, builder.nodeCount);
+    this.outOfSyncCounts = Arrays.copyOf(builder.outOfSyncCounts, builder.nodeCount);
+    this.count = builder.count;
+    this.fragileCount = builder.fragileCount;
+    this.sizeInBytes = builder.sizeInBytes;
+    this.visibility = builder.visibility;
+    this.replication = Map.copyOf(builder.replication);
+  }
+
+  /** Consecutive partitions of one topic and the position of their encoded data. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared, and never modified.
+  private record Run(
+      String topic, int[] minIsrs, int firstPartition, int length, int chunk, int offset) {}
+
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  public PartitionVisibility visibility() {
+    return visibility;
+  }
+
+  public int count() {
+    return count;
+  }
+
+  /** Returns the number of {@linkplain PartitionCursor#isFragile fragile} partitions. */
+  public int fragileCount() {
+    return fragileCount;
+  }
+
+  /** Returns what the high watermarks of a broker's partitions have shown since its restart. */
+  public ReplicationStatus replication(int brokerId) {
+    return replication.getOrDefault(brokerId, ReplicationStatus.IDLE);
+  }
+
+  /** Returns the encoded size of the partitions, excluding topic names. */
+  public long sizeInBytes() {
+    return sizeInBytes;
+  }
+
+  /** Returns the IDs of the nodes that host replicas, in order of first appearance. */
+  public int[] nodeIds() {
+    return nodeIds.clone();
+  }
+
+  /** Returns the number of the node's replicas that have a leader but are not in the ISR. */
+  public int outOfSyncCount(int nodeId) {
+    for (int i = 0; i < nodeIds.length; i++) {
+      if (nodeIds[i] == nodeId) {
+        return outOfSyncCounts[i];
+      }
+    }
+    return 0;
+  }
+
+  /** Returns whether any partition has a leader, and a replica that is not in the ISR. */
+  public boolean hasOutOfSyncReplicas() {
+    return Arrays.stream(outOfSyncCounts).anyMatch(replicas -> replicas > 0);
+  }
+
+  /** Visits every partition in insertion order. */
+  public void forEach(Consumer<PartitionCursor> visitor) {
+    PartitionCursor cursor = new PartitionCursor(nodeIds);
+    for (Run run : runs) {
+      cursor.topic = run.topic;
+      cursor.minIsrs = run.minIsrs;
+      int chunk = run.chunk;
+      int offset = run.offset;
+      byte[] buffer = chunks.get(chunk);
+      for (int i = 0; i < run.length; i++) {
+        if (offset == buffer.length || buffer[offset] == 0) {
+          buffer = chunks.get(++chunk);
+          offset = 0;
+        }
+        cursor.partition = run.firstPartition + i;
+        offset = read(buffer, offset, cursor);
+        visitor.accept(cursor);
+      }
+    }
+  }
+
+  private static int read(byte[] buffer, int start, PartitionCursor cursor) {
+    int replicaCount = buffer[start];
+    int maskBytes = (replicaCount + 7) >>> 3;
+    int position = start + HEADER_BYTES + 2 * maskBytes;
+    cursor.leaderPosition = buffer[start + 1];
+    cursor.replicaCount = replicaCount;
+    for (int i = 0; i < replicaCount; i++) {
+      int inSync = (buffer[start + HEADER_BYTES + (i >>> 3)] >>> (i & 7)) & 1;
+      int eligible = (buffer[start + HEADER_BYTES + maskBytes + (i >>> 3)] >>> (i & 7)) & 1;
+      cursor.flags[i] = (byte) (inSync | (eligible << 1));
+      cursor.nodeIndexes[i] = ((buffer[position] & 0xff) << 8) | (buffer[position + 1] & 0xff);
+      position += 2;
+    }
+    return position;
+  }
+
+  /** Encodes partitions as they are added, without retaining the input arrays. */
+  public static final class Builder {
+    private final List<byte[]> chunks = new ArrayList<>();
+    private final List<Run> runs = new ArrayList<>();
+    private final Map<Integer, Integer> indexByNodeId = new HashMap<>();
+    private int[] nodeIds = new int[16];
+    private int[] outOfSyncCounts = new int[16];
+    private int nodeCount;
+    private int count;
+    private int fragileCount;
+    private long sizeInBytes;
+    private byte[] currentChunk = new byte[0];
+    private int chunkOffset;
+    private String topic = "";
+    private int[] minIsrs = {1};
+    private int runFirst;
+    private int runLength;
+    private int runChunk;
+    private int runOffset;
+    private PartitionVisibility visibility = PartitionVisibility.COMPLETE;
+    private final Map<Integer, ReplicationStatus> replication = new HashMap<>();
+
+    private Builder() {}
+
+    /**
+     * Starts a topic.
+     *
+     * @param minIsrs every value of {@code min.insync.replicas} that a leader may apply; at least
+     *     one
+     */
+    public Builder topic(String name, int... minIsrs) {
+      endRun();
+      this.topic = name;
+      int[] sorted = minIsrs.clone();
+      Arrays.sort(sorted);
+      // Most topics have the same values, so they share one array.
+      this.minIsrs = Arrays.equals(sorted, this.minIsrs) ? this.minIsrs : sorted;
+      return this;
+    }
+
+    /**
+     * Adds a partition to the current topic.
+     *
+     * @param leader the leader's node ID, or -1 if there is none
+     * @param replicas the node IDs, at most {@link PartitionCursor#MAX_REPLICAS}
+     * @param isr the ISR; members that are not replicas are ignored
+     * @param eligible the eligible leader replicas (KIP-966)
+     */
+    public Builder partition(int partition, int leader, int[] replicas, int[] isr, int[] eligible) {
+      int replicaCount = replicas.length;
+      if (replicaCount == 0
+          || replicaCount > PartitionCursor.MAX_REPLICAS
+          || count == MAX_PARTITIONS) {
+        throw new IllegalArgumentException(
+            "Only 1 to %d replicas per partition and %d partitions are supported: %d replicas in %s-%d, %d partitions in total"
+                .formatted(
+                    PartitionCursor.MAX_REPLICAS,
+                    MAX_PARTITIONS,
+                    replicaCount,
+                    topic,
+                    partition,
+                    count + 1));
+      }
+      int maskBytes = (replicaCount + 7) >>> 3;
+      int length = HEADER_BYTES + 2 * maskBytes + 2 * replicaCount;
+      if (chunkOffset + length > currentChunk.length) {
+        int chunkSize = Math.clamp(2L * currentChunk.length, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
+        currentChunk = new byte[chunkSize];
+        chunks.add(currentChunk);
+        chunkOffset = 0;
+      }
+      if (runLength == 0 || partition != runFirst + runLength) {
+        endRun();
+        runFirst = partition;
+        runChunk = chunks.size() - 1;
+        runOffset = chunkOffset;
+      }
+      write(leader, replicas, isr, eligible, maskBytes);
+      chunkOffset += length;
+      sizeInBytes += length;
+      runLength++;
+      count++;
+      fragileCount += replicaCount <= minIsrs[minIsrs.length - 1] ? 1 : 0;
+      return this;
+    }
+
+    public Builder visibility(PartitionVisibility visibility) {
+      this.visibility = visibility;
+      return this;
+    }
+
+    public Builder replication(int brokerId, ReplicationStatus status) {
+      replication.put(brokerId, status);
+      return this;
+    }
+
+    public PartitionTable build() {
+      endRun();
+      return new PartitionTable(this);
+    }
+
+    private void write(int leader, int[] replicas, int[] isr, int[] eligible, int maskBytes) {
+      int replicaCount = replicas.length;
+      currentChunk[chunkOffset] = (byte) replicaCount;
+      currentChunk[chunkOffset + 1] = -1;
+      for (int i = 0; i < replicaCount; i++) {
+        if (replicas[i] == leader) {
+          currentChunk[chunkOffset + 1] = (byte) i;
+        }
+        int index = getOrAddIndex(replicas[i]);
+        int bit = 1 << (i & 7);
+        if (contains(isr, replicas[i])) {
+          currentChunk[chunkOffset + HEADER_BYTES + (i >>> 3)] |= (byte) bit;
+        } else {
+          outOfSyncCounts[index] += leader < 0 ? 0 : 1;
+          if (contains(eligible, replicas[i])) {
+            currentChunk[chunkOffset + HEADER_BYTES + maskBytes + (i >>> 3)] |= (byte) bit;
+          }
+        }
+        int position = chunkOffset + HEADER_BYTES + 2 * maskBytes + 2 * i;
+        currentChunk[position] = (byte) (index >>> 8);
+        currentChunk[position + 1] = (byte) index;
+      }
+    }
+
+    private int getOrAddIndex(int nodeId) {
+      Integer existing = indexByNodeId.get(nodeId);
+      if (existing != null) {
+        return existing;
+      }
+      if (nodeCount == MAX_NODES) {
+        throw new IllegalArgumentException(
+            "Cannot add node " + nodeId + ": at most " + MAX_NODES + " nodes are supported");
+      }
+      if (nodeCount == nodeIds.length) {
+        nodeIds = Arrays.copyOf(nodeIds, 2 * nodeCount);
+        outOfSyncCounts = Arrays.copyOf(outOfSyncCounts, 2 * nodeCount);
+      }
+      nodeIds[nodeCount] = nodeId;
+      indexByNodeId.put(nodeId, nodeCount);
+      return nodeCount++;
+    }
+
+    private void endRun() {
+      if (runLength > 0) {
+        runs.add(new Run(topic, minIsrs, runFirst, runLength, runChunk, runOffset));
+      }
+      runLength = 0;
+    }
+
+    private static boolean contains(int[] values, int target) {
+      for (int value : values) {
+        if (value == target) {
+          return true;
+        }
+      }
+      return false;
+    }
+  }
+}

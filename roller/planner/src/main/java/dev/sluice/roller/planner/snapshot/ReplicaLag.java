@@ -1,0 +1,20 @@
+package dev.sluice.roller.planner.snapshot;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * How far a group of out-of-sync replicas is behind, such as all those of one broker.
+ *
+ * @param records the sum of the differences from the leaders' end offsets
+ * @param fetchedAt when one of the replicas was last seen to advance, even if the lag has grown;
+ *     empty if none has advanced since the group was first measured
+ * @param timeLeft empty unless the lag is shrinking
+ */
+public record ReplicaLag(long records, Optional<Instant> fetchedAt, Optional<Duration> timeLeft) {
+
+  public boolean hasFetchedAfter(Instant time) {
+    return fetchedAt.isPresent() && fetchedAt.get().isAfter(time);
+  }
+}

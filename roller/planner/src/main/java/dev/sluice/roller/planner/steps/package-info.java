@@ -1,0 +1,5 @@
+/** Decides when the next step of a restart may run. */
+@NullMarked
+package dev.sluice.roller.planner.steps;
+
+import org.jspecify.annotations.NullMarked;

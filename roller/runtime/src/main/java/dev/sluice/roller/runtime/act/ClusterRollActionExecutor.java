@@ -1,0 +1,130 @@
+package dev.sluice.roller.runtime.act;
+
+import dev.sluice.roller.planner.config.ConfigKeyCatalog;
+import dev.sluice.roller.planner.config.ConfigOperation;
+import dev.sluice.roller.runtime.RollActionExecutor;
+import dev.sluice.roller.runtime.StepExecutor;
+import dev.sluice.roller.runtime.client.AdminClients;
+import dev.sluice.roller.runtime.client.MissingAclCollector;
+import dev.sluice.roller.runtime.client.ParallelProbeRunner;
+import dev.sluice.roller.runtime.model.RollNode;
+import dev.sluice.roller.runtime.observe.ConfigKeyCatalogLoader;
+import dev.sluice.roller.runtime.platform.Platform;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ElectLeadersOptions;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Restarts and reconfigures the nodes of a Kafka cluster. Use only on the roll thread. */
+public final class ClusterRollActionExecutor implements RollActionExecutor {
+
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
+  private static final int ELECTION_BATCH_SIZE = 1_000;
+  private static final int LOG_TAIL_LINES = 15;
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterRollActionExecutor.class);
+
+  private final AdminClients adminClients;
+  private final Platform platform;
+  private final MissingAclCollector missingAcls = new MissingAclCollector();
+  private final Map<Integer, RollNode> nodes = new LinkedHashMap<>();
+
+  private final Duration reconfigurationTimeout;
+  private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
+
+  private boolean electionDenied;
+
+  /**
+   * Creates an executor.
+   *
+   * @param reconfigurationTimeout applies separately to a config update being accepted and taking
+   *     effect
+   */
+  public ClusterRollActionExecutor(
+      AdminClients adminClients,
+      Platform platform,
+      List<RollNode> nodes,
+      Duration reconfigurationTimeout) {
+
+    this.adminClients = adminClients;
+    this.platform = platform;
+    this.reconfigurationTimeout = reconfigurationTimeout;
+    nodes.forEach(node -> this.nodes.put(node.id(), node));
+  }
+
+  @Override
+  public StepExecutor stepExecutor() {
+    return platform.stepExecutor(List.copyOf(nodes.values()));
+  }
+
+  @Override
+  public List<String> pollMissingAcls() {
+    return missingAcls.drain();
+  }
+
+  @Override
+  public UpdateResult update(int nodeId, List<ConfigOperation> operations)
+      throws InterruptedException {
+    Optional<Admin> admin = adminClients.forNode(node(nodeId));
+    if (admin.isEmpty()) {
+      return new UpdateResult.Failed(AdminClients.NO_CONTROLLER_CLIENT);
+    }
+    try {
+      return new DynamicConfigUpdater(admin.get(), nodeId, reconfigurationTimeout, keyCatalog)
+          .apply(operations);
+    } catch (ExecutionException e) {
+      missingAcls.onClusterRequestFailed(
+          MissingAclCollector.ALTER_CONFIGS, node(nodeId).requestRole(), e);
+      return new UpdateResult.Failed(ParallelProbeRunner.errorMessage(e));
+    } catch (TimeoutException | KafkaException e) {
+      return new UpdateResult.Failed(ParallelProbeRunner.errorMessage(e));
+    }
+  }
+
+  @Override
+  public void electPreferredLeaders(List<TopicPartition> partitions) throws InterruptedException {
+    var options = new ElectLeadersOptions().timeoutMs((int) ELECTION_TIMEOUT.toMillis());
+    for (int from = 0; from < partitions.size(); from += ELECTION_BATCH_SIZE) {
+      int to = Math.min(from + ELECTION_BATCH_SIZE, partitions.size());
+      Set<TopicPartition> batch = Set.copyOf(partitions.subList(from, to));
+      try {
+        var response = adminClients.brokers().electLeaders(ElectionType.PREFERRED, batch, options);
+        AdminClients.get(response.partitions(), ELECTION_TIMEOUT);
+      } catch (ExecutionException | TimeoutException e) {
+        LOG.debug("The preferred leader election for {} partitions failed", batch.size(), e);
+        // The next observation retries, and automatic leader rebalancing eventually does the same.
+        if (e.getCause() instanceof ClusterAuthorizationException && !electionDenied) {
+          electionDenied = true;
+          LOG.warn(
+              "Cannot elect preferred leaders without the Alter ACL on the cluster; waiting for Kafka's automatic leader rebalancing");
+        }
+        return;
+      }
+    }
+  }
+
+  @Override
+  public List<String> logTail(int nodeId) {
+    return platform.logTail(node(nodeId), LOG_TAIL_LINES);
+  }
+
+  private RollNode node(int nodeId) {
+    RollNode node = nodes.get(nodeId);
+    if (node == null) {
+      throw new IllegalArgumentException(
+          "Unknown node ID " + nodeId + ". Known nodes: " + nodes.keySet());
+    }
+    return node;
+  }
+}

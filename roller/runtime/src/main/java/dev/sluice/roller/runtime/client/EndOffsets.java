@@ -1,0 +1,68 @@
+package dev.sluice.roller.runtime.client;
+
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
+
+/** Reads offsets from one broker. A partition for which it returns an error is left out. */
+public final class EndOffsets {
+
+  /** A new leader withholds its high watermark until that has reached its own epoch (KIP-207). */
+  public static final long WITHHELD = -1;
+
+  private EndOffsets() {}
+
+  /** Returns the log end offsets of the broker's own replicas, whether it leads or follows. */
+  public static Map<TopicPartition, Long> logEnds(
+      NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
+    var anyReplica =
+        ListOffsetsRequest.Builder.forReplica(
+            ApiKeys.LIST_OFFSETS.latestVersion(false), ListOffsetsRequest.DEBUGGING_REPLICA_ID);
+    return fetch(connection, anyReplica, partitions);
+  }
+
+  /** Returns the high watermarks of partitions that the broker leads, or {@link #WITHHELD}. */
+  public static Map<TopicPartition, Long> highWatermarks(
+      NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
+    return fetch(
+        connection,
+        ListOffsetsRequest.Builder.forConsumer(false, IsolationLevel.READ_UNCOMMITTED),
+        partitions);
+  }
+
+  private static Map<TopicPartition, Long> fetch(
+      NodeConnection connection,
+      ListOffsetsRequest.Builder request,
+      Collection<TopicPartition> partitions)
+      throws IOException {
+    Map<TopicPartition, ListOffsetsPartition> targets = new HashMap<>();
+    for (TopicPartition partition : partitions) {
+      var target = new ListOffsetsPartition().setPartitionIndex(partition.partition());
+      targets.put(partition, target.setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
+    }
+    request.setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets));
+    ListOffsetsResponse response = connection.send(request, ListOffsetsResponse.class);
+
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    for (var topic : response.topics()) {
+      for (var partition : topic.partitions()) {
+        var name = new TopicPartition(topic.name(), partition.partitionIndex());
+        Errors error = Errors.forCode(partition.errorCode());
+        if (error == Errors.NONE) {
+          offsets.put(name, partition.offset());
+        } else if (error == Errors.OFFSET_NOT_AVAILABLE) {
+          offsets.put(name, WITHHELD);
+        }
+      }
+    }
+    return offsets;
+  }
+}

@@ -1,0 +1,5 @@
+/** Connects to a Kafka cluster, runs probes with timeouts and classifies their errors. */
+@NullMarked
+package dev.sluice.roller.runtime.client;
+
+import org.jspecify.annotations.NullMarked;

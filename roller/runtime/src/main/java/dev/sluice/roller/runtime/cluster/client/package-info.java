@@ -1,5 +1,0 @@
-/** Connects to a Kafka cluster, runs probes with timeouts and classifies their errors. */
-@NullMarked
-package dev.sluice.roller.runtime.cluster.client;
-
-import org.jspecify.annotations.NullMarked;

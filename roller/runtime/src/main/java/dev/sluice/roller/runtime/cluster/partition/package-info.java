@@ -1,5 +1,0 @@
-/** Observes the replicas, ISR and minimum ISR of every partition. */
-@NullMarked
-package dev.sluice.roller.runtime.cluster.partition;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,182 @@
+package dev.sluice.roller.runtime.journal;
+
+import dev.sluice.roller.planner.journal.JournalEntry;
+import dev.sluice.roller.planner.journal.JournalReplay;
+import dev.sluice.roller.planner.journal.ManagedConfigs;
+import dev.sluice.roller.runtime.RollJournal;
+import dev.sluice.roller.runtime.lock.RollFileLock;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.function.Consumer;
+
+/**
+ * Stores the journal in a JSON Lines file. A partial last line left by a crash is truncated on
+ * open.
+ *
+ * <p>Not thread-safe; use only while holding the cluster's {@link RollFileLock}.
+ */
+public final class FileJournal implements RollJournal {
+
+  /** A larger journal is rotated when the next roll starts. One old file is kept. */
+  public static final long MAX_BYTES = 64L << 20;
+
+  private final JournalReplay replay = new JournalReplay();
+  private final Path file;
+  private FileChannel channel;
+  private ManagedConfigs managedConfigs;
+
+  private FileJournal(Path file) throws IOException {
+    this.file = file;
+    managedConfigs = readManagedConfigs(file);
+    channel = openChannel();
+    channel.truncate(endOfLastCompleteLine());
+    channel.position(channel.size());
+    try {
+      readEntries(file, replay, true);
+    } catch (IOException e) {
+      channel.close();
+      throw e;
+    }
+  }
+
+  /** Opens a journal, creating the file and its directory if necessary. */
+  public static FileJournal open(Path file) throws IOException {
+    Path dir = file.toAbsolutePath().getParent();
+    if (dir != null) {
+      Files.createDirectories(dir);
+    }
+    return new FileJournal(file);
+  }
+
+  /**
+   * Reads all entries, oldest first, skipping a partial last line that may still be being written.
+   */
+  public static void readEntries(Path file, Consumer<JournalEntry> consumer) throws IOException {
+    readEntries(file, consumer, false);
+  }
+
+  private static void readEntries(Path file, Consumer<JournalEntry> consumer, boolean strict)
+      throws IOException {
+    if (!Files.exists(file)) {
+      return;
+    }
+    var entries = new JournalReader(consumer);
+    try (var reader = Files.newBufferedReader(file)) {
+      for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+        try {
+          entries.read(line);
+        } catch (IOException e) {
+          // A reader without the lock tolerates a bad last line, which may be half written.
+          if (strict || reader.readLine() != null) {
+            throw new IOException(
+                "Invalid entry in journal %s (%s); move the file away to start a new roll"
+                    .formatted(file, e.getMessage()),
+                e);
+          }
+        }
+      }
+    }
+    entries.finish("move " + file + " away");
+  }
+
+  @Override
+  public JournalReplay replay() {
+    return replay;
+  }
+
+  /** Reads the managed configs that are stored next to a journal. Requires no lock. */
+  public static ManagedConfigs readManagedConfigs(Path journal) throws IOException {
+    Path path = journal.resolveSibling(JournalCodec.MANAGED_CONFIGS_FILE);
+    return Files.exists(path)
+        ? JournalCodec.decodeManagedConfigs(Files.readString(path))
+        : ManagedConfigs.NONE;
+  }
+
+  @Override
+  public ManagedConfigs managedConfigs() {
+    return managedConfigs;
+  }
+
+  @Override
+  public void saveManagedConfigs(ManagedConfigs configs) {
+    Path path = file.resolveSibling(JournalCodec.MANAGED_CONFIGS_FILE);
+    Path temporary = file.resolveSibling(JournalCodec.MANAGED_CONFIGS_FILE + ".tmp");
+    try {
+      Files.writeString(
+          temporary,
+          JournalCodec.encode(configs),
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.SYNC);
+      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Failed to write " + path, e);
+    }
+    managedConfigs = configs;
+  }
+
+  @Override
+  public void close() throws IOException {
+    channel.close();
+  }
+
+  @Override
+  public void append(JournalEntry entry) {
+    if (entry instanceof JournalEntry.Request) {
+      maybeRotate();
+    }
+    try {
+      byte[] bytes = (JournalCodec.encode(entry) + "\n").getBytes(StandardCharsets.UTF_8);
+      ByteBuffer buffer = ByteBuffer.wrap(bytes);
+      while (buffer.hasRemaining()) {
+        channel.write(buffer);
+      }
+      channel.force(true);
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "Failed to write journal " + file + "; the roll cannot continue without it", e);
+    }
+    replay.accept(entry);
+  }
+
+  private void maybeRotate() {
+    try {
+      if (channel.size() > MAX_BYTES) {
+        channel.close();
+        Files.move(
+            file,
+            file.resolveSibling(file.getFileName() + ".1"),
+            StandardCopyOption.REPLACE_EXISTING);
+        channel = openChannel();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("Failed to rotate journal " + file, e);
+    }
+  }
+
+  private FileChannel openChannel() throws IOException {
+    return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+  }
+
+  private long endOfLastCompleteLine() throws IOException {
+    try (RandomAccessFile input = new RandomAccessFile(file.toFile(), "r")) {
+      long end = input.length();
+      while (end > 0) {
+        input.seek(end - 1);
+        if (input.read() == '\n') {
+          break;
+        }
+        end--;
+      }
+      return end;
+    }
+  }
+}

@@ -1,0 +1,157 @@
+package dev.sluice.roller.runtime.observe.check;
+
+import dev.sluice.roller.planner.snapshot.ServedCertificate;
+import dev.sluice.roller.runtime.client.ParallelProbeRunner;
+import java.io.IOException;
+import java.net.Socket;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
+
+/**
+ * Records a server's certificate and what is wrong with it, and lets the handshake continue. Sluice
+ * may lack the CA of a listener that it does not use, but can still check the dates and the name.
+ *
+ * <p>A connection that uses this class is not authenticated, and must never carry credentials. Use
+ * an instance for one listener, on one thread.
+ */
+final class CertificateInspector extends X509ExtendedTrustManager {
+
+  private final String listener;
+  private Optional<ServedCertificate> served = Optional.empty();
+  private Optional<String> datesFailure = Optional.of("no certificate was presented");
+  private Optional<String> nameFailure = datesFailure;
+
+  CertificateInspector(String listener) {
+    this.listener = listener;
+  }
+
+  SSLContext sslContext() {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, new TrustManager[] {this}, null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("TLS is not available", e);
+    }
+  }
+
+  Optional<ServedCertificate> served() {
+    return served;
+  }
+
+  Optional<String> datesFailure() {
+    return datesFailure;
+  }
+
+  Optional<String> nameFailure() {
+    return nameFailure;
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+      throws CertificateException {
+    served =
+        Optional.of(new ServedCertificate(listener, fingerprint(chain[0]), earliestExpiry(chain)));
+    Instant now = Instant.now();
+    datesFailure =
+        Stream.of(chain).flatMap(certificate -> checkDates(certificate, now).stream()).findFirst();
+    nameFailure = checkName(chain[0], authType, engine);
+  }
+
+  private static String fingerprint(X509Certificate certificate) throws CertificateException {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());
+      return HexFormat.of().formatHex(digest);
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("SHA-256 is not available", e);
+    }
+  }
+
+  private static Instant earliestExpiry(X509Certificate[] chain) {
+    return Collections.min(Stream.of(chain).map(it -> it.getNotAfter().toInstant()).toList());
+  }
+
+  private static Optional<String> checkDates(X509Certificate certificate, Instant now) {
+    Instant notBefore = certificate.getNotBefore().toInstant();
+    Instant notAfter = certificate.getNotAfter().toInstant();
+    String subject = certificate.getSubjectX500Principal().getName();
+    if (now.isAfter(notAfter)) {
+      return Optional.of(subject + " expired at " + notAfter);
+    }
+    if (now.isBefore(notBefore)) {
+      return Optional.of(subject + " is not valid before " + notBefore);
+    }
+    return Optional.empty();
+  }
+
+  /** With the certificate as its own trust anchor, only the JDK's host name check remains. */
+  private static Optional<String> checkName(
+      X509Certificate certificate, String authType, SSLEngine engine) {
+    try {
+      KeyStore anchors = KeyStore.getInstance(KeyStore.getDefaultType());
+      anchors.load(null, null);
+      anchors.setCertificateEntry("server", certificate);
+      TrustManagerFactory factory =
+          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      factory.init(anchors);
+      ((X509ExtendedTrustManager) factory.getTrustManagers()[0])
+          .checkServerTrusted(new X509Certificate[] {certificate}, authType, engine);
+      return Optional.empty();
+    } catch (GeneralSecurityException | IOException e) {
+      return Optional.of(ParallelProbeRunner.errorMessage(e));
+    }
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+      throws CertificateException {
+    throw unsupported();
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String authType)
+      throws CertificateException {
+    throw unsupported();
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+      throws CertificateException {
+    throw unsupported();
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
+      throws CertificateException {
+    throw unsupported();
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String authType)
+      throws CertificateException {
+    throw unsupported();
+  }
+
+  @Override
+  public X509Certificate[] getAcceptedIssuers() {
+    return new X509Certificate[0];
+  }
+
+  private static CertificateException unsupported() {
+    return new CertificateException("Only a client's SSLEngine is supported");
+  }
+}

@@ -1,0 +1,285 @@
+package dev.sluice.roller.runtime.observe.check;
+
+import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollStage;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.CanaryStatus;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.NodeChecks;
+import dev.sluice.roller.planner.snapshot.NodeStatus;
+import dev.sluice.roller.planner.snapshot.Observed;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.runtime.ClusterStateSource;
+import dev.sluice.roller.runtime.client.AdminClients;
+import dev.sluice.roller.runtime.client.ParallelProbeRunner;
+import dev.sluice.roller.runtime.client.ParallelProbeRunner.PendingProbe;
+import dev.sluice.roller.runtime.model.Observation;
+import dev.sluice.roller.runtime.model.RollNode;
+import dev.sluice.roller.runtime.platform.Platform;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Node;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Adds the evidence that verifies a change, the {@link NodeChecks}, to another source's
+ * observations: listeners, storage, shutdown, replica lag, coordinators, canary and verify hook.
+ *
+ * <p>What a node shows just before its change is its <em>baseline</em>. The planner accepts the
+ * node if it is no worse afterwards. Use only on the roll thread.
+ */
+public final class CheckObserver implements ClusterStateSource, AutoCloseable {
+
+  private final ClusterStateSource source;
+  private final Target target;
+  private final Clock clock;
+  private final boolean changesNodes;
+  private final VerifySettings settings;
+  private final ListenerMonitor listeners;
+  private final StorageMonitor storage;
+  private final ShutdownMonitor shutdowns;
+  private final ParallelProbeRunner runner;
+  private final Optional<Canary> canary;
+  private final Optional<VerifyHookMonitor> hook;
+
+  private final LagTracker lag = new LagTracker();
+
+  private Optional<Observation> latest = Optional.empty();
+
+  /** The nodes of the batch that is about to start, whose baselines the next observation reads. */
+  private Set<Integer> nextBatchIds = Set.of();
+
+  /**
+   * The cluster to observe.
+   *
+   * @param brokers supplies the brokers that the source last found registered, by ID
+   * @param timeout the timeout of one observation
+   */
+  public record Target(
+      String clusterId,
+      AdminClients adminClients,
+      Platform platform,
+      List<RollNode> nodes,
+      Supplier<Map<Integer, Node>> brokers,
+      Duration timeout) {}
+
+  /**
+   * Creates an observer, and starts the canary if there is one.
+   *
+   * @param changesNodes false for a plan, which runs neither the canary nor the hook
+   * @throws IOException if the settings of a canary cannot be read
+   */
+  public CheckObserver(
+      ClusterStateSource source,
+      Target target,
+      VerifySettings settings,
+      boolean changesNodes,
+      Clock clock)
+      throws IOException {
+    this.source = source;
+    this.target = target;
+    this.clock = clock;
+    this.settings = settings;
+    this.changesNodes = changesNodes;
+    if (changesNodes && !settings.canaries().isEmpty()) {
+      this.canary =
+          Optional.of(
+              new Canary(settings, target.adminClients(), target.nodes(), target.timeout(), clock));
+    } else {
+      this.canary = Optional.empty();
+    }
+    this.listeners =
+        new ListenerMonitor(target.adminClients(), target.clusterId(), target.timeout(), clock);
+    this.storage =
+        new StorageMonitor(target.adminClients(), target.platform(), target.timeout(), clock);
+    this.shutdowns = new ShutdownMonitor(target.platform());
+    this.runner = new ParallelProbeRunner(clock, target.timeout());
+    this.hook = settings.hook().map(check -> new VerifyHookMonitor(check, clock));
+  }
+
+  @Override
+  public void prepare(RollDecision.Execute batch, RollHistory history) throws InterruptedException {
+    Observation observation = latest.orElseThrow();
+    nextBatchIds = batch.targets().keySet();
+    for (RollNode node : observation.nodes()) {
+      NodeStatus status = observation.snapshot().node(node.id());
+      if (!nextBatchIds.contains(node.id()) || !status.servesRequests()) {
+        continue;
+      }
+      // The hook must pass before a change, but must not hold up a repair or a rollback.
+      boolean isRepair = history.forNode(node.id()).change().pending().isPresent();
+      if (hook.isPresent() && !isRepair && history.direction().isForward()) {
+        hook.get().runNow(node);
+      }
+      if (status.isBroker() && batch.stage() != RollStage.RECONFIGURE) {
+        shutdowns.watch(status, observation.snapshot(), brokers(), nextBatchIds);
+      }
+    }
+  }
+
+  @Override
+  public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
+    // A rollback does not wait for the canary, which may never succeed on the broken node.
+    boolean isFirstObservation = latest.isEmpty();
+    if (isFirstObservation && canary.isPresent() && history.direction().isForward()) {
+      canary.get().awaitBaseline();
+    }
+    Observation observation = source.observe(history, policy);
+    latest = Optional.of(observation);
+    ClusterSnapshot snapshot = observation.snapshot();
+    Brokers brokers = brokers();
+
+    // These probes run in the background while the storage and the listeners are probed.
+    long deadlineNanos = runner.newDeadlineNanos();
+    var positions =
+        runner.submit("replica lag", deadlineNanos, () -> LagProbe.probe(snapshot, brokers));
+    Map<Integer, PendingProbe<Boolean>> coordinatorProbes =
+        probeChangedBrokers(snapshot, brokers, history, deadlineNanos);
+    storage.refresh(observation, brokers, history, policy, nextBatchIds);
+    nextBatchIds = Set.of();
+    listeners.refresh(observation, history, policy);
+    Set<String> reassigning = snapshot.knownReassignments().byPartition().keySet();
+    lag.update(positions.await().toOptional().orElse(List.of()), reassigning, clock.instant());
+
+    SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
+    for (RollNode node : observation.nodes()) {
+      int id = node.id();
+      NodeChecks checks =
+          collectChecks(node, history.forNode(id), snapshot, coordinatorProbes.get(id));
+      nodes.put(id, snapshot.node(id).withChecks(checks));
+    }
+    // These probes can be slow. Give the snapshot the current time, so that the planner notices if
+    // the values that were read before them have become too old.
+    var checked =
+        new ClusterSnapshot(
+            clock.instant(),
+            nodes,
+            snapshot.quorum(),
+            snapshot.partitions(),
+            snapshot.reassignments().map(listed -> listed.withLag(lag.lagOfReassignments())),
+            snapshot.obstacles());
+    return new Observation(checked, observation.nodes(), canary.map(Canary::drainStats));
+  }
+
+  /**
+   * Starts probing the coordinators of each broker that serves again after its change and awaits
+   * verification, and makes its canary reconnect. Returns the probes by broker ID.
+   */
+  private Map<Integer, PendingProbe<Boolean>> probeChangedBrokers(
+      ClusterSnapshot snapshot, Brokers brokers, RollHistory history, long deadlineNanos) {
+    Map<Integer, PendingProbe<Boolean>> probes = new HashMap<>();
+    for (NodeStatus node : snapshot.nodes().values()) {
+      int id = node.id();
+      Optional<Change> change = history.forNode(id).change().pending();
+      if (change.isEmpty() || !node.isBroker() || !node.servesRequests()) {
+        continue;
+      }
+      Optional<Instant> startedAt = node.platform().toOptional().map(PlatformStatus::since);
+      if (startedAt.isEmpty() || history.forNode(id).isReplacing(startedAt)) {
+        continue; // This may still be the process from before the restart.
+      }
+      if (canary.isPresent()) {
+        canary.get().requireNewConnections(id, change.get().since(), startedAt.get());
+      }
+      Callable<Boolean> hasLoaded = () -> brokers.ask(id, CoordinatorProbe::hasLoaded);
+      probes.put(id, runner.submit("coordinators of " + id, deadlineNanos, hasLoaded));
+    }
+    return probes;
+  }
+
+  /**
+   * Gathers the results of all monitors for one node.
+   *
+   * @param coordinatorProbe null unless the node is a broker that awaits verification
+   */
+  private NodeChecks collectChecks(
+      RollNode node,
+      NodeHistory history,
+      ClusterSnapshot snapshot,
+      @Nullable PendingProbe<Boolean> coordinatorProbe)
+      throws InterruptedException {
+    var listenerReport = listeners.report(node.id());
+    var canaries = canaries(node);
+    var hookResult = pollHook(node, history);
+    var storageReport = storage.report(node.id(), snapshot.quorum());
+    var shutdown = history.pendingRestart().flatMap(restart -> shutdowns.report(node, restart));
+
+    Observed<Boolean> coordinatorsLoaded = Observed.known(true, snapshot.now());
+    if (coordinatorProbe != null) {
+      coordinatorsLoaded = coordinatorProbe.await();
+    }
+    return new NodeChecks(
+        listenerReport,
+        canaries,
+        hookResult,
+        storageReport,
+        shutdown,
+        lag.lagOf(node.id()),
+        lag.lagBehind(node.id()),
+        coordinatorsLoaded);
+  }
+
+  /** Returns the latest result of the verify hook, or empty if no hook is configured. */
+  private Optional<Observed<NodeChecks.HookResult>> pollHook(RollNode node, NodeHistory history) {
+    if (hook.isEmpty()) {
+      return Optional.empty();
+    }
+    if (!changesNodes) {
+      return Optional.of(Observed.missing("a plan runs no hook"));
+    }
+    return Optional.of(hook.get().poll(node, history));
+  }
+
+  private List<CanaryStatus> canaries(RollNode node) {
+    if (canary.isPresent()) {
+      return canary.get().statuses(node.id());
+    }
+    if (!node.isBroker()) {
+      return List.of();
+    }
+    // A plan runs no canary, but the planner must still know which canaries are configured.
+    return settings.canaries().stream().map(client -> notStarted(client.name())).toList();
+  }
+
+  /** Returns the status of a canary that has had neither a round trip nor an error. */
+  private static CanaryStatus notStarted(String name) {
+    return new CanaryStatus(
+        name,
+        Instant.EPOCH,
+        CanaryStatus.Route.OTHER_BROKER,
+        CanaryStatus.Counts.ZERO,
+        Optional.empty(),
+        Instant.EPOCH);
+  }
+
+  private Brokers brokers() {
+    return new Brokers(
+        target.brokers().get(),
+        target.adminClients().brokerConfig(),
+        target.timeout().dividedBy(2));
+  }
+
+  @Override
+  public void close() {
+    canary.ifPresent(Canary::close);
+    hook.ifPresent(VerifyHookMonitor::close);
+    listeners.close();
+    storage.close();
+    shutdowns.close();
+    runner.close();
+  }
+}

@@ -1,0 +1,5 @@
+/** Observes the replicas, ISR and minimum ISR of every partition. */
+@NullMarked
+package dev.sluice.roller.runtime.observe.partition;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Reads the progress of a broker's log recovery from an HTTP agent or JMX. */
-@NullMarked
-package dev.sluice.roller.runtime.recovery;
-
-import org.jspecify.annotations.NullMarked;

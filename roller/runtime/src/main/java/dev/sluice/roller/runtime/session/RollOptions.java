@@ -1,0 +1,71 @@
+package dev.sluice.roller.runtime.session;
+
+import dev.sluice.roller.planner.journal.Resolution;
+import dev.sluice.roller.planner.journal.RollRequest;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The operator's options for one roll.
+ *
+ * @param maxParallel overrides the configured value
+ * @param until the time after which no batch starts
+ * @param noLock whether to roll without the lock in Kafka
+ */
+public record RollOptions(
+    Optional<String> reason,
+    Set<Integer> nodeIds,
+    Optional<Integer> maxParallel,
+    Optional<Instant> until,
+    Resume resume,
+    boolean noLock,
+    Resolution resolution) {
+  /** What to do if an unfinished roll has the same reason and nodes. */
+  public enum Resume {
+    /** Resume it, unless it is so old that the operator may mean a new one. */
+    IF_RECENT,
+    ALWAYS,
+    /** Discard any unfinished roll. */
+    NEVER
+  }
+
+  /** Creates options that ask for a retry and waive nothing. */
+  public RollOptions(
+      Optional<String> reason,
+      Set<Integer> nodeIds,
+      Optional<Integer> maxParallel,
+      Optional<Instant> until,
+      Resume resume,
+      boolean noLock) {
+    this(reason, nodeIds, maxParallel, until, resume, noLock, Resolution.RETRY);
+  }
+
+  public static RollOptions of(Optional<String> reason, Set<Integer> nodeIds) {
+    return new RollOptions(
+        reason, nodeIds, Optional.empty(), Optional.empty(), Resume.IF_RECENT, false);
+  }
+
+  public RollOptions withNoLock(boolean withoutLock) {
+    return new RollOptions(reason, nodeIds, maxParallel, until, resume, withoutLock, resolution);
+  }
+
+  public RollOptions withResume(Resume newResume) {
+    return new RollOptions(reason, nodeIds, maxParallel, until, newResume, noLock, resolution);
+  }
+
+  public RollOptions withResolution(Resolution answer) {
+    return new RollOptions(reason, nodeIds, maxParallel, until, resume, noLock, answer);
+  }
+
+  public boolean noResume() {
+    return resume == Resume.NEVER;
+  }
+
+  /** Returns whether a roll with these options continues the given unfinished one. */
+  public boolean resumes(RollRequest unfinished) {
+    return !noResume()
+        && reason.equals(unfinished.reason())
+        && nodeIds.equals(unfinished.nodeIds());
+  }
+}
