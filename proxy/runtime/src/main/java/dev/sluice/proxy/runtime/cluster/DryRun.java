@@ -76,9 +76,9 @@ public final class DryRun {
       VirtualClusterConfig config, boolean closeConnections, Set<String> replaced) {
     var generations = cluster.generations();
     var current = generations.get(cluster.lifecycle().generation());
-    var baseline = Baseline.of(current.config());
+    var previousConfig = PreviousConfig.of(current.config());
     var prepared =
-        prepare(config, generations.resources(), Optional.of(current), baseline, replaced);
+        prepare(config, generations.resources(), Optional.of(current), previousConfig, replaced);
     return toStage(prepared)
         .handle((_, _) -> predictAndRelease(current, prepared, closeConnections))
         .thenCompose(Function.identity());
@@ -126,13 +126,13 @@ public final class DryRun {
    */
   public static CompletionStage<StartCheck> start(
       VirtualClusterConfig requested,
-      Baseline baseline,
+      PreviousConfig previousConfig,
       Set<String> replaced,
       ClusterRegistries registries,
       ProxyContext proxy) {
     var resources = GenerationFactory.ClusterResources.temporary(requested, registries, proxy);
     var control = proxy.controlExecutor();
-    var prepared = prepare(requested, resources, Optional.empty(), baseline, replaced);
+    var prepared = prepare(requested, resources, Optional.empty(), previousConfig, replaced);
     return toStage(NettyFutures.map(prepared, control, DryRun::releaseAndReport));
   }
 
@@ -146,7 +146,7 @@ public final class DryRun {
       VirtualClusterConfig config,
       GenerationFactory.ClusterResources resources,
       Optional<Generation> serving,
-      Baseline baseline,
+      PreviousConfig previousConfig,
       Set<String> replaced) {
     var control = resources.proxy().controlExecutor();
     var gateways = config.gateways().stream().map(NodeAddressMapping::new).toList();
@@ -154,7 +154,7 @@ public final class DryRun {
     var purpose = GenerationFactory.Purpose.DRY_RUN;
     var factory =
         new GenerationFactory(
-            0, config, gateways, resources, serving, servingRouting, baseline, purpose);
+            0, config, gateways, resources, serving, servingRouting, previousConfig, purpose);
     return NettyFutures.then(
         factory.start(), control, prepared -> failIfTenantOverlaps(prepared, replaced, control));
   }

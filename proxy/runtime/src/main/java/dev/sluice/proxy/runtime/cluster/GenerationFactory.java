@@ -159,7 +159,7 @@ final class GenerationFactory {
   /** The routing of the serving generation or, in a take-over, of the previous process. */
   private final Optional<RoutingSnapshot> servingRouting;
 
-  private final Baseline baseline;
+  private final PreviousConfig previousConfig;
   private final boolean dryRun;
   private final ProxyContext proxy;
   private final ClusterIdentity identity;
@@ -182,9 +182,9 @@ final class GenerationFactory {
       ClusterResources cluster,
       Optional<Generation> serving,
       Optional<RoutingSnapshot> servingRouting,
-      Baseline baseline,
+      PreviousConfig previousConfig,
       Purpose purpose) {
-    this.baseline = baseline;
+    this.previousConfig = previousConfig;
     this.number = number;
     this.config = config;
     this.gateways = gateways;
@@ -310,7 +310,7 @@ final class GenerationFactory {
     if (serving.isPresent()) {
       alreadyBypassed = onControlThread(() -> bypass.inherit(serving.get()));
     } else {
-      alreadyBypassed = baseline.hasBypass(gateway.config());
+      alreadyBypassed = previousConfig.hasBypass(gateway.config());
     }
     try {
       await(() -> toStage(bypass.lookUp(openConnections())));
@@ -366,7 +366,7 @@ final class GenerationFactory {
   private CompletionStage<List<String>> findLoginErrors(SharedConnectionContext context) {
     var changedLogins = findChangedLogins(context);
     CompletionStage<Optional<String>> issuerError = completedFuture(Optional.empty());
-    if (baseline.changesIssuer(config)) {
+    if (previousConfig.changesIssuer(config)) {
       issuerError = context.logins().findSigningKeysProblem();
     }
     var loginErrors =
@@ -382,7 +382,7 @@ final class GenerationFactory {
     boolean upstreamTlsChanged =
         isServingSameBootstrapServers()
             && !context.hasSameUpstreamSettings(serving.get().connections().context());
-    var comparedWith = upstreamTlsChanged ? Baseline.NONE : baseline;
+    var comparedWith = upstreamTlsChanged ? PreviousConfig.NONE : previousConfig;
     var logins = new LinkedHashSet<BrokerLogin>();
     for (var client : comparedWith.findChangedClients(config)) {
       context.logins().loginOf(client).ifPresent(logins::add);
@@ -393,7 +393,7 @@ final class GenerationFactory {
   /** Returns warnings about the permissions that clients lose with their new broker logins. */
   private List<String> comparePermissions(SharedConnectionContext context) throws Exception {
     if (serving.isEmpty()) {
-      return comparePermissionsWithBaseline(context);
+      return comparePermissionsWithPreviousConfig(context);
     }
     var current = serving.get();
     boolean movesToAnotherCluster =
@@ -407,9 +407,9 @@ final class GenerationFactory {
   }
 
   /** Loads the previous logins just for the comparison, because no serving generation has them. */
-  private List<String> comparePermissionsWithBaseline(SharedConnectionContext context)
+  private List<String> comparePermissionsWithPreviousConfig(SharedConnectionContext context)
       throws Exception {
-    var previous = baseline.configIfSameTarget(config);
+    var previous = previousConfig.configIfSameTarget(config);
     if (previous.isEmpty() || previous.get().logins().equals(config.logins())) {
       return List.of();
     }

@@ -95,7 +95,7 @@ public final class GenerationManager {
       int number,
       Future<VirtualClusterConfig> config,
       Optional<Generation> serving,
-      Optional<Baseline> changedFrom,
+      Optional<PreviousConfig> changedFrom,
       Consumer<Future<Generation>> onResult) {
     var control = resources.proxy().controlExecutor();
     Runnable proceed = () -> onConfigRead(number, config, serving, changedFrom, onResult);
@@ -112,7 +112,7 @@ public final class GenerationManager {
       int number,
       Future<VirtualClusterConfig> config,
       Optional<Generation> serving,
-      Optional<Baseline> changedFrom,
+      Optional<PreviousConfig> changedFrom,
       Consumer<Future<Generation>> onResult) {
     if (!config.equals(pendingConfig)) {
       return; // The preparation was cancelled while the files were being read.
@@ -132,20 +132,20 @@ public final class GenerationManager {
       int number,
       VirtualClusterConfig config,
       Optional<Generation> serving,
-      Optional<Baseline> changedFrom) {
+      Optional<PreviousConfig> changedFrom) {
     Optional<RoutingSnapshot> servingRouting;
-    Baseline baseline;
+    PreviousConfig previousConfig;
     if (serving.isPresent()) {
       servingRouting = Optional.of(serving.get().routing());
-      baseline = Baseline.of(serving.get().config());
+      previousConfig = PreviousConfig.of(serving.get().config());
     } else {
       servingRouting = inherited == null ? Optional.empty() : inherited.withSameName();
-      baseline = changedFrom.orElse(Baseline.of(config));
+      previousConfig = changedFrom.orElse(PreviousConfig.of(config));
     }
     var gateways = createAddressMappings(config);
     var purpose = GenerationFactory.Purpose.SERVE;
     return new GenerationFactory(
-        number, config, gateways, resources, serving, servingRouting, baseline, purpose);
+        number, config, gateways, resources, serving, servingRouting, previousConfig, purpose);
   }
 
   /** Maps each gateway's addresses to brokers, keeping the ports that clients already know. */

@@ -119,7 +119,7 @@ public final class VirtualCluster {
   private VirtualClusterConfig latestConfig;
 
   /** Tells the next preparation which settings are new, if no generation is serving. */
-  private Baseline baseline = Baseline.NONE;
+  private PreviousConfig previousConfig = PreviousConfig.NONE;
 
   /**
    * Whether the newest generation comes from a restart command instead of a reload. In a restart,
@@ -344,8 +344,8 @@ public final class VirtualCluster {
    *
    * @param startedLater false at the start of the process, and true in a reload
    */
-  void initialize(boolean startedLater, Baseline baseline) {
-    this.baseline = baseline;
+  void initialize(boolean startedLater, PreviousConfig previousConfig) {
+    this.previousConfig = previousConfig;
     this.startedLater = startedLater;
     prepare(lifecycle().generation(), 1, proxy.controlExecutor().newSucceededFuture(latestConfig));
   }
@@ -355,7 +355,7 @@ public final class VirtualCluster {
     if (!(state() instanceof VirtualClusterState.Stopped)) {
       return handle(new LifecycleEvent.StartRequested());
     }
-    baseline = Baseline.of(config);
+    previousConfig = PreviousConfig.of(config);
     startedLater = true;
     latestConfig = config;
     return apply(lifecycle().restart(setup, barrier, proxy.clock().instant()), config);
@@ -363,7 +363,7 @@ public final class VirtualCluster {
 
   /** Sets the configuration for the next start. Call only while no generation is prepared. */
   public void reconfigureIdle(VirtualClusterConfig config) {
-    baseline = Baseline.of(config);
+    previousConfig = PreviousConfig.of(config);
     latestConfig = config;
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
     updateTenantReservation();
@@ -446,7 +446,7 @@ public final class VirtualCluster {
     var accepted = new LifecycleEvent.ConfigurationAccepted(lifecycle().nextGeneration());
     var update = lifecycle().handle(accepted, proxy.clock().instant());
     if (!(update.result() instanceof TransitionResult.Rejected)) {
-      baseline = Baseline.of(config());
+      previousConfig = PreviousConfig.of(config());
       latestConfig = config;
     }
     return apply(update);
@@ -655,12 +655,13 @@ public final class VirtualCluster {
 
   /** Starts to prepare a generation. The result reaches the state machine as an event. */
   private void prepare(int generation, int attempt, Future<VirtualClusterConfig> config) {
-    var previous = baseline.config();
+    var previous = previousConfig.config();
     boolean sameSettings = previous.isPresent() && latestConfig.hasSameSettings(previous.get());
-    Optional<Baseline> changedFrom = sameSettings ? Optional.empty() : Optional.of(baseline);
+    Optional<PreviousConfig> changedFrom =
+        sameSettings ? Optional.empty() : Optional.of(previousConfig);
     // Only new settings must pass tests such as a trial login. From now on these settings count as
     // old, so that an automatic retry can start despite a rejected login.
-    baseline = Baseline.of(latestConfig);
+    previousConfig = PreviousConfig.of(latestConfig);
     generations.prepare(
         generation,
         config,

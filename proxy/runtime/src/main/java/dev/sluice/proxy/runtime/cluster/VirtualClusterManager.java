@@ -159,7 +159,7 @@ public final class VirtualClusterManager {
   public void start() {
     for (var cluster : clusters.values()) {
       if (!(cluster.state() instanceof Stopped)) {
-        cluster.initialize(/* startedLater= */ false, initialBaseline(cluster.config()));
+        cluster.initialize(/* startedLater= */ false, initialPreviousConfig(cluster.config()));
       }
     }
     if (takingOver) {
@@ -167,14 +167,15 @@ public final class VirtualClusterManager {
     }
   }
 
-  private Baseline initialBaseline(VirtualClusterConfig cluster) {
+  private PreviousConfig initialPreviousConfig(VirtualClusterConfig cluster) {
     if (takingOver) {
       // Treat every setting as new, so that all logins are tested before this process replaces the
       // old one. A login may fail only if it also fails in the old process.
-      return new Baseline(Optional.empty(), failingClients.getOrDefault(cluster.name(), List.of()));
+      return new PreviousConfig(
+          Optional.empty(), failingClients.getOrDefault(cluster.name(), List.of()));
     }
     // No setting counts as new, so that one rejected login cannot keep the process from starting.
-    return Baseline.of(cluster);
+    return PreviousConfig.of(cluster);
   }
 
   /**
@@ -221,16 +222,17 @@ public final class VirtualClusterManager {
    * @param setup what happens if an added or stopped virtual cluster cannot start
    */
   public TransitionResult start(VirtualClusterConfig clusterConfig, Setup setup) {
-    return start(clusterConfig, setup, Baseline.of(clusterConfig));
+    return start(clusterConfig, setup, PreviousConfig.of(clusterConfig));
   }
 
   /**
    * Like {@link #start(VirtualClusterConfig, Setup)}, for a virtual cluster that a reload adds.
    *
-   * @param baseline the configuration that its clients have used so far, such as before a rename
+   * @param previousConfig the configuration that its clients have used so far, such as before a
+   *     rename
    */
   public TransitionResult start(
-      VirtualClusterConfig clusterConfig, Setup setup, Baseline baseline) {
+      VirtualClusterConfig clusterConfig, Setup setup, PreviousConfig previousConfig) {
     if (isShuttingDown()) {
       return CommandRejections.shuttingDown();
     }
@@ -241,7 +243,7 @@ public final class VirtualClusterManager {
     }
     var initial = newLifecycle(name, setup);
     var added = createCluster(clusterConfig, initial.snapshot());
-    added.initialize(/* startedLater= */ true, baseline);
+    added.initialize(/* startedLater= */ true, previousConfig);
     var updated = new LinkedHashMap<>(clusters);
     updated.put(name, added);
     clusters = updated;

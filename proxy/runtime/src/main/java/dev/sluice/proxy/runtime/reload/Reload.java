@@ -10,10 +10,10 @@ import dev.sluice.proxy.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Stopped;
-import dev.sluice.proxy.runtime.cluster.Baseline;
 import dev.sluice.proxy.runtime.cluster.CommandOutcome;
 import dev.sluice.proxy.runtime.cluster.DryRun;
 import dev.sluice.proxy.runtime.cluster.DryRunResult;
+import dev.sluice.proxy.runtime.cluster.PreviousConfig;
 import dev.sluice.proxy.runtime.cluster.SwitchDecision;
 import dev.sluice.proxy.runtime.cluster.VirtualCluster;
 import dev.sluice.proxy.runtime.cluster.VirtualClusterManager;
@@ -249,7 +249,7 @@ final class Reload {
       var message = "Not added: " + startError.resultNow().get();
       return completedFuture(report(change, Outcome.FAILED, message));
     }
-    var added = clusters.start(plan.config(name), REMOVE_ON_FAILURE, baseline(change));
+    var added = clusters.start(plan.config(name), REMOVE_ON_FAILURE, previousConfig(change));
     return awaitReport(change, clusters.cluster(name).orElseThrow(), added);
   }
 
@@ -377,11 +377,11 @@ final class Reload {
   private CompletionStage<DryRun.StartCheck> dryRunStart(ClusterChange change) {
     var config = plan.config(change.name());
     var replaced = change.portOwners();
-    return DryRun.start(config, baseline(change), replaced, clusters.registries(), proxy);
+    return DryRun.start(config, previousConfig(change), replaced, clusters.registries(), proxy);
   }
 
-  private Baseline baseline(ClusterChange change) {
-    return plan.predecessorOf(change.name()).map(Baseline::of).orElse(Baseline.NONE);
+  private PreviousConfig previousConfig(ClusterChange change) {
+    return plan.predecessorOf(change.name()).map(PreviousConfig::of).orElse(PreviousConfig.NONE);
   }
 
   /** Waits until the virtual cluster has settled and has released its previous ports. */

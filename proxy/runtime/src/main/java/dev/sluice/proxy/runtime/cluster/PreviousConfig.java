@@ -20,16 +20,16 @@ import java.util.Optional;
  * @param config the previous configuration, or empty for a new virtual cluster or a take-over
  * @param failingClients in a take-over, the clients that the old process cannot serve either
  */
-public record Baseline(Optional<VirtualClusterConfig> config, List<String> failingClients) {
+public record PreviousConfig(Optional<VirtualClusterConfig> config, List<String> failingClients) {
 
   /**
    * Treats every setting as new, so every login, identity provider and bypass must be shown to
    * work.
    */
-  public static final Baseline NONE = new Baseline(Optional.empty(), List.of());
+  public static final PreviousConfig NONE = new PreviousConfig(Optional.empty(), List.of());
 
-  public static Baseline of(VirtualClusterConfig config) {
-    return new Baseline(Optional.of(config), List.of());
+  public static PreviousConfig of(VirtualClusterConfig config) {
+    return new PreviousConfig(Optional.of(config), List.of());
   }
 
   /** Returns the previous configuration, if it connected to the same listener of the brokers. */
