@@ -3,6 +3,7 @@ package dev.sluice.proxy.takeover;
 import dev.sluice.proxy.runtime.Proxy;
 import dev.sluice.proxy.runtime.TakeOverControl;
 import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.runtime.metrics.LogRateLimiter;
 import dev.sluice.proxy.runtime.net.Transport;
 import dev.sluice.proxy.runtime.net.UnexpectedErrors;
 import dev.sluice.proxy.takeover.TakeOverMessage.MessageType;
@@ -53,7 +54,8 @@ public final class TakeOverServer implements AutoCloseable {
   private final AtomicReference<@Nullable TakeOverConnection> active = new AtomicReference<>();
 
   private volatile @Nullable Socket listener;
-  private long nextWarningNanos = System.nanoTime();
+  private final LogRateLimiter<String> logLimiter =
+      new LogRateLimiter<>(WARNING_INTERVAL, System::nanoTime);
 
   /**
    * Creates a server that is not listening yet.
@@ -138,8 +140,7 @@ public final class TakeOverServer implements AutoCloseable {
     // Nothing is read from other users, so they cannot keep this thread busy.
     if (!connection.isSameUser()) {
       connection.close();
-      if (System.nanoTime() - nextWarningNanos >= 0) {
-        nextWarningNanos = System.nanoTime() + WARNING_INTERVAL.toNanos();
+      if (logLimiter.tryAcquire("other user").isPresent()) {
         LOG.atWarn()
             .addKeyValue("pid", connection.peerPid())
             .addKeyValue("uid", connection.peerUid())

@@ -114,8 +114,8 @@ final class GenerationFactory {
         MemoryBudget memory,
         ClusterRegistries registries) {
       var logLimiter =
-          new LogRateLimiter<>(
-              DisconnectCause.class, proxy.config().logRateLimitInterval(), System::nanoTime);
+          new LogRateLimiter<DisconnectCause>(
+              proxy.config().logRateLimitInterval(), System::nanoTime);
       return new ClusterResources(
           proxy,
           listeners,

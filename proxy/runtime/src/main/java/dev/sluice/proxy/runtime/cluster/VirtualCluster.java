@@ -104,7 +104,8 @@ public final class VirtualCluster {
   private final BrokerPortMetrics portMetrics;
   private final UpstreamHealthMonitor healthMonitor;
   private final LoginMonitor loginMonitor;
-  private final LogRateLimiter<DisconnectCause> logLimiter;
+  private final LogRateLimiter<LimitType> limitWarnings =
+      new LogRateLimiter<>(MEMORY_WARNING_INTERVAL, System::nanoTime);
   private final ClusterIdRegistry clusterIds;
   private final ListenerManager listenerManager;
   private final GenerationManager generations;
@@ -130,7 +131,6 @@ public final class VirtualCluster {
   private boolean reservedForReload;
   private Map<Integer, Endpoint> brokersInMetrics = Map.of();
   private long loggedMemoryWaits;
-  private Instant nextMemoryWarning = Instant.MIN;
 
   /**
    * Creates a virtual cluster.
@@ -163,7 +163,7 @@ public final class VirtualCluster {
     var resources =
         GenerationFactory.ClusterResources.create(
             proxy, listenerManager, metrics, memory, registries);
-    this.logLimiter = resources.logLimiter();
+
     this.clusterIds = registries.clusterIds();
     this.generations = new GenerationManager(resources);
     this.drainManager = new DrainManager(config.name(), proxy, metrics);
@@ -289,7 +289,7 @@ public final class VirtualCluster {
     currentGeneration().ifPresent(Generation::pollBypasses);
     updatePortMetrics();
     maybeLogBackpressure();
-    logLimiter.flushSuppressed(this::logSuppressedDisconnects);
+    generations.resources().logLimiter().flushSuppressed(this::logSuppressedDisconnects);
   }
 
   private void logSuppressedDisconnects(DisconnectCause cause, long count) {
@@ -302,8 +302,7 @@ public final class VirtualCluster {
 
   private void maybeLogBackpressure() {
     long count = metrics.limitReachedCount(LimitType.MAX_MEMORY);
-    var now = proxy.clock().instant();
-    if (count > loggedMemoryWaits && !now.isBefore(nextMemoryWarning)) {
+    if (count > loggedMemoryWaits && limitWarnings.tryAcquire(LimitType.MAX_MEMORY).isPresent()) {
       LOG.atWarn()
           .addKeyValue("virtualCluster", lifecycle().name())
           .addKeyValue("delaysSinceLastWarning", count - loggedMemoryWaits)
@@ -311,7 +310,6 @@ public final class VirtualCluster {
               "Slowing down clients to stay within the memory budget of {} MiB. Look for clients that have stopped reading or send large requests, or raise limits.maxMemory.",
               memory.limit() >> 20);
       loggedMemoryWaits = count;
-      nextMemoryWarning = now.plus(MEMORY_WARNING_INTERVAL);
     }
   }
 

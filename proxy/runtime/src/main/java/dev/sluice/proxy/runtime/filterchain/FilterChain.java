@@ -6,10 +6,9 @@ import dev.sluice.proxy.filter.api.InlineFilter;
 import dev.sluice.proxy.lifecycle.DurationFormat;
 import dev.sluice.proxy.protocol.ApiRegistry;
 import dev.sluice.proxy.runtime.config.FilterConfig;
+import dev.sluice.proxy.runtime.metrics.LogRateLimiter;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -51,8 +50,8 @@ public final class FilterChain {
   private final ThreadPoolExecutor taskExecutor;
   private final String virtualCluster;
 
-  /** When each filter was last logged as blocked, by name. */
-  private final Map<String, Long> blockedLogNanos = new HashMap<>();
+  private final LogRateLimiter<String> blockedLogLimiter =
+      new LogRateLimiter<>(BLOCKED_LOG_INTERVAL, System::nanoTime);
 
   public FilterChain(List<Entry> entries) {
     this(entries, "", 1);
@@ -104,13 +103,10 @@ public final class FilterChain {
   }
 
   /** Logs where a filter's call is stuck, at most once a minute for each filter. */
-  synchronized void logBlocked(FilterConfig filter, Thread thread, Duration duration) {
-    long nowNanos = System.nanoTime();
-    var last = blockedLogNanos.get(filter.name());
-    if (last != null && nowNanos - last < BLOCKED_LOG_INTERVAL.toNanos()) {
+  void logBlocked(FilterConfig filter, Thread thread, Duration duration) {
+    if (blockedLogLimiter.tryAcquire(filter.name()).isEmpty()) {
       return;
     }
-    blockedLogNanos.put(filter.name(), nowNanos);
     var location = new Exception("Stack trace of thread " + thread.getName());
     location.setStackTrace(thread.getStackTrace());
     LOG.atWarn()

@@ -52,9 +52,7 @@ final class AcceptController extends ChannelDuplexHandler {
   AcceptController(ServerSocketChannel socket, ProxyContext proxy, Consumer<Object> onAccepted) {
     this.socket = socket;
     this.metrics = proxy.metrics();
-    this.logLimiter =
-        new LogRateLimiter<>(
-            LogEvent.class, proxy.config().logRateLimitInterval(), System::nanoTime);
+    this.logLimiter = new LogRateLimiter<>(proxy.config().logRateLimitInterval(), System::nanoTime);
     this.onAccepted = onAccepted;
   }
 

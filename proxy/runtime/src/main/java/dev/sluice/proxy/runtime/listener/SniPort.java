@@ -43,9 +43,7 @@ final class SniPort {
     this.localAddress = localAddress;
     this.registry = registry;
     this.proxy = proxy;
-    this.logLimiter =
-        new LogRateLimiter<>(
-            SniRejectReason.class, proxy.config().logRateLimitInterval(), System::nanoTime);
+    this.logLimiter = new LogRateLimiter<>(proxy.config().logRateLimitInterval(), System::nanoTime);
     var overlapping = registry.overlapping(localAddress).map(SniPort::socket).toList();
     this.socket = sockets.open(proxy, localAddress, overlapping, _ -> {}, this::initClientChannel);
   }

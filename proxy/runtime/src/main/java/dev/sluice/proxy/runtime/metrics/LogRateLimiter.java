@@ -1,10 +1,9 @@
 package dev.sluice.proxy.runtime.metrics;
 
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import org.slf4j.spi.LoggingEventBuilder;
@@ -13,13 +12,14 @@ import org.slf4j.spi.LoggingEventBuilder;
  * Limits log messages that clients can trigger to one per key and interval. The number of
  * suppressed messages is reported with the next message or after the interval. Thread-safe.
  *
- * @param <K> the message keys; an enum, so that the total log rate is bounded
+ * @param <K> the message keys. Use a small fixed set, such as an enum, because each key has its own
+ *     rate and is never forgotten.
  */
-public final class LogRateLimiter<K extends Enum<K>> {
+public final class LogRateLimiter<K> {
 
   private final long intervalNanos;
   private final LongSupplier nanoClock;
-  private final Map<K, State> states;
+  private final Map<K, State> states = new ConcurrentHashMap<>();
 
   /** Lets an idle limiter skip its states. */
   private volatile boolean mayHaveSuppressed;
@@ -49,13 +49,9 @@ public final class LogRateLimiter<K extends Enum<K>> {
    * @param interval the minimum time between two messages with the same key
    * @param nanoClock a monotonic clock such as {@link System#nanoTime}
    */
-  public LogRateLimiter(Class<K> keyType, Duration interval, LongSupplier nanoClock) {
+  public LogRateLimiter(Duration interval, LongSupplier nanoClock) {
     this.intervalNanos = interval.toNanos();
     this.nanoClock = nanoClock;
-    this.states = new EnumMap<>(keyType);
-    for (var key : keyType.getEnumConstants()) {
-      this.states.put(key, new State());
-    }
   }
 
   /**
@@ -65,7 +61,7 @@ public final class LogRateLimiter<K extends Enum<K>> {
    *     suppressed
    */
   public OptionalLong tryAcquire(K key) {
-    var state = Objects.requireNonNull(states.get(key));
+    var state = states.computeIfAbsent(key, _ -> new State());
     synchronized (state) {
       long nowNanos =
           nanoClock.getAsLong(); // Read under the lock so that time never goes backwards.

@@ -14,7 +14,7 @@ class LogRateLimiterTest {
 
   private long nowNanos = Long.MAX_VALUE - 5; // System.nanoTime() may overflow.
   private final LogRateLimiter<SniRejectReason> limiter =
-      new LogRateLimiter<>(SniRejectReason.class, INTERVAL, () -> nowNanos);
+      new LogRateLimiter<>(INTERVAL, () -> nowNanos);
 
   @Test
   void shouldAllowFirstMessageOfEachKind() {

@@ -4,12 +4,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.sluice.proxy.filter.api.FilterContext;
 import dev.sluice.proxy.filter.api.FilterKafkaClient;
+import dev.sluice.proxy.filter.builtin.message.OncePerMinute;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -47,14 +46,13 @@ final class ProducerIdGuard {
   private static final short GENERATION_VERSION = 3;
 
   private static final short FIND_COORDINATOR_VERSION = 3;
-  private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Logger LOG = LoggerFactory.getLogger(ProducerIdGuard.class);
 
   private record ClaimedId(long producerId) {}
 
   private final TenantPrefix prefix;
   private final OwnedIdCache<Long> owned = new OwnedIdCache<>(System::nanoTime);
-  private final AtomicLong lastLogNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
+  private final OncePerMinute failureLog = new OncePerMinute();
 
   ProducerIdGuard(TenantPrefix prefix) {
     this.prefix = prefix;
@@ -163,9 +161,7 @@ final class ProducerIdGuard {
   }
 
   private void logFailure(Throwable failure) {
-    long last = lastLogNanos.get();
-    long now = System.nanoTime();
-    if (now - last >= LOG_INTERVAL_NANOS && lastLogNanos.compareAndSet(last, now)) {
+    if (failureLog.tryAcquire()) {
       LOG.atWarn()
           .addKeyValue("prefix", prefix.prepend(""))
           .addKeyValue(

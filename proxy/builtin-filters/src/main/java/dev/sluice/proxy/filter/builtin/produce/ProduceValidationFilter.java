@@ -6,11 +6,10 @@ import dev.sluice.proxy.filter.api.InlineFilter;
 import dev.sluice.proxy.filter.api.RecordsView;
 import dev.sluice.proxy.filter.api.RequestFilterResult;
 import dev.sluice.proxy.filter.api.ResponseFilterResult;
+import dev.sluice.proxy.filter.builtin.message.OncePerMinute;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -28,15 +27,14 @@ import org.slf4j.LoggerFactory;
 final class ProduceValidationFilter implements InlineFilter {
 
   private static final long NO_OFFSET = -1;
-  private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Logger LOG = LoggerFactory.getLogger(ProduceValidationFilter.class);
 
   private final String virtualCluster;
   private final RecordRules rules;
 
   // Separate, so that errors which producers see cannot hide the losses which they do not.
-  private final AtomicLong lastRejectNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
-  private final AtomicLong lastDropNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
+  private final OncePerMinute rejectLog = new OncePerMinute();
+  private final OncePerMinute dropLog = new OncePerMinute();
 
   ProduceValidationFilter(String virtualCluster, RecordRules rules) {
     this.virtualCluster = virtualCluster;
@@ -123,10 +121,8 @@ final class ProduceValidationFilter implements InlineFilter {
   }
 
   private void maybeLog(FilterContext context, TopicProduceResponse topic, boolean acksZero) {
-    var lastLogNanos = acksZero ? lastDropNanos : lastRejectNanos;
-    long last = lastLogNanos.get();
-    long now = System.nanoTime();
-    if (now - last < LOG_INTERVAL_NANOS || !lastLogNanos.compareAndSet(last, now)) {
+    var limit = acksZero ? dropLog : rejectLog;
+    if (!limit.tryAcquire()) {
       return;
     }
     var partition = topic.partitionResponses().getFirst();
