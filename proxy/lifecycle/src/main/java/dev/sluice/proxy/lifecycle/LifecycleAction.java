@@ -30,8 +30,11 @@ public sealed interface LifecycleAction {
   /**
    * Switches generations in place or by handover. Completes with {@link LifecycleEvent.Quiesced}
    * once {@code from} has no connections, or with {@link LifecycleEvent.DeadlinePassed}.
+   *
+   * @param restart whether a restart command asked for the switch. In a restart, clients that stay
+   *     connected get new broker connections.
    */
-  record SwitchGeneration(int from, int to, SwitchMode mode, Instant deadline)
+  record SwitchGeneration(int from, int to, SwitchMode mode, Instant deadline, boolean restart)
       implements LifecycleAction {}
 
   /**

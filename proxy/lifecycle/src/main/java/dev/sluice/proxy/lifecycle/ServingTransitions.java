@@ -127,7 +127,8 @@ final class ServingTransitions {
     return transitioned(
         new Serving(next, new Retiring(current, request.mode(), deadline)),
         reason(request.restart() ? Code.RESTARTED : Code.RELOADED, request.description()),
-        new LifecycleAction.SwitchGeneration(current, next, request.mode(), deadline));
+        new LifecycleAction.SwitchGeneration(
+            current, next, request.mode(), deadline, request.restart()));
   }
 
   /**

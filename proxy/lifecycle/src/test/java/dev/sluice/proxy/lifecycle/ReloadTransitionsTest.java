@@ -35,7 +35,8 @@ class ReloadTransitionsTest {
     when("serving (next is ready)", switchRequested(SwitchMode.IN_PLACE))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.IN_PLACE, DEADLINE)))
-        .assertActions(new SwitchGeneration(2, 3, SwitchMode.IN_PLACE, DEADLINE));
+        .assertActions(
+            new SwitchGeneration(2, 3, SwitchMode.IN_PLACE, DEADLINE, /* restart= */ false));
   }
 
   @Test
@@ -43,7 +44,8 @@ class ReloadTransitionsTest {
     when("serving (next is ready)", switchRequested(SwitchMode.HANDOVER))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.HANDOVER, DEADLINE)))
-        .assertActions(new SwitchGeneration(2, 3, SwitchMode.HANDOVER, DEADLINE));
+        .assertActions(
+            new SwitchGeneration(2, 3, SwitchMode.HANDOVER, DEADLINE, /* restart= */ false));
   }
 
   @Test
@@ -53,7 +55,8 @@ class ReloadTransitionsTest {
             new SwitchRequested(3, SwitchMode.IN_PLACE, DEADLINE, true, "Restarted."))
         .assertState(
             new Serving(3, new GenerationChange.Retiring(2, SwitchMode.IN_PLACE, DEADLINE)))
-        .assertActions(new SwitchGeneration(2, 3, SwitchMode.IN_PLACE, DEADLINE));
+        .assertActions(
+            new SwitchGeneration(2, 3, SwitchMode.IN_PLACE, DEADLINE, /* restart= */ true));
   }
 
   @Test

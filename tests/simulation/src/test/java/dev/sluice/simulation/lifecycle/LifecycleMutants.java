@@ -312,7 +312,8 @@ final class LifecycleMutants {
               new Serving(
                   next, new GenerationChange.Retiring(current, SwitchMode.HANDOVER, Instant.MAX)),
               new LifecycleAction.PrepareGeneration(next, 1),
-              new LifecycleAction.SwitchGeneration(current, next, SwitchMode.HANDOVER, Instant.MAX))
+              new LifecycleAction.SwitchGeneration(
+                  current, next, SwitchMode.HANDOVER, Instant.MAX, false))
           : original;
     }
   }

@@ -119,15 +119,6 @@ public final class VirtualCluster {
   /** The configuration of the newest accepted generation. */
   private VirtualClusterConfig latestConfig;
 
-  /** Tells the next preparation which settings are new, if no generation is serving. */
-  private PreviousConfig previousConfig = PreviousConfig.NONE;
-
-  /**
-   * Whether the newest generation comes from a restart command instead of a reload. In a restart,
-   * clients that stay connected get new broker connections.
-   */
-  private boolean restarting;
-
   private boolean reservedForReload;
   private Map<Integer, Endpoint> brokersInMetrics = Map.of();
   private long loggedMemoryWaits;
@@ -343,9 +334,10 @@ public final class VirtualCluster {
    * @param startedLater false at the start of the process, and true in a reload
    */
   void initialize(boolean startedLater, PreviousConfig previousConfig) {
-    this.previousConfig = previousConfig;
+
     this.startedLater = startedLater;
-    prepare(lifecycle().generation(), 1, proxy.controlExecutor().newSucceededFuture(latestConfig));
+    Future<VirtualClusterConfig> config = proxy.controlExecutor().newSucceededFuture(latestConfig);
+    prepare(lifecycle().generation(), 1, config, previousConfig);
   }
 
   /** Starts a stopped virtual cluster with the given configuration, or retries a failed one. */
@@ -353,15 +345,14 @@ public final class VirtualCluster {
     if (!(state() instanceof VirtualClusterState.Stopped)) {
       return handle(new LifecycleEvent.StartRequested());
     }
-    previousConfig = PreviousConfig.of(config);
     startedLater = true;
     latestConfig = config;
-    return apply(lifecycle().restart(setup, barrier, proxy.clock().instant()), config);
+    var update = lifecycle().restart(setup, barrier, proxy.clock().instant());
+    return apply(update, config, PreviousConfig.of(config));
   }
 
   /** Sets the configuration for the next start. Call only while no generation is prepared. */
   public void reconfigureIdle(VirtualClusterConfig config) {
-    previousConfig = PreviousConfig.of(config);
     latestConfig = config;
     snapshot = new Snapshot(lifecycle(), config, ConfigHash.of(config, proxyConfig));
     updateTenantReservation();
@@ -444,10 +435,9 @@ public final class VirtualCluster {
     var accepted = new LifecycleEvent.ConfigurationAccepted(lifecycle().nextGeneration());
     var update = lifecycle().handle(accepted, proxy.clock().instant());
     if (!(update.result() instanceof TransitionResult.Rejected)) {
-      previousConfig = PreviousConfig.of(config());
       latestConfig = config;
     }
-    return apply(update);
+    return apply(update, configAfter(update), PreviousConfig.of(config()));
   }
 
   /** Replaces the serving generation with the prepared one, in the least disruptive safe way. */
@@ -465,7 +455,7 @@ public final class VirtualCluster {
         .addKeyValue("generation", next)
         .addKeyValue("mode", decision.mode())
         .log("Prepared the new configuration: {}", decision.message());
-    restarting = restart.isPresent();
+
     return handle(
         new LifecycleEvent.SwitchRequested(
             next, decision.mode(), drainDeadline(), restart.isPresent(), decision.message()));
@@ -491,20 +481,24 @@ public final class VirtualCluster {
 
   /** Applies an event to the state machine and executes the resulting actions. */
   public TransitionResult handle(LifecycleEvent event) {
-    return apply(lifecycle().handle(event, proxy.clock().instant()));
+    var update = lifecycle().handle(event, proxy.clock().instant());
+    // No event brings new settings, so an automatic retry can start despite a rejected login.
+    return apply(update, configAfter(update), PreviousConfig.of(latestConfig));
   }
 
-  /** Applies an update. If it moves to a new generation, the newest configuration takes effect. */
-  private TransitionResult apply(VirtualClusterLifecycle.Update update) {
+  /** If an update moves to a new generation, the newest configuration takes effect. */
+  private VirtualClusterConfig configAfter(VirtualClusterLifecycle.Update update) {
     boolean sameGeneration = update.snapshot().generation() == lifecycle().generation();
-    return apply(update, sameGeneration ? config() : latestConfig);
+    return sameGeneration ? config() : latestConfig;
   }
 
   /**
    * Publishes the new state with its configuration, notifies the listener, and runs the actions.
+   *
+   * @param previous shows which settings are new, if an action prepares a generation
    */
   private TransitionResult apply(
-      VirtualClusterLifecycle.Update update, VirtualClusterConfig config) {
+      VirtualClusterLifecycle.Update update, VirtualClusterConfig config, PreviousConfig previous) {
     var before = lifecycle();
     long hash = config.equals(config()) ? snapshot.configHash : ConfigHash.of(config, proxyConfig);
     snapshot = new Snapshot(update.snapshot(), config, hash);
@@ -512,7 +506,7 @@ public final class VirtualCluster {
     proxy.memoryManager().reconfigure(memory, config.limits().maxMemory());
     listener.onTransition(before, update.snapshot(), update.result());
     wakeWaiters();
-    update.result().actions().forEach(this::execute);
+    update.result().actions().forEach(action -> execute(action, previous));
     return update.result();
   }
 
@@ -592,10 +586,10 @@ public final class VirtualCluster {
     certificateMetrics.update(Map.of());
   }
 
-  private void execute(LifecycleAction action) {
+  private void execute(LifecycleAction action, PreviousConfig previous) {
     switch (action) {
       case LifecycleAction.PrepareGeneration(int generation, int attempt) ->
-          prepare(generation, attempt, refreshFileDigests());
+          prepare(generation, attempt, refreshFileDigests(), previous);
       // The reload prepared this generation before the drain, so just report it as prepared. Do so
       // in a later task, so that the other actions of this transition run first.
       case LifecycleAction.InstallGeneration(int generation) ->
@@ -652,14 +646,11 @@ public final class VirtualCluster {
   }
 
   /** Starts to prepare a generation. The result reaches the state machine as an event. */
-  private void prepare(int generation, int attempt, Future<VirtualClusterConfig> config) {
-    var previous = previousConfig.config();
-    boolean sameSettings = previous.isPresent() && latestConfig.hasSameSettings(previous.get());
-    Optional<PreviousConfig> changedFrom =
-        sameSettings ? Optional.empty() : Optional.of(previousConfig);
-    // Only new settings must pass tests such as a trial login. From now on these settings count as
-    // old, so that an automatic retry can start despite a rejected login.
-    previousConfig = PreviousConfig.of(latestConfig);
+  private void prepare(
+      int generation, int attempt, Future<VirtualClusterConfig> config, PreviousConfig previous) {
+    // Only new settings must pass tests such as a trial login.
+    boolean sameSettings = previous.config().filter(latestConfig::hasSameSettings).isPresent();
+    Optional<PreviousConfig> changedFrom = sameSettings ? Optional.empty() : Optional.of(previous);
     generations.prepare(
         generation,
         config,
@@ -720,7 +711,7 @@ public final class VirtualCluster {
 
     var reason = lifecycle().reason().message();
     var oldConnections = generations.connectionsUpTo(action.from());
-    var successor = SwitchDecision.successor(action.mode(), reason, next, restarting);
+    var successor = SwitchDecision.successor(action.mode(), reason, next, action.restart());
     var scope = new DrainOperation.Scope(oldConnections, successor, next.connections());
     Runnable onRetired = () -> handle(new LifecycleEvent.Quiesced(action.from()));
     drainManager.start(scope, action.deadline(), onRetired);
