@@ -29,7 +29,7 @@ public sealed interface TransitionResult {
   /** The event was redundant or stale, such as the completion of an aborted setup. */
   record Ignored(TransitionReason reason) implements TransitionResult {}
 
-  /** The command is not allowed in this state. The management API responds with 409. */
+  /** The command was refused and has changed nothing. The management API responds with 409. */
   record Rejected(TransitionReason reason) implements TransitionResult {}
 
   /** Returns the actions to execute, in order. */

@@ -272,8 +272,8 @@ public final class Proxy {
    * keeps serving, and counts as reloading until the previous generation has no connections.
    *
    * @param mode whether client connections are kept or closed
-   * @return the result of the switch or of the failed preparation, otherwise as for {@link
-   *     #start(String)}; rejected if the cluster is reloading or not serving
+   * @return as for {@link #start(String)}; rejected if the cluster is reloading or not serving, or
+   *     if the preparation fails
    */
   public Optional<CompletionStage<TransitionResult>> restart(String name, RestartMode mode) {
     return submitCommand(name, cluster -> cluster.restart(mode));

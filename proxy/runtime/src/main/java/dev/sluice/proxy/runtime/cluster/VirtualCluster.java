@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.sluice.proxy.lifecycle.InitializationFailure;
 import dev.sluice.proxy.lifecycle.LifecycleAction;
 import dev.sluice.proxy.lifecycle.LifecycleEvent;
+import dev.sluice.proxy.lifecycle.TransitionReason;
 import dev.sluice.proxy.lifecycle.TransitionResult;
 import dev.sluice.proxy.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.proxy.lifecycle.VirtualClusterState;
@@ -393,7 +394,8 @@ public final class VirtualCluster {
    * Applies a new configuration. A serving virtual cluster keeps serving while the next generation
    * is prepared. One that is initializing or has failed starts over.
    *
-   * @return the result of the commit, of the failed preparation or of the new start, or a rejection
+   * @return the result of the commit or of the new start; a rejection if the state allows no
+   *     change, or if the serving configuration stays because the preparation has failed
    */
   public CompletionStage<TransitionResult> reconfigure(VirtualClusterConfig config) {
     if (state() instanceof Serving) {
@@ -443,9 +445,12 @@ public final class VirtualCluster {
   /** Replaces the serving generation with the prepared one, in the least disruptive safe way. */
   private TransitionResult commit(Optional<RestartMode> restart) {
     if (!(state() instanceof Serving(int current, GenerationChange.Ready(int next)))) {
-      // The preparation has failed, or a shutdown has cancelled it. The lifecycle's reason tells
-      // the caller which of the two happened.
-      return new TransitionResult.Updated(state(), List.of(), lifecycle().reason());
+      // If the virtual cluster still serves, the preparation has failed. Otherwise a shutdown has
+      // cancelled the preparation.
+      TransitionReason reason = lifecycle().reason();
+      return state() instanceof Serving
+          ? new TransitionResult.Rejected(reason)
+          : new TransitionResult.Ignored(reason);
     }
     boolean closeConnections = restart.equals(Optional.of(RestartMode.CLOSE_CONNECTIONS));
     var decision =

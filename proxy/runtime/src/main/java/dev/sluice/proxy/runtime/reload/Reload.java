@@ -2,7 +2,6 @@ package dev.sluice.proxy.runtime.reload;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.sluice.proxy.lifecycle.TransitionReason.Code;
 import dev.sluice.proxy.lifecycle.TransitionResult;
 import dev.sluice.proxy.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Failed;
@@ -407,8 +406,7 @@ final class Reload {
   /** Returns why a change has failed, or empty if it was applied. */
   private static Optional<String> findFailure(ClusterChange change, CommandOutcome outcome) {
     var result = outcome.result();
-    if (result instanceof TransitionResult.Rejected
-        || result.reason().code() == Code.PREPARE_FAILED_NEXT_GENERATION) {
+    if (result instanceof TransitionResult.Rejected) {
       return Optional.of(result.reason().message());
     }
     var lifecycle = outcome.status().lifecycle();
