@@ -4,15 +4,14 @@ import dev.sluice.app.logging.LogEscaper;
 import dev.sluice.app.proxy.api.UpstreamJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson;
 import dev.sluice.app.proxy.api.VirtualClusterJson.RetiredPort;
+import dev.sluice.proxy.runtime.config.TruncatedListFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.StringJoiner;
 
 /** Formats the problems of a virtual cluster that {@code sluice status} lists below its table. */
 final class StatusWarnings {
-  private static final int MAX_LISTED_PORTS = 6;
   private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(14);
 
   private StatusWarnings() {}
@@ -92,11 +91,7 @@ final class StatusWarnings {
   }
 
   private static String retiredPorts(List<RetiredPort> ports) {
-    var listed = new StringJoiner(", ");
-    ports.stream().limit(MAX_LISTED_PORTS).forEach(port -> listed.add(String.valueOf(port.port())));
-    if (ports.size() > MAX_LISTED_PORTS) {
-      listed.add(ports.size() - MAX_LISTED_PORTS + " more");
-    }
+    var listed = TruncatedListFormat.format(ports, port -> String.valueOf(port.port()));
     var latest = ports.stream().map(RetiredPort::until).max(Instant::compareTo).orElseThrow();
     return "previous ports (%s) stay open for clients with stale metadata until %s at the latest."
         .formatted(listed, latest);

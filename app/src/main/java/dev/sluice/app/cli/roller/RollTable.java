@@ -1,5 +1,6 @@
 package dev.sluice.app.cli.roller;
 
+import dev.sluice.app.console.Plurals;
 import dev.sluice.app.console.TableFormatter;
 import dev.sluice.roller.planner.config.ConfigChange;
 import dev.sluice.roller.planner.journal.RollRequest;
@@ -168,7 +169,7 @@ public final class RollTable {
       BlockedNode node, String reason, int count, Optional<BlockedNode> sameCause) {
     String heading =
         "  blocked: node %d %s %s"
-            .formatted(node.nodeId(), reason, PlannerMessageFormat.count(count, "partition"));
+            .formatted(node.nodeId(), reason, Plurals.count(count, "partition"));
     if (sameCause.isPresent()) {
       return List.of(heading + ", for the same reason as node " + sameCause.get().nodeId());
     }

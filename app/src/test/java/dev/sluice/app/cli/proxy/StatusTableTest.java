@@ -106,7 +106,7 @@ class StatusTableTest {
     assertThat(format(cluster.formatted(ports.collect(Collectors.joining(",")))))
         .last()
         .asString()
-        .contains("9197, 3 more");
+        .contains("9196 and 4 more");
   }
 
   @Test

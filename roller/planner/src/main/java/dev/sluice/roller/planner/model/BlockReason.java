@@ -3,7 +3,6 @@ package dev.sluice.roller.planner.model;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** The reason why a node's required action cannot be taken now. */
 public sealed interface BlockReason {
@@ -446,10 +445,7 @@ public sealed interface BlockReason {
   }
 
   private static String formatPartitions(List<PartitionIsrStatus> examples, int count) {
-    String joined =
-        examples.stream().map(PartitionIsrStatus::message).collect(Collectors.joining("; "));
-    return count > examples.size()
-        ? joined + "; and " + (count - examples.size()) + " more"
-        : joined;
+    List<String> messages = examples.stream().map(PartitionIsrStatus::message).toList();
+    return PlannerMessageFormat.firstOf(messages, "; ", messages.size(), count);
   }
 }

@@ -41,8 +41,7 @@ public record Outage(Type type, List<String> partitions, int partitionCount) {
   }
 
   private String examples() {
-    int shown = Math.min(partitions.size(), MAX_PARTITIONS_IN_MESSAGE);
-    return String.join(", ", partitions.subList(0, shown))
-        + (partitionCount > shown ? " and " + (partitionCount - shown) + " more" : "");
+    return PlannerMessageFormat.firstOf(
+        partitions, ", ", MAX_PARTITIONS_IN_MESSAGE, partitionCount);
   }
 }

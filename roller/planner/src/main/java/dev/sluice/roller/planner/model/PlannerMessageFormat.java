@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
+import java.util.List;
 import java.util.stream.Collectors;
 
 /** Formats values for planner messages. */
@@ -31,6 +32,18 @@ public final class PlannerMessageFormat {
 
   public static String count(long count, String noun) {
     return count + " " + noun + (count == 1 ? "" : "s");
+  }
+
+  /**
+   * Joins the first items of a collection, as in "a, b and 3 more".
+   *
+   * @param maxShown how many of the items to show
+   * @param total the size of the whole collection, which may exceed that of {@code items}
+   */
+  public static String firstOf(List<String> items, String separator, int maxShown, int total) {
+    int shown = Math.min(items.size(), maxShown);
+    String joined = String.join(separator, items.subList(0, shown));
+    return total > shown ? joined + " and " + (total - shown) + " more" : joined;
   }
 
   /** Returns "about 2m left", or "time left unknown" if the lag is not shrinking. */

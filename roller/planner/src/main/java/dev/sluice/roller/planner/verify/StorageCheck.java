@@ -182,8 +182,6 @@ final class StorageCheck {
   }
 
   private static String describe(List<String> losses) {
-    int shown = Math.min(losses.size(), MAX_LOGS_IN_MESSAGE);
-    return String.join(", ", losses.subList(0, shown))
-        + (losses.size() > shown ? ", and " + (losses.size() - shown) + " more" : "");
+    return PlannerMessageFormat.firstOf(losses, ", ", MAX_LOGS_IN_MESSAGE, losses.size());
   }
 }
