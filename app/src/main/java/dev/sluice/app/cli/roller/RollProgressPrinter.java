@@ -255,7 +255,7 @@ public final class RollProgressPrinter implements RollListener {
                 text.add("failed, but waived or exempt: " + check.label() + ", " + cause));
     verdict
         .unverified()
-        .forEach((check, reason) -> text.add("not verified: " + check.label() + ", " + reason));
+        .forEach((check, gap) -> text.add("not verified: " + check.label() + ", " + gap.reason()));
     return text.toString();
   }
 

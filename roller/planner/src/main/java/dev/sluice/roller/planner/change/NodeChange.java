@@ -1,5 +1,6 @@
 package dev.sluice.roller.planner.change;
 
+import dev.sluice.roller.planner.snapshot.VerificationGap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -64,7 +65,8 @@ public sealed interface NodeChange {
    * @param unverified for each check that could not be made, why not
    * @param toleratedFailures for each check that failed without failing the node, the cause
    */
-  record Accepted(SortedMap<Check, String> unverified, SortedMap<Check, String> toleratedFailures)
+  record Accepted(
+      SortedMap<Check, VerificationGap> unverified, SortedMap<Check, String> toleratedFailures)
       implements NodeChange {}
 
   /** Returns the change that the node has yet to pass. */

@@ -7,6 +7,7 @@ import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.planner.snapshot.NodeChecks;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.StorageReport;
+import dev.sluice.roller.planner.snapshot.VerificationGap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -72,8 +73,10 @@ public final class UnverifiedChecks {
       if (!node.selected()) {
         continue;
       }
-      describeHiddenSettings(node).ifPresent(limits::add);
-      findStorageGap(node).filter(StorageReport.PLATFORM_LIMITS::contains).ifPresent(limits::add);
+      SecurityConfigs.describeHidden(listenerReport(node).security()).ifPresent(limits::add);
+      findStorageGap(node)
+          .filter(VerificationGap::isLimit)
+          .ifPresent(gap -> limits.add(gap.reason()));
       for (ListenerReport.Check check : listenerReport(node).checks()) {
         if (check.lacksCredentials()) {
           listeners.add(check.property().listener());
@@ -127,7 +130,7 @@ public final class UnverifiedChecks {
     List<Finding> findings = listenerFindings(node);
     findings.addAll(skippedChecks(node));
     if (!(node.change() instanceof NodeChange.Accepted)) {
-      findStorageGap(node).ifPresent(gap -> findings.add(skippedCheck(node, Check.STORAGE, gap)));
+      findStorageGap(node).ifPresent(gap -> findings.add(skippedCheck(Check.STORAGE, gap)));
     }
     return findings;
   }
@@ -135,19 +138,14 @@ public final class UnverifiedChecks {
   private static List<Finding> skippedChecks(NodeAssessment node) {
     List<Finding> findings = new ArrayList<>();
     if (node.change() instanceof NodeChange.Accepted accepted) {
-      accepted
-          .unverified()
-          .forEach((check, reason) -> findings.add(skippedCheck(node, check, reason)));
+      accepted.unverified().forEach((check, gap) -> findings.add(skippedCheck(check, gap)));
     }
     return findings;
   }
 
-  private static Finding skippedCheck(NodeAssessment node, Check check, String reason) {
-    boolean isLimit =
-        StorageReport.PLATFORM_LIMITS.contains(reason)
-            || describeHiddenSettings(node).equals(Optional.of(reason));
-    return new Finding(
-        "the " + check.label() + " check", reason, "", "; " + manualCheck(check), isLimit);
+  private static Finding skippedCheck(Check check, VerificationGap gap) {
+    String subject = "the " + check.label() + " check";
+    return new Finding(subject, gap.reason(), "", "; " + manualCheck(check), gap.isLimit());
   }
 
   /** Says how the operator can make a check that Sluice could not. */
@@ -196,11 +194,7 @@ public final class UnverifiedChecks {
     };
   }
 
-  private static Optional<String> describeHiddenSettings(NodeAssessment node) {
-    return SecurityConfigs.describeHidden(listenerReport(node).security());
-  }
-
-  private static Optional<String> findStorageGap(NodeAssessment node) {
+  private static Optional<VerificationGap> findStorageGap(NodeAssessment node) {
     if (node.checks().equals(NodeChecks.NONE)) {
       return Optional.empty();
     }

@@ -34,19 +34,23 @@ public record StorageReport(
   /** Stands for the directory that the quorum's leader knows the node by (KIP-853). */
   public static final String METADATA_LOG = "the metadata log";
 
-  public static final String EPHEMERAL =
-      "it is declared ephemeral, so only unreplicated records are compared";
+  public static final VerificationGap EPHEMERAL =
+      VerificationGap.limit("it is declared ephemeral, so only unreplicated records are compared");
 
-  private static final String UNIDENTIFIED =
-      "the platform does not identify log directories, so only end offsets are compared";
-  private static final String VOLUME_ONLY =
-      "the platform cannot show whether a volume was emptied, so only end offsets are compared";
+  private static final VerificationGap UNKNOWN_DIRECTORIES =
+      VerificationGap.warning("its log directories are not known from before the change");
 
-  /**
-   * The reasons for an incomplete storage check that come from the kind of storage or platform.
-   * They recur in every roll, so they are printed as a note instead of a warning.
-   */
-  public static final Set<String> PLATFORM_LIMITS = Set.of(EPHEMERAL, UNIDENTIFIED, VOLUME_ONLY);
+  private static final VerificationGap UNIDENTIFIED =
+      VerificationGap.limit(
+          "the platform does not identify log directories, so only end offsets are compared");
+
+  private static final VerificationGap VOLUME_ONLY =
+      VerificationGap.limit(
+          "the platform cannot show whether a volume was emptied, so only end offsets are compared");
+
+  private static final VerificationGap TOO_MANY_LOGS =
+      VerificationGap.warning(
+          "it has too many unreplicated partitions to compare all their end offsets");
 
   public StorageReport {
     directories = List.copyOf(directories);
@@ -103,16 +107,17 @@ public record StorageReport(
   }
 
   /** Returns why a replacement of this storage might go unnoticed, if that is so. */
-  public Optional<String> findGap() {
+  public Optional<VerificationGap> findGap() {
     if (directories.isEmpty()) {
-      return Optional.of("its log directories are not known from before the change");
+      return Optional.of(UNKNOWN_DIRECTORIES);
     }
     Set<String> reasons = new TreeSet<>();
     for (Directory directory : directories) {
       directory.missingIdReason().ifPresent(reasons::add);
     }
     if (!reasons.isEmpty()) {
-      return Optional.of(String.join(", and ", reasons) + ", so only end offsets are compared");
+      String reason = String.join(", and ", reasons) + ", so only end offsets are compared";
+      return Optional.of(VerificationGap.warning(reason));
     }
     if (directories.stream().anyMatch(directory -> directory.id().isEmpty())) {
       return Optional.of(UNIDENTIFIED);
@@ -120,8 +125,6 @@ public record StorageReport(
     if (directories.stream().anyMatch(Directory::volumeOnly)) {
       return Optional.of(VOLUME_ONLY);
     }
-    return omittedLogs == 0
-        ? Optional.empty()
-        : Optional.of("it has too many unreplicated partitions to compare all their end offsets");
+    return omittedLogs == 0 ? Optional.empty() : Optional.of(TOO_MANY_LOGS);
   }
 }

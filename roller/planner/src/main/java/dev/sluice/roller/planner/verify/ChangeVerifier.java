@@ -26,6 +26,7 @@ import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import dev.sluice.roller.planner.snapshot.ShutdownReport;
+import dev.sluice.roller.planner.snapshot.VerificationGap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -95,7 +96,7 @@ public final class ChangeVerifier {
   private record Findings(
       Check check,
       CheckResult result,
-      SortedMap<Check, String> unverified,
+      SortedMap<Check, VerificationGap> unverified,
       SortedMap<Check, String> toleratedFailures) {
 
     Findings(Check check, CheckResult result) {
@@ -422,11 +423,11 @@ public final class ChangeVerifier {
 
     var clients = new ClientChecks(node, change, policy);
     var replication = new ReplicationChecks(snapshot, history, policy, node, change, followers);
-    SortedMap<Check, String> unverified = new TreeMap<>();
+    SortedMap<Check, VerificationGap> unverified = new TreeMap<>();
     SortedMap<Check, String> toleratedFailures = new TreeMap<>();
     for (Check check : checks) {
       if (change.waived().contains(check)) {
-        unverified.put(check, "it was waived");
+        unverified.put(check, VerificationGap.warning("it was waived"));
         continue;
       }
       CheckResult result = runCheck(check, clients, replication, storage);
@@ -441,8 +442,8 @@ public final class ChangeVerifier {
       if (!result.allowsNextCheck()) {
         return new Findings(check, result);
       }
-      if (result instanceof CheckResult.NotVerifiable(String reason)) {
-        unverified.put(check, reason);
+      if (result instanceof CheckResult.NotVerifiable(VerificationGap gap)) {
+        unverified.put(check, gap);
       } else if (result instanceof CheckResult.ToleratedFailure(String cause)) {
         toleratedFailures.put(check, cause);
       }

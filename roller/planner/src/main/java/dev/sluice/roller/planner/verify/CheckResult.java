@@ -1,6 +1,7 @@
 package dev.sluice.roller.planner.verify;
 
 import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.snapshot.VerificationGap;
 import java.util.List;
 
 /**
@@ -15,7 +16,11 @@ sealed interface CheckResult {
   record Passed() implements CheckResult {}
 
   /** The check can never be made for this change. The node may pass, and the summary says so. */
-  record NotVerifiable(String reason) implements CheckResult {}
+  record NotVerifiable(VerificationGap gap) implements CheckResult {
+    NotVerifiable(String reason) {
+      this(VerificationGap.warning(reason));
+    }
+  }
 
   /**
    * The check has failed, but the node's current process is not at fault, as when the old process

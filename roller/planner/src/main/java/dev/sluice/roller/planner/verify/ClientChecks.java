@@ -15,6 +15,7 @@ import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.Observed.Missing;
+import dev.sluice.roller.planner.snapshot.VerificationGap;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -110,7 +111,7 @@ public final class ClientChecks {
     }
     Optional<String> hidden = SecurityConfigs.describeHidden(after);
     if (hidden.isPresent()) {
-      return new CheckResult.NotVerifiable(hidden.get());
+      return new CheckResult.NotVerifiable(VerificationGap.limit(hidden.get()));
     }
     return CheckResult.passed();
   }

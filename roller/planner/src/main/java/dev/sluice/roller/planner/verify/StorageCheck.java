@@ -10,6 +10,7 @@ import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.Observed.Missing;
 import dev.sluice.roller.planner.snapshot.StorageReport;
+import dev.sluice.roller.planner.snapshot.VerificationGap;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -138,7 +139,7 @@ final class StorageCheck {
     if (ephemeral) {
       return new CheckResult.NotVerifiable(StorageReport.EPHEMERAL);
     }
-    Optional<String> doubt = before.findGap().or(after::findGap);
+    Optional<VerificationGap> doubt = before.findGap().or(after::findGap);
     return doubt.isPresent() ? new CheckResult.NotVerifiable(doubt.get()) : CheckResult.passed();
   }
 

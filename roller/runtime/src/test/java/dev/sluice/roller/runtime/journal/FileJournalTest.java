@@ -39,6 +39,7 @@ import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.roller.planner.snapshot.ShutdownReport;
 import dev.sluice.roller.planner.snapshot.StorageReport;
+import dev.sluice.roller.planner.snapshot.VerificationGap;
 import dev.sluice.roller.runtime.FakeRollCluster;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.RollLoop;
@@ -307,7 +308,7 @@ class FileJournalTest {
     var steps = new Steps(List.of(MaintenanceStep.STOP), Steps.Status.FAILED, NOW, "timed out");
     var accepted =
         new NodeChange.Accepted(
-            new TreeMap<>(Map.of(Check.STORAGE, "not seen")),
+            new TreeMap<>(Map.of(Check.STORAGE, VerificationGap.warning("not seen"))),
             new TreeMap<>(Map.of(Check.SHUTDOWN, "killed")));
     List<NodeChange> states =
         List.of(
