@@ -2,6 +2,7 @@ package dev.sluice.app.proxy.config;
 
 import dev.sluice.proxy.runtime.config.InitializationException;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
+import dev.sluice.proxy.runtime.login.BrokerLogin;
 import dev.sluice.proxy.runtime.login.ClientProperties;
 import dev.sluice.proxy.runtime.login.LoginRegistry;
 import dev.sluice.proxy.runtime.tls.SslContextLoader;
@@ -56,9 +57,12 @@ public final class TlsConfigValidator {
   private static void loadTarget(VirtualClusterConfig cluster)
       throws TlsMaterialException, InitializationException {
     var tls = cluster.upstreamTls();
-    var context = tls.isPresent() ? SslContextLoader.forClient(tls.get()) : null;
+    if (tls.isPresent()) {
+      var _ = SslContextLoader.forClient(tls.get());
+    }
     if (cluster.discoveryProperties().isPresent()) {
-      var _ = ClientProperties.load(cluster.discoveryProperties().get().path(), context);
+      var file = cluster.discoveryProperties().get().path();
+      var _ = BrokerLogin.forDiscovery(ClientProperties.load(file, tls.isPresent()), tls);
     }
     new LoginRegistry(cluster, Optional.empty(), Clock.systemUTC()).close();
   }

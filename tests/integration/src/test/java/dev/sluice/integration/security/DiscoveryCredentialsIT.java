@@ -59,7 +59,8 @@ class DiscoveryCredentialsIT {
     writeCredentials(scram(user, WRONG_PASSWORD));
     try (var proxy = startProxy(cluster.bootstrapServers(), cluster.caCertificate())) {
       proxy.awaitOutput("Cannot discover the brokers");
-      awaitBody("/readyz", "orders cannot discover its brokers: authentication with");
+      awaitBody("/readyz", "orders cannot discover its brokers: ");
+      awaitBody("/readyz", "rejected the login in");
       try (var status =
           SluiceProcess.start("status", "--management-url", "http://127.0.0.1:" + managementPort)) {
         assertThat(status.awaitExit()).isEqualTo(ExitStatus.WARNING);

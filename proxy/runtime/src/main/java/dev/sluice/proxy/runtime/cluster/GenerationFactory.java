@@ -227,7 +227,7 @@ final class GenerationFactory {
     var tls = TlsContextsFactory.load(config, serving, cluster.registries().crls());
 
     begin("loading the discovery credentials");
-    var credentials = loadDiscoveryCredentials(tls);
+    var credentials = loadDiscoveryCredentials();
     begin("loading the logins");
     var logins = new LoginRegistry(config, serving.map(Generation::logins), proxy.clock());
     onFailure(logins::close);
@@ -495,27 +495,29 @@ final class GenerationFactory {
     return await(() -> completedFuture(action.get()));
   }
 
-  private Optional<ClientProperties> loadDiscoveryCredentials(TlsContexts tls)
-      throws InitializationException {
+  private Optional<BrokerLogin> loadDiscoveryCredentials() throws InitializationException {
     var file = config.discoveryProperties();
     if (file.isEmpty()) {
       return Optional.empty();
     }
+    var tls = config.upstreamTls();
     // Credentials in use are not read again. The file may already hold the password for the brokers
     // of a configuration that is not applied yet, and the current brokers must not get it.
     if (serving.isPresent() && serving.get().config().discoveryProperties().equals(file)) {
       var inUse = serving.get().upstream().credentials();
       if (inUse.isPresent()) {
-        return Optional.of(inUse.get().withTls(tls.upstreamContext()));
+        var properties = inUse.get().properties().withTls(tls.isPresent());
+        return Optional.of(BrokerLogin.forDiscovery(properties, tls));
       }
     }
-    return Optional.of(ClientProperties.load(file.get().path(), tls.upstreamContext()));
+    var properties = ClientProperties.load(file.get().path(), tls.isPresent());
+    return Optional.of(BrokerLogin.forDiscovery(properties, tls));
   }
 
   private UpstreamCluster createUpstream(
       GatewayAddresses ownGateways,
       TlsContexts tls,
-      Optional<ClientProperties> credentials,
+      Optional<BrokerLogin> credentials,
       SharedProbes.Subscription probes) {
     var upstream =
         new UpstreamCluster(

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
 
-/** The loaded credentials of one element of {@code logins}. Thread-safe. */
+/** The loaded credentials of one element of {@code logins}, or of discovery. Thread-safe. */
 public final class BrokerLogin {
 
   private static final Duration TRIAL_INTERVAL = Duration.ofMinutes(5);
@@ -71,7 +71,12 @@ public final class BrokerLogin {
             .filter(
                 it -> it.credentials.files().equals(config.files()) && it.credentials.tls() == tls)
             .findFirst();
-    var credentials = unchanged.isPresent() ? unchanged.get().credentials : read(config, tls);
+    Credentials credentials;
+    if (unchanged.isPresent()) {
+      credentials = unchanged.get().credentials;
+    } else {
+      credentials = read(config.files(), ClientProperties.loadLogin(config, tls), tls);
+    }
     Optional<SslContext> context = Optional.empty();
     if (unchanged.isPresent() && unchanged.get().upstreamTls.equals(upstreamTls)) {
       context = unchanged.get().tls;
@@ -95,12 +100,24 @@ public final class BrokerLogin {
     return login;
   }
 
-  private static Credentials read(LoginConfig config, boolean tls) throws InitializationException {
-    var properties = ClientProperties.loadLogin(config, tls);
+  /** Loads the discovery credentials without using them. Blocks on file I/O. */
+  public static BrokerLogin forDiscovery(
+      ClientProperties properties, Optional<TlsConfig> upstreamTls) throws InitializationException {
+    var credentials = read(List.of(), properties, upstreamTls.isPresent());
+    Optional<SslContext> context = Optional.empty();
+    if (credentials.key().isPresent()) {
+      context = loadTls(credentials, upstreamTls.orElseThrow());
+    }
+    return new BrokerLogin(List.of(), credentials, upstreamTls, context);
+  }
+
+  private static Credentials read(
+      List<FileReference> files, ClientProperties properties, boolean tls)
+      throws InitializationException {
     var key = tls ? properties.loadKey() : Optional.<KeyStore.PrivateKeyEntry>empty();
 
     return new Credentials(
-        config.files(),
+        files,
         tls,
         properties,
         properties.usesSasl() ? Optional.of(new JaasLogin(properties)) : Optional.empty(),
@@ -133,6 +150,10 @@ public final class BrokerLogin {
   /** Returns the context for broker connections if the login has its own certificate. */
   public Optional<SslContext> tls() {
     return tls;
+  }
+
+  public ClientProperties properties() {
+    return credentials.properties();
   }
 
   public Path file() {

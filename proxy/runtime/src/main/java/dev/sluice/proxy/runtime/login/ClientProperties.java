@@ -3,11 +3,6 @@ package dev.sluice.proxy.runtime.login;
 import dev.sluice.proxy.runtime.config.InitializationException;
 import dev.sluice.proxy.runtime.config.LoginConfig;
 import dev.sluice.proxy.runtime.tls.FileReference;
-import dev.sluice.proxy.runtime.tls.OAuthAllowLists;
-import dev.sluice.proxy.runtime.tls.PeerVerifier;
-import dev.sluice.proxy.runtime.tls.SslContextLoader;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -27,27 +22,17 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLEngine;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.config.types.Password;
-import org.apache.kafka.common.network.ChannelBuilder;
-import org.apache.kafka.common.network.ChannelBuilders;
-import org.apache.kafka.common.network.ConnectionMode;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.apache.kafka.common.security.auth.SslEngineFactory;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
-import org.apache.kafka.common.security.ssl.SslFactory;
-import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.common.utils.internals.LogContext;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The validated content of a {@code propertiesFile}, for discovery or for a login.
@@ -59,9 +44,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientProperties {
 
-  private static final String SSL_CONTEXT_CONFIG = "sluice.ssl.context";
-  private static final Pattern OWN_TLS_KEYS =
-      Pattern.compile("ssl\\.(keystore|truststore|engine)\\..*");
   private static final Pattern SECRET_KEYS = Pattern.compile("(?i).*(password|secret).*");
 
   /** A file, and how its errors are reported. */
@@ -72,60 +54,30 @@ public final class ClientProperties {
   private final Map<String, Object> properties;
   private final List<String> secrets = new ArrayList<>();
 
-  private ClientProperties(Origin file, SecurityProtocol protocol, Map<String, Object> properties) {
+  private ClientProperties(Origin file, Map<String, Object> properties, boolean tls)
+      throws InitializationException {
     this.file = file;
-    this.protocol = protocol;
+    this.protocol = securityProtocol(file, properties, tls);
     this.properties = Map.copyOf(properties);
   }
 
   /**
    * Reads and validates the discovery credentials without logging in. Blocks on file I/O.
    *
-   * @param upstreamTls the context of {@code targetCluster.tls}, or null for plaintext. It is used
-   *     unless the file names a keystore or truststore.
+   * @param tls whether the target uses TLS, with which {@code security.protocol} must agree
    * @throws InitializationException with a message that contains no secret
    */
-  public static ClientProperties load(Path path, @Nullable SslContext upstreamTls)
-      throws InitializationException {
-    var file = discovery(path);
-    return forDiscovery(file, read(file), upstreamTls);
+  public static ClientProperties load(Path path, boolean tls) throws InitializationException {
+    var file = new Origin(path, "targetCluster.discovery.propertiesFile", "discovery_unusable");
+    return new ClientProperties(file, read(file), tls).validate();
   }
 
   /** Like {@link #load}, with the content that these credentials were loaded from. */
-  public ClientProperties withTls(@Nullable SslContext upstreamTls) throws InitializationException {
-    var content = new HashMap<>(properties);
-    if (content.remove(SSL_CONTEXT_CONFIG) != null) {
-      content.remove(SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG);
-    }
-    return forDiscovery(file, content, upstreamTls);
+  public ClientProperties withTls(boolean tls) throws InitializationException {
+    return new ClientProperties(file, properties, tls).validate();
   }
 
-  private static ClientProperties forDiscovery(
-      Origin file, Map<String, Object> properties, @Nullable SslContext upstreamTls)
-      throws InitializationException {
-    var protocol = securityProtocol(file, properties, upstreamTls != null);
-    boolean ownTls = properties.keySet().stream().anyMatch(OWN_TLS_KEYS.asMatchPredicate());
-    if (upstreamTls != null && ownTls && PeerVerifier.hasCrls(upstreamTls)) {
-      throw invalid(
-          file,
-          "has its own TLS settings, to which the CRLs of targetCluster.tls.trust cannot be applied. Remove its ssl.* settings.");
-    }
-    if (upstreamTls != null && !ownTls) {
-      properties.putAll(engineOf(upstreamTls));
-    }
-    var credentials = new ClientProperties(file, protocol, properties);
-    credentials.validate(upstreamTls != null && ownTls);
-    return credentials;
-  }
-
-  private static Origin discovery(Path path) {
-    return new Origin(path, "targetCluster.discovery.propertiesFile", "discovery_unusable");
-  }
-
-  /**
-   * Like {@link #load}, for an element of {@code logins}. Its trust store is ignored, because only
-   * {@code targetCluster.tls} decides which brokers get a client's traffic.
-   */
+  /** Like {@link #load}, for an element of {@code logins}. */
   static ClientProperties loadLogin(LoginConfig config, boolean tls)
       throws InitializationException {
     var file = new Origin(config.propertiesFile().path(), "targetCluster.logins", "login_unusable");
@@ -133,8 +85,7 @@ public final class ClientProperties {
       throw invalid(file, "was missing or unreadable when the configuration was loaded.");
     }
     var properties = parse(file, config.properties().get().value());
-    properties.keySet().removeIf(key -> key.startsWith("ssl.truststore."));
-    var login = new ClientProperties(file, securityProtocol(file, properties, tls), properties);
+    var login = new ClientProperties(file, properties, tls);
     // Kafka would fall back on the JVM's JAAS file, or silently ignore the credentials.
     if (login.usesSasl() != properties.containsKey(SaslConfigs.SASL_JAAS_CONFIG)) {
       throw invalid(
@@ -143,8 +94,7 @@ public final class ClientProperties {
               ? "has no sasl.jaas.config."
               : "has sasl.jaas.config, but its security.protocol does not use SASL.");
     }
-    login.validate(false);
-    return login;
+    return login.validate();
   }
 
   /** Loads the client certificate of {@code ssl.keystore.*}, if there is one. Blocking. */
@@ -186,14 +136,6 @@ public final class ClientProperties {
     return values;
   }
 
-  private static Map<String, Object> engineOf(SslContext tls) {
-    return Map.of(
-        SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG,
-        UpstreamSslEngineFactory.class,
-        SSL_CONTEXT_CONFIG,
-        tls);
-  }
-
   private static Map<String, Object> read(Origin file) throws InitializationException {
     try (var in = Files.newInputStream(file.path())) {
       return parse(
@@ -213,6 +155,8 @@ public final class ClientProperties {
     }
     var properties = new HashMap<String, Object>();
     parsed.stringPropertyNames().forEach(key -> properties.put(key, parsed.getProperty(key)));
+    // Only targetCluster.tls decides which brokers get credentials and the traffic of clients.
+    properties.keySet().removeIf(key -> key.startsWith("ssl.truststore."));
     return properties;
   }
 
@@ -239,7 +183,7 @@ public final class ClientProperties {
     return protocol == SecurityProtocol.SASL_SSL || protocol == SecurityProtocol.SASL_PLAINTEXT;
   }
 
-  private void validate(boolean loadStores) throws InitializationException {
+  private ClientProperties validate() throws InitializationException {
     AbstractConfig config;
     try {
       config = kafkaConfig();
@@ -271,13 +215,7 @@ public final class ClientProperties {
     }
     secrets.removeIf(value -> value.isBlank() || value.equals("true") || value.equals("false"));
     secrets.sort(Comparator.comparingInt(String::length).reversed());
-    if (loadStores) {
-      try (var factory = new SslFactory(ConnectionMode.CLIENT)) {
-        factory.configure(config.valuesWithPrefixOverride(""));
-      } catch (RuntimeException e) {
-        throw invalid(file, "has unusable ssl.* settings: " + describe(e));
-      }
-    }
+    return this;
   }
 
   private void validateJaas(AbstractConfig config) throws InitializationException {
@@ -316,20 +254,6 @@ public final class ClientProperties {
     return file.path();
   }
 
-  /** Logs in, which blocks if it involves a Kerberos KDC or an OAuth token endpoint. */
-  public ChannelBuilder newChannelBuilder() {
-    OAuthAllowLists.allow(properties);
-    var config = kafkaConfig();
-    return ChannelBuilders.clientChannelBuilder(
-        protocol,
-        JaasContext.Type.CLIENT,
-        config,
-        null,
-        config.getString(SaslConfigs.SASL_MECHANISM),
-        Time.SYSTEM,
-        new LogContext("[Discovery] "));
-  }
-
   /** Returns the message of the root cause without passwords and JAAS option values. */
   public String describe(Throwable failure) {
     var root = failure;
@@ -347,51 +271,5 @@ public final class ClientProperties {
               "(?<!\\p{Alnum})" + Pattern.quote(secret) + "(?!\\p{Alnum})", Password.HIDDEN);
     }
     return message.replaceAll("//[^/@\\s]+@", "//" + Password.HIDDEN + "@").replaceAll("\\s+", " ");
-  }
-
-  /** Makes Kafka's network client use {@code targetCluster.tls}. Kafka creates it by reflection. */
-  public static final class UpstreamSslEngineFactory implements SslEngineFactory {
-
-    private @Nullable SslContext context;
-
-    @Override
-    public void configure(Map<String, ?> configs) {
-      context = (SslContext) configs.get(SSL_CONTEXT_CONFIG);
-    }
-
-    @Override
-    public SSLEngine createClientSslEngine(String host, int port, String endpointIdentification) {
-      // Kafka's client would not release a native engine.
-      return SslContextLoader.jdkContextOf(Objects.requireNonNull(context))
-          .newEngine(ByteBufAllocator.DEFAULT, host, port);
-    }
-
-    @Override
-    public SSLEngine createServerSslEngine(String host, int port) {
-      throw new UnsupportedOperationException("Discovery accepts no connections");
-    }
-
-    @Override
-    public boolean shouldBeRebuilt(Map<String, Object> nextConfigs) {
-      return false;
-    }
-
-    @Override
-    public Set<String> reconfigurableConfigs() {
-      return Set.of();
-    }
-
-    @Override
-    public @Nullable KeyStore keystore() {
-      return null;
-    }
-
-    @Override
-    public @Nullable KeyStore truststore() {
-      return null;
-    }
-
-    @Override
-    public void close() {}
   }
 }

@@ -126,13 +126,20 @@ public final class JaasLogin {
     return Optional.empty();
   }
 
-  synchronized void retain() {
+  public synchronized void retain() {
     references++;
   }
 
   /** Stops renewing the credentials when the last generation has released them. */
-  synchronized void release() {
-    if (--references == 0 && current != null) {
+  public synchronized void release() {
+    if (--references == 0) {
+      logOut();
+    }
+  }
+
+  /** Drops the token or ticket, so that the next exchange gets a new one. */
+  public synchronized void logOut() {
+    if (current != null) {
       current.thenAcceptAsync(LoggedIn::close, BLOCKING);
       current = null;
     }

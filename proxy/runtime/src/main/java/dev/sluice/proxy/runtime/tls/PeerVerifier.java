@@ -95,12 +95,6 @@ public final class PeerVerifier {
     return initialTrustDigest;
   }
 
-  /** Returns whether a context checks certificate revocation lists. */
-  public static boolean hasCrls(SslContext context) {
-    var verifier = context.attributes().attr(KEY).get();
-    return verifier != null && verifier.trustManager instanceof CrlTrustManager;
-  }
-
   /** Returns whether a peer has presented a certificate that this context's CRLs revoke. */
   public boolean hasRejectedRevokedCertificate() {
     return trustManager instanceof CrlTrustManager manager

@@ -83,6 +83,15 @@ public final class BrokerAuthenticator {
     }
   }
 
+  /** The identity provider has issued no token or ticket, so the broker was not asked. */
+  static final class ProviderFailedException extends LoginFailedException {
+    private static final long serialVersionUID = 1L;
+
+    ProviderFailedException(String message) {
+      super(message);
+    }
+  }
+
   private final Channel channel;
   private final Endpoint broker;
   private final BrokerLogin login;
@@ -95,6 +104,13 @@ public final class BrokerAuthenticator {
     this.login = login;
     this.sender = sender;
     this.result = channel.eventLoop().newPromise();
+  }
+
+  /** Sends a login's request on a new channel that nobody reads yet. */
+  static CompletionStage<ByteBuf> exchange(Channel channel, ByteBuf request) {
+    BrokerClient.Parser<ByteBuf> copyToHeap =
+        response -> Unpooled.wrappedBuffer(ByteBufUtil.getBytes(response));
+    return NettyFutures.toStage(BrokerClient.exchange(channel, _ -> request, copyToHeap, TIMEOUT));
   }
 
   Future<Channel> start() {
@@ -213,7 +229,7 @@ public final class BrokerAuthenticator {
           "the identity provider has issued no token or ticket for the login in %s: %s"
               .formatted(login.file(), login.describe(cause));
       login.setError(Optional.of(message));
-      result.tryFailure(new LoginFailedException(message));
+      result.tryFailure(new ProviderFailedException(message));
       return;
     }
     if (result.isDone()) {

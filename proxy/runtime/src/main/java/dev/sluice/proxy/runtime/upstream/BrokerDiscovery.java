@@ -4,16 +4,21 @@ import static dev.sluice.proxy.runtime.net.NettyFutures.allDone;
 import static dev.sluice.proxy.runtime.net.NettyFutures.handle;
 import static dev.sluice.proxy.runtime.net.NettyFutures.map;
 import static dev.sluice.proxy.runtime.net.NettyFutures.onTimeout;
+import static dev.sluice.proxy.runtime.net.NettyFutures.recover;
 import static dev.sluice.proxy.runtime.net.NettyFutures.then;
 
 import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.protocol.MetadataProbeCodec.ClusterMetadata;
-import dev.sluice.proxy.runtime.login.ClientProperties;
+import dev.sluice.proxy.runtime.login.BrokerLogin;
+import dev.sluice.proxy.runtime.login.JaasLogin;
 import dev.sluice.proxy.runtime.net.HostResolver;
 import dev.sluice.proxy.runtime.net.ProxyContext;
 import dev.sluice.proxy.runtime.net.SocketChannels;
 import dev.sluice.proxy.runtime.net.TlsContexts;
+import dev.sluice.proxy.runtime.upstream.BrokerAuthenticator.LoginFailedException;
+import dev.sluice.proxy.runtime.upstream.BrokerAuthenticator.LoginRejectedException;
+import dev.sluice.proxy.runtime.upstream.BrokerAuthenticator.ProviderFailedException;
 import dev.sluice.proxy.runtime.upstream.SharedProbes.Discovery;
 import dev.sluice.proxy.runtime.upstream.SharedProbes.Response;
 import dev.sluice.proxy.runtime.upstream.SharedProbes.Run;
@@ -76,12 +81,8 @@ final class BrokerDiscovery {
   private final BrokerConnector connector;
   private final ClusterIdentity identity;
   private final SharedProbes.Subscription shared;
-  private final boolean usesSasl;
-  private final @Nullable SaslBrokerClient saslClient;
-
-  /** Separate from {@link #saslClient}, so that filters cannot delay discovery. */
-  private final @Nullable SaslBrokerClient filterSaslClient;
-
+  private final @Nullable BrokerLogin login;
+  private final Optional<JaasLogin> sasl;
   private final Promise<Void> firstDiscovery;
 
   /** The failure of the last attempt with credentials. */
@@ -116,7 +117,7 @@ final class BrokerDiscovery {
       BrokerProber prober,
       BrokerConnector connector,
       ClusterIdentity identity,
-      Optional<ClientProperties> credentials,
+      Optional<BrokerLogin> credentials,
       SharedProbes.Subscription shared) {
     this.shared = shared;
     this.virtualCluster = virtualCluster;
@@ -125,10 +126,9 @@ final class BrokerDiscovery {
     this.prober = prober;
     this.connector = connector;
     this.identity = identity;
-    this.usesSasl = credentials.isPresent() && credentials.get().usesSasl();
-    var timeout = proxy.config().connectTimeout();
-    this.saslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
-    this.filterSaslClient = credentials.map(c -> new SaslBrokerClient(c, timeout)).orElse(null);
+    this.login = credentials.orElse(null);
+    this.sasl = credentials.flatMap(BrokerLogin::sasl);
+    sasl.ifPresent(JaasLogin::retain);
     this.firstDiscovery = proxy.controlExecutor().newPromise();
   }
 
@@ -158,7 +158,7 @@ final class BrokerDiscovery {
    * @return see {@link #refresh}
    */
   synchronized Future<Void> refreshOnDemand() {
-    return saslClient == null || credentialsRejected() ? refresh() : queueRefresh();
+    return login == null || credentialsRejected() ? refresh() : queueRefresh();
   }
 
   /**
@@ -240,7 +240,7 @@ final class BrokerDiscovery {
   private Run<Discovery> startAttempt() {
     var eventLoop = proxy.workerGroup().next();
     boolean compares = mustCompare();
-    var connection = prober.connectToBootstrapServer(eventLoop);
+    var connection = prober.connectToBootstrapServer(connector, eventLoop);
     var first = then(connection, eventLoop, this::requestMetadata);
     var responses =
         then(
@@ -309,7 +309,7 @@ final class BrokerDiscovery {
   }
 
   boolean hasCredentials() {
-    return saslClient != null;
+    return login != null;
   }
 
   /** Returns why the last attempt with credentials failed, if it did. Thread-safe. */
@@ -319,17 +319,14 @@ final class BrokerDiscovery {
 
   /** Returns whether the last attempt failed because of the credentials. Thread-safe. */
   boolean credentialsRejected() {
-    return failure instanceof SaslBrokerClient.CredentialsRejectedException;
+    var cause = failure;
+    return cause instanceof LoginRejectedException || cause instanceof ProviderFailedException;
   }
 
+  /** Stops the threads that renew the login. Does not block. */
   void close() {
     closed = true;
-    if (saslClient != null) {
-      saslClient.close();
-    }
-    if (filterSaslClient != null) {
-      filterSaslClient.close();
-    }
+    sasl.ifPresent(JaasLogin::release);
   }
 
   /** Returns whether a broker has ever reported the expected cluster ID. Thread-safe. */
@@ -405,7 +402,7 @@ final class BrokerDiscovery {
     var route = BrokerRouteVerifier.of(channel);
     BrokerClient.Parser<Response> parser =
         frame -> new Response(route, MetadataProbeCodec.parse(frame));
-    return send(channel, saslClient, MetadataProbeCodec::metadataRequest, null, parser)
+    return send(channel, MetadataProbeCodec::metadataRequest, parser)
         .addListener(_ -> channel.close());
   }
 
@@ -447,55 +444,71 @@ final class BrokerDiscovery {
   /** Sends a filter's request to the broker of a new channel, which the caller must close. */
   <T> Future<T> sendForFilter(Channel channel, ByteBuf request, BrokerClient.Parser<T> parser) {
     var route = BrokerRouteVerifier.of(channel);
-    return send(
-        channel,
-        filterSaslClient,
-        _ -> request,
-        identity.isVerified(route)
-            ? null
-            : metadata -> identity.verify(route, metadata.clusterId()),
-        parser);
+    if (identity.isVerified(route)) {
+      return send(channel, _ -> request, parser);
+    }
+    return then(
+        readMetadata(channel),
+        channel.eventLoop(),
+        metadata -> {
+          if (identity.verify(route, metadata.clusterId())
+              instanceof Admission.Refused(var reason)) {
+            return channel.eventLoop().newFailedFuture(new IOException(reason));
+          }
+          return BrokerClient.probe(channel, _ -> request, parser);
+        });
   }
 
   /** Reads the metadata of any listener with the discovery credentials, and records nothing. */
   Future<ClusterMetadata> readMetadata(Channel channel) {
-    return send(
-        channel,
-        filterSaslClient,
-        MetadataProbeCodec::metadataRequest,
-        null,
-        MetadataProbeCodec::parse);
+    return send(channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
   }
 
-  private static <T> Future<T> send(
-      Channel channel,
-      @Nullable SaslBrokerClient client,
-      Function<ByteBufAllocator, ByteBuf> request,
-      SaslBrokerClient.@Nullable Verifier verifier,
-      BrokerClient.Parser<T> parser) {
-    if (client != null) {
-      return client.send(channel, request, verifier, parser);
-    }
-    channel.config().setAutoRead(true);
-    if (verifier == null) {
+  /** Sends the first request on a new channel, after a login if there are credentials. */
+  private <T> Future<T> send(
+      Channel channel, Function<ByteBufAllocator, ByteBuf> request, BrokerClient.Parser<T> parser) {
+    if (login == null) {
+      channel.config().setAutoRead(true);
       return BrokerClient.probe(channel, request, parser);
     }
-    var lookup =
-        BrokerClient.probe(channel, MetadataProbeCodec::metadataRequest, MetadataProbeCodec::parse);
-    return then(
-        lookup,
-        channel.eventLoop(),
-        metadata -> {
-          if (verifier.verify(metadata) instanceof Admission.Refused(var reason)) {
-            return channel.eventLoop().newFailedFuture(new IOException(reason));
-          }
-          return BrokerClient.probe(channel, request, parser);
-        });
+    var eventLoop = channel.eventLoop();
+    var response =
+        then(
+            logIn(channel, login),
+            eventLoop,
+            _ -> {
+              channel.config().setAutoRead(true);
+              return BrokerClient.probe(channel, request, parser);
+            });
+    return recover(
+        response, eventLoop, cause -> eventLoop.newFailedFuture(explain(channel, cause)));
+  }
+
+  /**
+   * Logs in once the broker has responded to ApiVersions. That request has a short timeout, so a
+   * hung broker fails the attempt long before a login would time out.
+   */
+  private static Future<Channel> logIn(Channel channel, BrokerLogin login) {
+    var authenticator =
+        new BrokerAuthenticator(
+            channel, login, request -> BrokerAuthenticator.exchange(channel, request));
+    var ping = BrokerClient.exchange(channel, MetadataProbeCodec::apiVersionsRequest);
+    return then(ping, channel.eventLoop(), _ -> authenticator.start());
+  }
+
+  /** Makes the failure of a request with credentials name its broker. */
+  private static Throwable explain(Channel channel, Throwable cause) {
+    if (cause instanceof LoginFailedException || SocketChannels.isNegotiationFailure(cause)) {
+      return cause;
+    }
+    return new IOException(
+        "%s: %s; check the broker and targetCluster.tls"
+            .formatted(BrokerRouteVerifier.of(channel).endpoint(), cause.getMessage()));
   }
 
   /** Records the result of an attempt with credentials, and logs it if the kind has changed. */
   private void setFailure(@Nullable Throwable next) {
-    if (saslClient == null) {
+    if (login == null) {
       return;
     }
     var previous = failure;
@@ -545,7 +558,7 @@ final class BrokerDiscovery {
   }
 
   private void onMetadata(ClusterMetadata metadata) {
-    anonymousAllowed = !usesSasl;
+    anonymousAllowed = sasl.isEmpty();
     if (metadata.clusterId().isPresent()) {
       confirmed = true;
     }
@@ -558,11 +571,15 @@ final class BrokerDiscovery {
   }
 
   private void onFailure(Throwable cause) {
+    if (cause instanceof LoginRejectedException) {
+      sasl.ifPresent(
+          JaasLogin::logOut); // The next attempt gets a new token, or reads a rotated keytab.
+    }
     boolean timedOut = cause instanceof SocketTimeoutException;
     if (!timedOut) {
       anonymousAllowed = false;
     }
-    rejected = saslClient == null && !confirmed && !timedOut;
+    rejected = login == null && !confirmed && !timedOut;
     result = timedOut ? Result.NONE : new Result(Optional.empty(), false, Map.of());
     setFailure(cause);
     if (SocketChannels.isNegotiationFailure(cause)) {

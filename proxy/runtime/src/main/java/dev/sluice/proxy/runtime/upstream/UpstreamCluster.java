@@ -16,15 +16,12 @@ import dev.sluice.proxy.runtime.config.RoutingSnapshot;
 import dev.sluice.proxy.runtime.config.TruncatedListFormat;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.login.BrokerLogin;
-import dev.sluice.proxy.runtime.login.ClientProperties;
 import dev.sluice.proxy.runtime.net.HostResolver;
 import dev.sluice.proxy.runtime.net.NettyFutures;
 import dev.sluice.proxy.runtime.net.ProxyContext;
 import dev.sluice.proxy.runtime.net.SocketChannels;
 import dev.sluice.proxy.runtime.net.TlsContexts;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
@@ -65,7 +62,7 @@ public final class UpstreamCluster {
   private final ClusterIdentity identity;
   private final SharedProbes.Subscription shared;
 
-  private final Optional<ClientProperties> credentials;
+  private final Optional<BrokerLogin> credentials;
 
   public UpstreamCluster(
       VirtualClusterConfig config,
@@ -73,7 +70,7 @@ public final class UpstreamCluster {
       List<NodeAddressMapping> gateways,
       GatewayAddresses ownGateways,
       TlsContexts tlsContexts,
-      Optional<ClientProperties> credentials,
+      Optional<BrokerLogin> credentials,
       SharedProbes.Subscription shared,
       ProxyContext proxy,
       Consumer<LimitType> onLimitReached) {
@@ -88,7 +85,14 @@ public final class UpstreamCluster {
     this.prober = new BrokerProber(brokers, identity, connector, shared, proxy);
     this.discovery =
         new BrokerDiscovery(
-            config.name(), proxy, brokers, prober, connector, identity, credentials, shared);
+            config.name(),
+            proxy,
+            brokers,
+            prober,
+            connectorFor(credentials),
+            identity,
+            credentials,
+            shared);
   }
 
   /**
@@ -271,7 +275,7 @@ public final class UpstreamCluster {
   }
 
   /** Returns the discovery credentials as they were loaded. Thread-safe. */
-  public Optional<ClientProperties> credentials() {
+  public Optional<BrokerLogin> credentials() {
     return credentials;
   }
 
@@ -458,20 +462,13 @@ public final class UpstreamCluster {
   }
 
   private Future<Channel> logInOrClose(Channel channel, BrokerLogin login) {
-    var attempt = logIn(channel, login, request -> sendLoginRequest(channel, request));
+    var attempt = logIn(channel, login, request -> BrokerAuthenticator.exchange(channel, request));
     return attempt.addListener(
         _ -> {
           if (!attempt.isSuccess()) {
             SocketChannels.reset((SocketChannel) channel);
           }
         });
-  }
-
-  private static CompletableFuture<ByteBuf> sendLoginRequest(Channel channel, ByteBuf request) {
-    BrokerClient.Parser<ByteBuf> copyToHeap =
-        response -> Unpooled.wrappedBuffer(ByteBufUtil.getBytes(response));
-    return NettyFutures.toStage(
-        BrokerClient.exchange(channel, _ -> request, copyToHeap, BrokerAuthenticator.TIMEOUT));
   }
 
   /**
@@ -496,7 +493,7 @@ public final class UpstreamCluster {
    */
   public <T> Future<T> send(
       int nodeId, ByteBuf request, BrokerClient.Parser<T> parser, EventLoop eventLoop) {
-    var connection = connect(OptionalInt.of(nodeId), Optional.empty(), eventLoop);
+    var connection = connect(OptionalInt.of(nodeId), credentials, eventLoop);
     return then(connection, eventLoop, channel -> sendAndClose(channel, request, parser));
   }
 
@@ -514,7 +511,7 @@ public final class UpstreamCluster {
 
   /** See {@link BrokerDiscovery#readMetadata}. A failure names the address. */
   Future<ClusterMetadata> readMetadata(Endpoint address, EventLoop eventLoop) {
-    var connection = connector.connect(address, eventLoop);
+    var connection = connectorFor(credentials).connect(address, eventLoop);
     return then(connection, eventLoop, channel -> readMetadataAndClose(channel, address));
   }
 

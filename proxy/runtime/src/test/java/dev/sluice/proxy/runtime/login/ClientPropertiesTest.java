@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.proxy.runtime.ProxyTlsFixture;
 import dev.sluice.proxy.runtime.config.InitializationException;
 import dev.sluice.proxy.runtime.config.LoginConfig;
-import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,15 +38,14 @@ class ClientPropertiesTest {
           sasl.login.read.timeout.ms=hunter2                      | invalid value for sasl.login.read.timeout.ms
           security.protocol=hunter2                               | must set security.protocol to SASL_SSL
           security.protocol=SASL_PLAINTEXT                        | because targetCluster.tls is set
-          ssl.truststore.location=missing.p12                     | missing.p12 does not exist
+          ssl.keystore.location=missing.p12                       | key store password is not specified
           ssl.keystore.key=hunter2                                | has unusable ssl.* settings
           password=hunter2\\u12                                   | malformed Unicode escape
           """)
   void shouldRejectInvalidFileWithoutQuotingIt(String line, String problem) throws Exception {
     var file = write(JAAS + line);
-    var tls = SslContextBuilder.forClient().build();
 
-    assertThatThrownBy(() -> ClientProperties.load(file, tls))
+    assertThatThrownBy(() -> ClientProperties.load(file, true).loadKey())
         .isInstanceOf(InitializationException.class)
         .hasMessageContaining(file.toString())
         .hasMessageContaining(problem)
@@ -59,7 +57,7 @@ class ClientPropertiesTest {
   void shouldRejectFileWithoutCredentials() throws Exception {
     var file = write("");
 
-    assertThatThrownBy(() -> ClientProperties.load(file, null))
+    assertThatThrownBy(() -> ClientProperties.load(file, false))
         .hasMessageContaining("has no valid sasl.jaas.config");
   }
 
@@ -115,7 +113,7 @@ class ClientPropertiesTest {
 
   @Test
   void shouldHideSecretsInKafkaErrors() throws Exception {
-    var credentials = ClientProperties.load(write(JAAS + "ssl.key.password=swordfish"), null);
+    var credentials = ClientProperties.load(write(JAAS + "ssl.key.password=swordfish"), false);
 
     assertThat(
             credentials.describe(

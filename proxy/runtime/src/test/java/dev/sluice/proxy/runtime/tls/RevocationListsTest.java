@@ -8,7 +8,6 @@ import dev.sluice.localcluster.tls.IssuedCertificate;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.proxy.runtime.KafkaFrames;
 import dev.sluice.proxy.runtime.ProxyTlsFixture;
-import dev.sluice.proxy.runtime.login.ClientProperties;
 import dev.sluice.proxy.runtime.tls.TrustConfig.ClientAuth;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
@@ -167,15 +166,6 @@ class RevocationListsTest {
 
     assertThat(problem.orElseThrow()).contains("CRL of 'CN=test' expired at");
     assertRejected(server, bob, "expired at");
-  }
-
-  @Test
-  void shouldRejectDiscoveryWithOwnTrustStoreIfTargetHasCrls() throws Exception {
-    var context = SslContextLoader.forClient(config(root.root().toPem() + root.crl(), null));
-    var file = Files.writeString(dir.resolve("discovery.properties"), "ssl.truststore.location=x");
-
-    assertThatThrownBy(() -> ClientProperties.load(file, context))
-        .hasMessageContaining("CRLs of targetCluster.tls.trust cannot be applied");
   }
 
   private static void assertNotLoaded(String trust, byte @Nullable [] crlFile, String message) {

@@ -145,7 +145,7 @@ class AuthenticatedDiscoveryTest {
       await().until(() -> proxy.status().discovery().error().isPresent());
       assertThat(proxy.status().discovery().complete()).isFalse();
       assertThat(proxy.status().discovery().error().orElseThrow())
-          .contains("authentication with " + bootstrap.endpoint() + " failed", "Wrong [hidden]");
+          .contains(bootstrap.endpoint() + " rejected the login in", "Wrong [hidden]");
 
       acceptedPassword = PASSWORD;
 
@@ -163,7 +163,9 @@ class AuthenticatedDiscoveryTest {
       var report = reload(proxy, config(plain("wrong-secret")));
 
       assertThat(report.outcome()).isEqualTo(Outcome.FAILED);
-      assertThat(report.toString()).contains("authentication with").doesNotContain("wrong-secret");
+      assertThat(report.toString())
+          .contains("rejected the login in")
+          .doesNotContain("wrong-secret");
       assertThat(proxy.status().discovery().complete()).isTrue();
       assertThat(proxy.status().discovery().error()).isEmpty();
       assertServedBy(bootstrap, proxy.node(1));
