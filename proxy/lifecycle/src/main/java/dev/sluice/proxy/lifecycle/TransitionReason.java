@@ -88,10 +88,10 @@ public record TransitionReason(Code code, String message) {
     /** A request was ignored, because it is already in effect. */
     NO_CHANGE,
 
-    /** A command was rejected, because a reload or a take-over has not ended yet. */
+    /** A command was rejected, because a reload has not ended yet. */
     RELOAD_IN_PROGRESS,
 
-    /** A command was rejected, because the state does not allow it. */
+    /** A command was rejected, because of the state, a take-over or a shutdown. */
     INVALID_STATE,
 
     /** A change was rejected, because the virtual cluster is stopped and must be started first. */

@@ -52,6 +52,9 @@ import java.util.TreeSet;
  *       HealthTracker} has seen no unannounced harm and finds the cluster as healthy as before.
  *   <li>A serving node is changed only while the roller holds the cluster's lock.
  * </ul>
+ *
+ * <p>No state of the cluster makes a method throw. What could not be observed leads to a wait or a
+ * halt. A method that rejects an argument says so.
  */
 public final class Planner {
 

@@ -91,6 +91,11 @@ public final class ConfigMapJournal implements RollJournal {
     entries.forEach(replay);
   }
 
+  /**
+   * Reads a cluster's journal for writing. The caller must hold the Lease.
+   *
+   * @throws IOException if the API server fails or refuses the request, or the journal is corrupt
+   */
   public static ConfigMapJournal open(NamespacedApi api, String clusterId) throws IOException {
     return new ConfigMapJournal(api, clusterId);
   }
@@ -144,7 +149,11 @@ public final class ConfigMapJournal implements RollJournal {
     return new Resolution(retry, waivers);
   }
 
-  /** Creates the ConfigMap, so that the operator can annotate it before the first roll. */
+  /**
+   * Creates the ConfigMap, so that the operator can annotate it before the first roll.
+   *
+   * @throws IOException if the API server fails or refuses the request
+   */
   public void createIfAbsent() throws IOException {
     if (configMap == null) {
       configMap = write(JOURNAL_KEY, "");

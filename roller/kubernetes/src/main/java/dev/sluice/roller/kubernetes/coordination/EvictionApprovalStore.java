@@ -69,6 +69,8 @@ public final class EvictionApprovalStore {
    * Replaces the approvals unless the ConfigMap has changed since they were read.
    *
    * @return the new version, or empty if the ConfigMap has changed
+   * @throws IOException if the request fails, in which case the approvals may or may not be
+   *     replaced
    */
   public Optional<Versioned> compareAndSet(Versioned expected, EvictionApprovals updated)
       throws IOException {

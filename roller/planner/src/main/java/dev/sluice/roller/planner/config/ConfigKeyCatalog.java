@@ -40,6 +40,8 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys, Set<String
    * Parses a catalog with one config per line. The tab-separated columns are name, update mode,
    * type, default or {@code -}, and roles ({@code b}, {@code c} or {@code bc}). Lines that start
    * with {@code #} are comments.
+   *
+   * @throws IllegalArgumentException if a line is malformed
    */
   public static ConfigKeyCatalog parse(List<String> lines) {
     SortedMap<String, ConfigKeyInfo> keys = new TreeMap<>();

@@ -24,6 +24,11 @@ public record CurrentConfig(
   public static final CurrentConfig UNDESCRIBED_CONTROLLER =
       new CurrentConfig(new TreeMap<>(), false, true, false);
 
+  /**
+   * Creates the current config of a node.
+   *
+   * @throws IllegalArgumentException if the node has no role
+   */
   public CurrentConfig {
     entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
     if (!broker && !controller) {

@@ -48,6 +48,11 @@ public sealed interface RequiredAction {
 
   /** A dynamic config update, which needs no restart. */
   record Reconfigure(List<ConfigOperation> operations) implements RequiredAction {
+    /**
+     * Creates a reconfiguration.
+     *
+     * @throws IllegalArgumentException if there is no operation
+     */
     public Reconfigure {
       operations = List.copyOf(operations);
       if (operations.isEmpty()) {
@@ -65,6 +70,11 @@ public sealed interface RequiredAction {
 
   /** A restart, or a start if the node is not running. Has at least one reason. */
   record Restart(List<RestartReason> reasons) implements RequiredAction {
+    /**
+     * Creates a restart.
+     *
+     * @throws IllegalArgumentException if there is no reason
+     */
     public Restart {
       reasons = List.copyOf(reasons);
       if (reasons.isEmpty()) {

@@ -101,6 +101,11 @@ public sealed interface RollDecision {
       List<BlockedNode> blocked)
       implements RollDecision {
 
+    /**
+     * Creates a batch.
+     *
+     * @throws IllegalArgumentException if there is no node
+     */
     public Execute {
       nodes = List.copyOf(nodes);
       targets = Collections.unmodifiableSortedMap(new TreeMap<>(targets));
@@ -147,6 +152,11 @@ public sealed interface RollDecision {
       return outages;
     }
 
+    /**
+     * Returns what this batch does to a node.
+     *
+     * @throws IllegalArgumentException if the node is not in this batch
+     */
     public RequiredAction actionFor(int nodeId) {
       RequiredAction requiredAction = targets.get(nodeId);
       if (requiredAction == null) {

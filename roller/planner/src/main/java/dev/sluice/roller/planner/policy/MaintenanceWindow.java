@@ -22,6 +22,12 @@ import java.util.Set;
 public record MaintenanceWindow(
     Set<DayOfWeek> days, LocalTime start, Duration duration, ZoneId zone) {
 
+  /**
+   * Creates a window.
+   *
+   * @throws IllegalArgumentException if there is no day, or the duration is not positive or exceeds
+   *     24 hours
+   */
   public MaintenanceWindow {
     if (days.isEmpty() || !duration.isPositive() || duration.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(

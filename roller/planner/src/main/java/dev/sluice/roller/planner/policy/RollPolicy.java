@@ -55,6 +55,12 @@ public record RollPolicy(
           Optional.empty(),
           VerifyPolicy.DEFAULT);
 
+  /**
+   * Creates a policy.
+   *
+   * @throws IllegalArgumentException if {@code maxParallel} is below 1 or {@code minIsrMargin} is
+   *     negative
+   */
   public RollPolicy {
     if (maxParallel < 1 || minIsrMargin < 0) {
       throw new IllegalArgumentException(

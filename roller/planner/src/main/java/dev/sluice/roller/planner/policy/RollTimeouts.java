@@ -33,6 +33,12 @@ public record RollTimeouts(
   private static final Duration DEFAULT_REPLICA_LAG_TIME = Duration.ofSeconds(30);
   private static final Duration MIN_EXTERNAL_RESTART_COOLDOWN = Duration.ofSeconds(50);
 
+  /**
+   * Creates the timeouts.
+   *
+   * @throws IllegalArgumentException if {@code observationTimeout} or {@code
+   *     restartProgressTimeout} is not positive, or {@code minReadyTime} is negative
+   */
   public RollTimeouts {
     if (minReadyTime.isNegative()
         || !observationTimeout.isPositive()

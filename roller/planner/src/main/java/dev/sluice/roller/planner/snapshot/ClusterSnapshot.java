@@ -20,6 +20,11 @@ public record ClusterSnapshot(
     Observed<PartitionTable> partitions,
     Observed<Reassignments> reassignments,
     Obstacles obstacles) {
+  /**
+   * Creates a snapshot.
+   *
+   * @throws IllegalArgumentException if a node's status is stored under another ID
+   */
   public ClusterSnapshot {
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
     nodes.forEach(

@@ -12,6 +12,11 @@ public record LogRecoveryStatus(boolean recovering, int remainingLogs, int remai
   /** The node is known not to be in log recovery. */
   public static final LogRecoveryStatus NOT_RECOVERING = new LogRecoveryStatus(false, 0, 0);
 
+  /**
+   * Creates a status.
+   *
+   * @throws IllegalArgumentException if a count is negative
+   */
   public LogRecoveryStatus {
     if (remainingLogs < 0 || remainingSegments < 0) {
       throw new IllegalArgumentException(

@@ -59,6 +59,11 @@ public record NodeStatus(
         Optional.empty());
   }
 
+  /**
+   * Creates a status.
+   *
+   * @throws IllegalArgumentException if the ID is negative or the node has no role
+   */
   public NodeStatus {
     if (id < 0 || roles.isEmpty()) {
       throw new IllegalArgumentException(

@@ -32,6 +32,11 @@ public sealed interface Observed<T> {
    * @param reason a clause that can follow a colon
    */
   record Missing<T>(String reason) implements Observed<T> {
+    /**
+     * Creates a missing observation.
+     *
+     * @throws IllegalArgumentException if the reason is blank
+     */
     public Missing {
       if (reason.isBlank()) {
         throw new IllegalArgumentException("A missing observation requires a reason");

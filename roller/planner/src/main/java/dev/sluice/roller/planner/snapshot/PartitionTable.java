@@ -188,6 +188,8 @@ public final class PartitionTable {
      * @param replicas the node IDs, at most {@link PartitionCursor#MAX_REPLICAS}
      * @param isr the ISR; members that are not replicas are ignored
      * @param eligible the eligible leader replicas (KIP-966)
+     * @throws IllegalArgumentException if the partition has no replica or too many, or the table is
+     *     full
      */
     public Builder partition(int partition, int leader, int[] replicas, int[] isr, int[] eligible) {
       int replicaCount = replicas.length;

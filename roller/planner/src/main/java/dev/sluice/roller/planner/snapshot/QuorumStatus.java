@@ -27,6 +27,11 @@ public record QuorumStatus(
   /** Indicates that a replica's last caught-up time is unknown. */
   public static final long UNKNOWN_TIMESTAMP = -1;
 
+  /**
+   * Creates a status.
+   *
+   * @throws IllegalArgumentException if {@code fetchTimeout} is not positive
+   */
   public QuorumStatus {
     Objects.requireNonNull(leader, "leader");
     voters = List.copyOf(voters);

@@ -47,7 +47,11 @@ public final class FileJournal implements RollJournal {
     }
   }
 
-  /** Opens a journal, creating the file and its directory if necessary. */
+  /**
+   * Opens a journal, creating the file and its directory if necessary.
+   *
+   * @throws IOException if the file cannot be read or written, is corrupt or has another version
+   */
   public static FileJournal open(Path file) throws IOException {
     Path dir = file.toAbsolutePath().getParent();
     if (dir != null) {
@@ -58,6 +62,8 @@ public final class FileJournal implements RollJournal {
 
   /**
    * Reads all entries, oldest first, skipping a partial last line that may still be being written.
+   *
+   * @throws IOException if the journal cannot be read, is corrupt or has another version
    */
   public static void readEntries(Path file, Consumer<JournalEntry> consumer) throws IOException {
     readEntries(file, consumer, false);
@@ -92,7 +98,11 @@ public final class FileJournal implements RollJournal {
     return replay;
   }
 
-  /** Reads the managed configs that are stored next to a journal. Requires no lock. */
+  /**
+   * Reads the managed configs that are stored next to a journal. Requires no lock.
+   *
+   * @throws IOException if the file exists, but cannot be read or parsed
+   */
   public static ManagedConfigs readManagedConfigs(Path journal) throws IOException {
     Path path = journal.resolveSibling(JournalCodec.MANAGED_CONFIGS_FILE);
     return Files.exists(path)

@@ -28,7 +28,11 @@ public final class FileRollStore implements RollStore {
     this.journalFile = clusterDir.resolve("journal.jsonl");
   }
 
-  /** Returns the sorted IDs of the clusters that have a journal in {@code stateDir}. */
+  /**
+   * Returns the sorted IDs of the clusters that have a journal in {@code stateDir}.
+   *
+   * @throws IOException if the directory exists, but cannot be listed
+   */
   public static List<String> listClusterIds(Path stateDir) throws IOException {
     if (!Files.isDirectory(stateDir)) {
       return List.of();

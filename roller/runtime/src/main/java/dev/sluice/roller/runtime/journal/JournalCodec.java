@@ -93,6 +93,11 @@ public final class JournalCodec {
     return read(json.toString(), JournalEntry.class);
   }
 
+  /**
+   * Parses the managed configs.
+   *
+   * @throws IOException if the text is not what {@link #encode(ManagedConfigs)} writes
+   */
   public static ManagedConfigs decodeManagedConfigs(String json) throws IOException {
     try {
       return read(json, ManagedConfigs.class);

@@ -23,7 +23,11 @@ public final class JournalReader {
     this.consumer = consumer;
   }
 
-  /** Passes the line's entry to the consumer, or throws if the line is corrupt. */
+  /**
+   * Passes the line's entry to the consumer.
+   *
+   * @throws IOException if the line is corrupt or has another version
+   */
   public void read(String line) throws IOException {
     ObjectNode json = JournalCodec.parse(line);
     String type = json.path("type").asText();

@@ -26,27 +26,49 @@ public interface RollStore {
    * Returns the name under which this store's rollers take the lock in Kafka, which excludes the
    * rollers of other stores. The name is stable, so a successor does not wait for its predecessor's
    * lock to expire. The caller must hold the store's lock.
+   *
+   * @throws IOException if the name cannot be read or saved
    */
   String kafkaLockOwner() throws IOException;
 
-  /** Opens the journal for writing. The caller must hold the lock. */
+  /**
+   * Opens the journal for writing. The caller must hold the lock.
+   *
+   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   */
   RollJournal openJournal() throws IOException;
 
-  /** Passes all journal entries to the consumer, oldest first. Does not require the lock. */
+  /**
+   * Passes all journal entries to the consumer, oldest first. Does not require the lock.
+   *
+   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   */
   void readJournal(Consumer<JournalEntry> consumer) throws IOException;
 
-  /** Replays the journal. Does not require the lock. */
+  /**
+   * Replays the journal. Does not require the lock.
+   *
+   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   */
   default JournalReplay readReplay() throws IOException {
     var replay = new JournalReplay();
     readJournal(replay);
     return replay;
   }
 
-  /** Returns the latest roll unless it finished. Does not require the lock. */
+  /**
+   * Returns the latest roll unless it finished. Does not require the lock.
+   *
+   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   */
   default Optional<UnfinishedRoll> readUnfinishedRoll() throws IOException {
     return readReplay().unfinishedRoll();
   }
 
-  /** Returns the dynamic configs that earlier rolls set. Does not require the lock. */
+  /**
+   * Returns the dynamic configs that earlier rolls set. Does not require the lock.
+   *
+   * @throws IOException if they exist, but cannot be read or parsed
+   */
   ManagedConfigs readManagedConfigs() throws IOException;
 }

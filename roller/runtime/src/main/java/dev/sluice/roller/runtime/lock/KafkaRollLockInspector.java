@@ -29,7 +29,11 @@ public final class KafkaRollLockInspector {
     this.sleeper = sleeper;
   }
 
-  /** Returns the expiry of each owner's entry that has not expired. */
+  /**
+   * Returns the expiry of each owner's entry that has not expired.
+   *
+   * @throws IOException if Kafka does not respond in time, or refuses the request
+   */
   public SortedMap<String, Instant> owners() throws IOException, InterruptedException {
     return unexpired(entries.read());
   }
