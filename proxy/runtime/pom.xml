@@ -229,6 +229,7 @@
                 <include>dev/sluice/proxy/runtime/ProxyOperations*.class</include>
                 <include>dev/sluice/proxy/runtime/ProxyTlsFixture*.class</include>
                 <include>dev/sluice/proxy/runtime/ReloadSteps*.class</include>
+                <include>dev/sluice/proxy/runtime/SaslStubScript*.class</include>
                 <include>dev/sluice/proxy/runtime/StubBroker*.class</include>
                 <include>dev/sluice/proxy/runtime/TestSocket*.class</include>
                 <include>dev/sluice/proxy/runtime/VirtualClusterConfigs.class</include>

@@ -11,13 +11,13 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -41,7 +41,7 @@ final class DashboardFixture {
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
     var config = ((Accepted) loader.load(file)).config();
     var registry = new SimpleMeterRegistry();
-    proxy = Proxy.start(config.proxy(), registry, Clock.systemUTC(), List.of(), Optional.empty());
+    proxy = ProxyOperations.start(config.proxy(), registry);
     server =
         ManagementServer.start(
             ManagementConnector.create(config.management()),

@@ -13,7 +13,7 @@ import dev.sluice.proxy.lifecycle.Readiness;
 import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.proxy.protocol.Endpoint;
-import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import dev.sluice.proxy.runtime.config.DrainConfig;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
 import dev.sluice.proxy.runtime.config.GatewayConfig.NodeIdRange;
@@ -29,7 +29,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -319,15 +318,12 @@ class DashboardTest {
   private String startProxy(List<VirtualClusterConfig> clusters) throws Exception {
     var registry = new SimpleMeterRegistry();
     var proxy =
-        Proxy.start(
+        ProxyOperations.start(
             new ProxyConfig(
                 NetworkConfig.DEFAULT,
                 new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.empty()),
                 clusters),
-            registry,
-            Clock.systemUTC(),
-            List.of(),
-            Optional.empty());
+            registry);
     resources.add(
         () -> proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS));
     var server =

@@ -19,6 +19,7 @@ import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.proxy.lifecycle.Readiness;
 import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.URI;
@@ -65,13 +66,7 @@ class ManagementAuthorizerTest {
     var file = Files.writeString(directory.resolve("proxy.yaml"), config("name: local"));
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.of(SECRET));
     var config = ((Accepted) loader.load(file)).config();
-    proxy =
-        Proxy.start(
-            config.proxy(),
-            new SimpleMeterRegistry(),
-            Clock.systemUTC(),
-            List.of(),
-            Optional.empty());
+    proxy = ProxyOperations.start(config.proxy(), new SimpleMeterRegistry());
     reloader =
         new ConfigReloader(
             proxy,

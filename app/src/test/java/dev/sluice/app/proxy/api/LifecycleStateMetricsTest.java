@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.proxy.protocol.Endpoint;
-import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import dev.sluice.proxy.runtime.config.DrainConfig;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
 import dev.sluice.proxy.runtime.config.GatewayConfig.NodeIdRange;
@@ -37,8 +37,7 @@ class LifecycleStateMetricsTest {
     var config =
         new ProxyConfig(
             NetworkConfig.DEFAULT, VirtualClusterFailurePolicy.DEFAULT, List.of(orders));
-    var proxy =
-        Proxy.start(config, registry, Clock.systemUTC(), List.of(metrics), Optional.empty());
+    var proxy = ProxyOperations.start(config, registry, metrics);
     try {
       metrics.bindTo(proxy, Clock.systemUTC());
       await().atMost(TIMEOUT).until(() -> hasClusterSeries(registry));

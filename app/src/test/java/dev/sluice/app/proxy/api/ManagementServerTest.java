@@ -22,6 +22,7 @@ import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import dev.sluice.proxy.runtime.config.DrainConfig;
 import dev.sluice.proxy.runtime.config.FilterConfig;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
@@ -86,15 +87,14 @@ class ManagementServerTest {
     conflictingSocket = LoopbackPorts.occupy(basePort + 2);
     var metrics = new LifecycleStateMetrics(registry);
     proxy =
-        Proxy.start(
+        ProxyOperations.start(
             new ProxyConfig(
                 NetworkConfig.DEFAULT,
                 new VirtualClusterFailurePolicy(Serve.REMAINING, Optional.empty()),
                 List.of(cluster("orders", basePort), cluster("payments", basePort + 2))),
             registry,
-            Clock.systemUTC(),
-            List.of(metrics, (_, _, _) -> onTransition.run()),
-            Optional.empty());
+            metrics,
+            (_, _, _) -> onTransition.run());
     metrics.bindTo(proxy, Clock.systemUTC());
     server =
         ManagementServer.start(

@@ -15,6 +15,7 @@ import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadMetrics;
 import dev.sluice.app.proxy.reload.ReloadableConfigFile;
 import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -64,7 +65,7 @@ class ReloadRoutesTest {
         writeConfig(cluster("orders", basePort, "10s") + cluster("payments", basePort + 2, "10s"));
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
     var config = ((Accepted) loader.load(file)).config();
-    proxy = Proxy.start(config.proxy(), registry, Clock.systemUTC(), List.of(), Optional.empty());
+    proxy = ProxyOperations.start(config.proxy(), registry);
     var configFile = new ReloadableConfigFile(loader, Optional.of(file));
     var reloader =
         new ConfigReloader(

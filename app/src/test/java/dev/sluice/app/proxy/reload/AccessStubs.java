@@ -4,11 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.sluice.localcluster.ports.FreePorts;
-import java.io.DataInputStream;
+import dev.sluice.proxy.runtime.SaslStubScript;
+import dev.sluice.proxy.runtime.StubBroker;
+import dev.sluice.proxy.runtime.TestSocket;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -25,17 +26,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
-import org.apache.kafka.common.message.SaslAuthenticateRequestData;
-import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
 
 /**
  * Kafka clusters with one broker each, and an identity provider. A broker requires PLAIN, and
@@ -55,15 +50,17 @@ final class AccessStubs implements AutoCloseable {
 
   volatile boolean providerDown;
 
-  private final List<ServerSocket> brokers = new ArrayList<>();
+  private final List<StubBroker> brokers = new ArrayList<>();
   private final HttpServer provider;
 
   AccessStubs() throws IOException {
     for (int i = 0; i < CLUSTERS; i++) {
-      var broker = new ServerSocket(FreePorts.allocate(), 100, InetAddress.getLoopbackAddress());
       var clusterId = clusterId(i);
-      brokers.add(broker);
-      Thread.ofVirtual().start(() -> accept(broker, clusterId));
+      SaslStubScript.Handler handler =
+          (client, token, header, body) ->
+              SaslStubScript.respond(
+                  client, header, answer(client, token, header, body, clusterId));
+      brokers.add(new StubBroker(new SaslStubScript(this::accepts, handler), _ -> {}));
     }
     provider =
         HttpServer.create(
@@ -84,63 +81,32 @@ final class AccessStubs implements AutoCloseable {
   }
 
   int brokerPort(int cluster) {
-    return brokers.get(cluster).getLocalPort();
+    return brokers.get(cluster).endpoint().port();
   }
 
   int providerPort() {
     return provider.getAddress().getPort();
   }
 
-  private void accept(ServerSocket broker, String clusterId) {
-    try {
-      while (true) {
-        var socket = broker.accept();
-        Thread.ofVirtual().start(() -> serve(socket, clusterId));
-      }
-    } catch (IOException _) {
-      // The stubs are closed.
-    }
+  private boolean accepts(String token) {
+    return token.endsWith("\0" + PASSWORD) && !revokedUsers.contains(userOf(token));
   }
 
-  /** Like Kafka, disconnects after a failed login, and at a request before the login. */
-  private void serve(Socket socket, String clusterId) {
-    try (socket) {
-      var in = new DataInputStream(socket.getInputStream());
-      var user = "";
-      while (true) {
-        var frame = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-        var header = RequestHeader.parse(frame);
-        var request =
-            AbstractRequest.parseRequest(
-                    header.apiKey(), header.apiVersion(), new ByteBufferAccessor(frame))
-                .request
-                .data();
-        var response = header.apiKey().messageType.newResponse();
-        if (request instanceof SaslAuthenticateRequestData login) {
-          var fields = new String(login.authBytes(), UTF_8).split("\0", -1);
-          if (!fields[2].equals(PASSWORD) || revokedUsers.contains(fields[1])) {
-            respond(
-                socket,
-                header,
-                new SaslAuthenticateResponseData()
-                    .setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code()));
-            return;
-          }
-          user = fields[1];
-        } else if (user.isEmpty()
-            && header.apiKey() != ApiKeys.API_VERSIONS
-            && header.apiKey() != ApiKeys.SASL_HANDSHAKE) {
-          return;
-        } else if (request instanceof DescribeGroupsRequestData describe) {
-          response = describe(describe.groups().getFirst(), user, clusterId);
-        } else if (request instanceof MetadataRequestData) {
-          response = metadata(socket.getLocalPort(), clusterId);
-        }
-        respond(socket, header, response);
-      }
-    } catch (IOException _) {
-      // The proxy has closed the connection.
+  private static String userOf(String token) {
+    return token.split("\0", -1)[1];
+  }
+
+  private static ApiMessage answer(
+      TestSocket client, String token, RequestHeader header, ByteBuffer body, String clusterId) {
+    if (header.apiKey() == ApiKeys.DESCRIBE_GROUPS) {
+      var request =
+          new DescribeGroupsRequestData(new ByteBufferAccessor(body), header.apiVersion());
+      return describe(request.groups().getFirst(), userOf(token), clusterId);
     }
+    if (header.apiKey() == ApiKeys.METADATA) {
+      return metadata(client.socket().getLocalPort(), clusterId);
+    }
+    return header.apiKey().messageType.newResponse();
   }
 
   private static ApiMessage describe(String group, String user, String clusterId) {
@@ -158,14 +124,6 @@ final class AccessStubs implements AutoCloseable {
         .brokers()
         .add(new MetadataResponseData.MetadataResponseBroker().setHost("127.0.0.1").setPort(port));
     return response;
-  }
-
-  private static void respond(Socket socket, RequestHeader request, ApiMessage body)
-      throws IOException {
-    var header = request.toResponseHeader();
-    write(
-        socket,
-        RequestUtils.serialize(header.data(), header.headerVersion(), body, request.apiVersion()));
   }
 
   static void write(Socket socket, ByteBuffer message) throws IOException {

@@ -9,10 +9,10 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.proxy.lifecycle.ProxyState;
 import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import dev.sluice.proxy.runtime.config.ProxyConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -36,9 +36,7 @@ class LossWarningsTest {
           gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "127.0.0.1:%d", nodePortCount: 1 } } ]
       """
           .formatted(port + 2, port);
-  private final Proxy proxy =
-      Proxy.start(
-          load(yaml), new SimpleMeterRegistry(), Clock.systemUTC(), List.of(), Optional.empty());
+  private final Proxy proxy = ProxyOperations.start(load(yaml), new SimpleMeterRegistry());
 
   @BeforeEach
   void awaitServing() {

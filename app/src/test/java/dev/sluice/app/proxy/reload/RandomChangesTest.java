@@ -11,6 +11,7 @@ import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.proxy.lifecycle.TransitionResult;
 import dev.sluice.proxy.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.runtime.Proxy;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.BindException;
@@ -281,13 +282,7 @@ class RandomChangesTest {
     private void startProcess() {
       var source = new ReloadableConfigFile(loader, Optional.of(files.config()));
       var config = ((Accepted) source.load()).config();
-      proxy =
-          Proxy.start(
-              config.proxy(),
-              new SimpleMeterRegistry(),
-              Clock.systemUTC(),
-              List.of(),
-              Optional.empty());
+      proxy = ProxyOperations.start(config.proxy(), new SimpleMeterRegistry());
       reloader =
           new ConfigReloader(
               proxy, source, config, Clock.systemUTC(), TestReloaders.NO_MANAGEMENT_TLS);

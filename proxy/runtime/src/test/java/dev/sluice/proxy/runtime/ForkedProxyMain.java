@@ -11,10 +11,8 @@ import dev.sluice.proxy.runtime.config.ProxyConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.slf4j.LoggerFactory;
@@ -54,12 +52,10 @@ final class ForkedProxyMain {
     }
     var network = TestLimits.idleTimeouts(Duration.ofHours(1), Duration.ofHours(1)).network();
     var proxy =
-        Proxy.start(
+        ProxyOperations.start(
             new ProxyConfig(network, VirtualClusterFailurePolicy.DEFAULT, List.of(cluster)),
             new SimpleMeterRegistry(),
-            Clock.systemUTC(),
-            List.of((_, _, result) -> System.out.println(result)),
-            Optional.empty());
+            (_, _, result) -> System.out.println(result));
     System.in.transferTo(OutputStream.nullOutputStream());
     proxy.stop("Test finished.").toCompletableFuture().join();
   }

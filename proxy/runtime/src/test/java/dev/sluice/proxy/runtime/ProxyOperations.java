@@ -5,8 +5,13 @@ import dev.sluice.proxy.lifecycle.VirtualClusterLifecycle;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.SwitchMode;
+import dev.sluice.proxy.runtime.cluster.LifecycleListener;
+import dev.sluice.proxy.runtime.config.ProxyConfig;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.drain.DrainReport;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -20,6 +25,12 @@ public final class ProxyOperations {
   private static final long TIMEOUT_SECONDS = 60;
 
   private ProxyOperations() {}
+
+  /** Starts a proxy in this JVM, without waiting for it to serve. */
+  public static Proxy start(
+      ProxyConfig config, MeterRegistry registry, LifecycleListener... listeners) {
+    return Proxy.start(config, registry, Clock.systemUTC(), List.of(listeners), Optional.empty());
+  }
 
   public static <T> T awaitResult(Optional<CompletionStage<T>> stage) {
     return awaitResult(stage.orElseThrow());

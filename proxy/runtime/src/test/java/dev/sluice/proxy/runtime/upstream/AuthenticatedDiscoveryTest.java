@@ -14,6 +14,7 @@ import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.runtime.KafkaFrames;
 import dev.sluice.proxy.runtime.ProxyFixture;
 import dev.sluice.proxy.runtime.ProxyOperations;
+import dev.sluice.proxy.runtime.SaslStubScript;
 import dev.sluice.proxy.runtime.ScriptedFilter;
 import dev.sluice.proxy.runtime.StubBroker;
 import dev.sluice.proxy.runtime.TestLimits;
@@ -39,19 +40,12 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
-import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -344,57 +338,20 @@ class AuthenticatedDiscoveryTest {
   }
 
   private StubBroker startBroker(int nodeId) {
-    var broker = new StubBroker(this::serve, _ -> {});
+    var script = new SaslStubScript(token -> token.endsWith(acceptedPassword), this::handle);
+    var broker = new StubBroker(script, _ -> {});
     brokers.add(broker);
     liveBrokers.put(nodeId, broker.endpoint());
     return broker;
   }
 
-  private void serve(TestSocket client) throws IOException {
-    boolean authenticated = false;
-    for (var frame = client.tryReadFrame(); frame.isPresent(); frame = client.tryReadFrame()) {
-      var request = ByteBuffer.wrap(frame.get()).position(Integer.BYTES);
-      var header = RequestHeader.parse(request);
-      switch (header.apiKey()) {
-        case API_VERSIONS -> respond(client, header, apiVersions());
-        case SASL_HANDSHAKE -> respond(client, header, new SaslHandshakeResponseData());
-        case SASL_AUTHENTICATE -> {
-          var body =
-              new SaslAuthenticateRequestData(new ByteBufferAccessor(request), header.apiVersion());
-          var token = new String(body.authBytes(), UTF_8);
-          authenticated = token.endsWith(acceptedPassword);
-          var response = new SaslAuthenticateResponseData();
-          if (!authenticated) {
-            response
-                .setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
-                .setErrorMessage("Wrong " + token.substring(token.lastIndexOf(0) + 1));
-          }
-          respond(client, header, response);
-        }
-        default -> {
-          if (!authenticated) {
-            return;
-          } else if (header.apiKey() == ApiKeys.METADATA) {
-            respond(client, header, metadata());
-          } else {
-            client.write(identity(header.correlationId(), client.socket().getLocalPort()));
-          }
-        }
-      }
-    }
-  }
-
-  private static void respond(TestSocket client, RequestHeader header, ApiMessage body)
+  private void handle(TestSocket client, String token, RequestHeader header, ByteBuffer body)
       throws IOException {
-    client.write(
-        KafkaFrames.response(header.apiKey(), header.apiVersion(), header.correlationId(), body));
-  }
-
-  private static ApiVersionsResponseData apiVersions() {
-    var response = new ApiVersionsResponseData();
-    response.apiKeys().add(ApiVersionsResponse.toApiVersion(ApiKeys.SASL_HANDSHAKE));
-    response.apiKeys().add(ApiVersionsResponse.toApiVersion(ApiKeys.SASL_AUTHENTICATE));
-    return response;
+    if (header.apiKey() == ApiKeys.METADATA) {
+      SaslStubScript.respond(client, header, metadata());
+    } else {
+      client.write(identity(header.correlationId(), client.socket().getLocalPort()));
+    }
   }
 
   private MetadataResponseData metadata() {
