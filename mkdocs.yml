@@ -8,7 +8,7 @@ use_directory_urls: false
 
 theme:
   name: material
-  custom_dir: tools/site/theme
+  custom_dir: tools/build/mkdocs/theme
   # Web fonts would be loaded from another host.
   font: false
   logo: icon.svg
@@ -19,7 +19,7 @@ theme:
   features: [content.code.copy, navigation.footer, navigation.sections, navigation.tabs, toc.integrate]
 extra_css: [site.css]
 
-hooks: [tools/site/hooks.py]
+hooks: [tools/build/mkdocs/hooks.py]
 plugins:
   - search:
       # Also splits configuration keys and options, so that drainTimeout finds virtualClusters[].drainTimeout.

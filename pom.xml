@@ -28,14 +28,14 @@
     <module>roller/runtime</module>
     <module>roller/kubernetes</module>
     <module>tools/local-cluster</module>
-    <module>tools/local-cluster/kafka-3.9</module>
+    <module>tests/kafka-versions/kafka-3.9</module>
     <module>tools/audit</module>
     <module>app</module>
     <module>tools/cli</module>
     <module>tests/simulation</module>
     <module>tests/architecture</module>
     <module>tests/integration</module>
-    <module>tools/bench</module>
+    <module>tests/bench</module>
   </modules>
 
   <properties>
@@ -859,9 +859,9 @@
     <profile>
       <id>acceptance</id>
       <modules>
-        <module>tools/local-cluster/kafka-2.8</module>
-        <module>tools/local-cluster/kafka-3.6</module>
-        <module>tools/local-cluster/kafka-4.0</module>
+        <module>tests/kafka-versions/kafka-2.8</module>
+        <module>tests/kafka-versions/kafka-3.6</module>
+        <module>tests/kafka-versions/kafka-4.0</module>
       </modules>
       <properties>
         <tests.tags>acceptance</tests.tags>

@@ -46,4 +46,4 @@ jobs:
             **/target/screenshots/
             **/target/pod-logs/
             **/target/host-logs/
-            tools/kubernetes/target/logs/
+            tests/kubernetes/target/logs/

@@ -50,9 +50,10 @@ class RepositoryLayoutTest {
         .containsOnly("sluice-proxy-lifecycle", "sluice-roller-planner");
   }
 
-  @Test
-  void shouldNotDependOnTestModules() throws Exception {
-    assertThat(select("", DEPENDENCIES))
+  @ParameterizedTest
+  @ValueSource(strings = {"proxy/", "roller/", "app", "tools/"})
+  void shouldNotDependOnTestModules(String shipped) throws Exception {
+    assertThat(select(shipped, DEPENDENCIES))
         .isNotEmpty()
         .doesNotContainAnyElementsOf(select("tests/", "/project"));
   }

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The hosts {@code ops} and {@code kafka-1} to {@code kafka-3}, which {@code tools/hosts/up} boots.
+ * The hosts {@code ops} and {@code kafka-1} to {@code kafka-3}, which {@code tests/hosts/up} boots.
  *
  * <p>Each instance has its own network, so tests can use the names and ports in the guides. The
  * hosts are removed when the instance is closed or the JVM ends.
  */
 final class TestHosts implements AutoCloseable {
 
-  static final Path SCRIPTS = Path.of("../../tools/hosts").toAbsolutePath().normalize();
+  static final Path SCRIPTS = Path.of("../../tests/hosts").toAbsolutePath().normalize();
 
   static final String DEBIAN_12 = "bookworm";
   static final String DEBIAN_13 = "trixie";
@@ -71,7 +71,7 @@ final class TestHosts implements AutoCloseable {
   @Override
   public void close() throws IOException {
     process.getOutputStream().close();
-    assertThat(process.onExit().join().exitValue()).as("exit status of tools/hosts/up").isZero();
+    assertThat(process.onExit().join().exitValue()).as("exit status of tests/hosts/up").isZero();
     assertThat(dir).doesNotExist();
   }
 }

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * The cluster of {@code tools/kubernetes/node}, for a test class that has {@link
+ * The cluster of {@code tests/kubernetes/node}, for a test class that has {@link
  * RequiresKubernetes}. It is empty at the start, and closing it deletes what the test has created.
  *
  * <p>The test runs on the cluster's only node, so it resolves cluster DNS names and reaches pods

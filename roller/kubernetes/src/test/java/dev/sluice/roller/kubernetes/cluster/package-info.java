@@ -1,4 +1,4 @@
-/** Gives tests access to the real node that {@code tools/kubernetes/node} starts. */
+/** Gives tests access to the real node that {@code tests/kubernetes/node} starts. */
 @NullMarked
 package dev.sluice.roller.kubernetes.cluster;
 

@@ -11,7 +11,7 @@
 
   <artifactId>sluice-bench</artifactId>
 
-  <description>Benchmarks of the proxy (tools/bench/run) and the roller (tools/bench/roll), and JMH microbenchmarks (tools/bench/micro).</description>
+  <description>Benchmarks of the proxy (tests/bench/run) and the roller (tests/bench/roll), and JMH microbenchmarks (tests/bench/micro).</description>
 
   <properties>
     <!-- JMH does not mark its generated sources as generated. -->
@@ -107,7 +107,7 @@
           </annotationProcessorPaths>
         </configuration>
       </plugin>
-      <!-- Writes the class path for the scripts in tools/bench. -->
+      <!-- Writes the class path for the scripts in tests/bench. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

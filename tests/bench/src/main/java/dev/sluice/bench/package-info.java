@@ -1,4 +1,4 @@
-/** Measures the overhead of the proxy. Run it with {@code tools/bench/run}. */
+/** Measures the overhead of the proxy. Run it with {@code tests/bench/run}. */
 @NullMarked
 package dev.sluice.bench;
 

@@ -1,6 +1,6 @@
 /**
  * JMH microbenchmarks for the proxy's data path and the roll planner. Run them with {@code
- * tools/bench/micro}.
+ * tests/bench/micro}.
  */
 @NullMarked
 package dev.sluice.bench.micro;

@@ -40,9 +40,9 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The entry point of {@code tools/bench/run}. */
+/** The entry point of {@code tests/bench/run}. */
 @Command(
-    name = "tools/bench/run",
+    name = "tests/bench/run",
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
@@ -70,7 +70,7 @@ final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--samples",
       paramLabel = "FILE",
-      defaultValue = "tools/bench/target/samples.csv",
+      defaultValue = "tests/bench/target/samples.csv",
       description = "Where to write every sample (default: ${DEFAULT-VALUE}).")
   private Path samplesFile = Path.of("");
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from mkdocs.structure.files import File, InclusionLevel
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 ICON = "app/src/main/resources/dev/sluice/app/dashboard/icon.svg"
 IMAGES = {".gif", ".png", ".svg"}
 
