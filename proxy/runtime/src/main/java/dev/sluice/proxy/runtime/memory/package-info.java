@@ -1,4 +1,4 @@
-/** The memory budgets of virtual clusters. ADR 0003 explains why waiting cannot deadlock. */
+/** The memory budgets of virtual clusters. ADR 0002 explains why waiting cannot deadlock. */
 @NullMarked
 package dev.sluice.proxy.runtime.memory;
 
