@@ -31,13 +31,15 @@ class DemoCommandIT {
       assertThat(demo.awaitExit(TIMEOUT)).as(demo.output()).isZero();
       assertThat(demo.stdout()).contains("\"stepsAsExpected\" : true", "\"passed\" : true");
       var progress = demo.output().substring(demo.stdout().length());
-      assertThat(progress.lines()).hasSizeLessThanOrEqualTo(60);
+      assertThat(progress.lines()).hasSizeLessThanOrEqualTo(70);
       assertThat(progress)
-          .containsOnlyOnce("MAX PAUSE")
+          .containsPattern("the killed node +\\d+ms\\Rthe roll +\\d+ms")
           .containsSubsequence(
               "payments has failed",
               "payments is serving",
               "nothing changed",
+              "serving -> draining -> stopped",
+              "initializing -> serving",
               "Next: start stopped nodes",
               "is needed by the quorum",
               "[3/3] node ",

@@ -40,6 +40,6 @@ record DemoClients(String cluster, String clients, AuditThresholds thresholds, S
             Playground.PAYMENTS,
             "java-idempotent,java-consumer",
             DATA_INTEGRITY_ONLY,
-            "brokers killed and restarted; only data integrity is checked"));
+            "drained, and brokers killed and restarted; only data integrity is checked"));
   }
 }

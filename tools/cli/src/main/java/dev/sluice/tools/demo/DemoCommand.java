@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
     name = "demo",
     description = {
       "Show how the proxy and the roller handle failures, and check every record.",
-      "A virtual cluster fails and recovers, a reload is rejected, and a local Kafka cluster is"
-          + " rolled after one of its nodes has been killed.",
+      "A virtual cluster fails and recovers, a reload is rejected, a virtual cluster is drained,"
+          + " and a local Kafka cluster is rolled after one of its nodes has been killed.",
       "Exits with status 0 if every step behaves as expected, no record is lost, duplicated,"
           + " reordered or corrupted, no client sees an unexpected exception, and the proxy"
           + " changes cause no rebootstrap or rebalance."

@@ -34,6 +34,7 @@ final class DemoRunner {
   private final List<String> violations = new ArrayList<>();
   private final List<ScenarioResult> scenarios = new ArrayList<>();
   private final List<AuditResult> auditResults = new ArrayList<>();
+  private final Map<String, Duration> pausesByEvent = new LinkedHashMap<>();
   private boolean stepsSucceeded = true;
 
   DemoRunner(DemoEnvironment env, DemoOutput output) {
@@ -89,6 +90,9 @@ final class DemoRunner {
     stepsSucceeded &= result.succeeded();
     result.observations().forEach(output::printIndented);
     output.printIndented((result.succeeded() ? "OK: " : "FAILED: ") + result.summary());
+    if (result.succeeded() && step.endsEvent().isPresent()) {
+      pausesByEvent.put(step.endsEvent().get(), load.awaitLongestPause());
+    }
   }
 
   private void reportAudits(DemoScenario scenario, Map<DemoClients, AuditReport> reports) {
@@ -127,8 +131,7 @@ final class DemoRunner {
             "DUPLICATED",
             "REORDERED",
             "DISCONNECTS",
-            "EXCEPTIONS",
-            "MAX PAUSE"));
+            "EXCEPTIONS"));
     auditResults.forEach(audit -> rows.add(audit.toRow()));
     output.println("");
     TableFormatter.format(rows).forEach(output::println);
@@ -139,6 +142,7 @@ final class DemoRunner {
         explanations.forEach(output::printIndented);
       }
     }
+    printPauses();
     output.println("");
     violations.forEach(violation -> output.println("FAILED: " + violation));
     if (!stepsSucceeded) {
@@ -147,6 +151,14 @@ final class DemoRunner {
     if (passed()) {
       output.println("PASSED: No records were lost, duplicated, reordered or corrupted.");
     }
+  }
+
+  private void printPauses() {
+    var rows = new ArrayList<List<String>>();
+    rows.add(List.of("DURING", "LONGEST PAUSE OF A CLIENT"));
+    pausesByEvent.forEach((event, pause) -> rows.add(List.of(event, pause.toMillis() + "ms")));
+    output.println("");
+    TableFormatter.format(rows).forEach(output::println);
   }
 
   /** The output of {@code sluice demo -o json}. */
@@ -170,7 +182,7 @@ final class DemoRunner {
               AuditMetric.EXCEPTIONS)) {
         row.add(Long.toString(sum(metric)));
       }
-      row.add(longestPause().toMillis() + "ms");
+
       return row;
     }
 
@@ -183,13 +195,6 @@ final class DemoRunner {
                   client.total(metric)
                       - (metric.isDataMetric() ? 0 : client.count(metric, AuditPhase.WARM_UP)))
           .sum();
-    }
-
-    Duration longestPause() {
-      return report.clients().stream()
-          .map(client -> client.longestPause(AuditPhase.EVENT))
-          .max(Duration::compareTo)
-          .orElse(Duration.ZERO);
     }
   }
 }

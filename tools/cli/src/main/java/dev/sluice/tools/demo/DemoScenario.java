@@ -21,7 +21,7 @@ record DemoScenario(
             DemoStep.proxySteps()),
         new DemoScenario(
             "kafka",
-            "Part 2: Kafka needs a rolling restart under load, but one of its nodes crashes first",
+            "Part 2: Under load, payments is drained, a Kafka node crashes, and Kafka is rolled",
             DemoClients.forRollScenario(),
             DemoStep.rollSteps()));
   }

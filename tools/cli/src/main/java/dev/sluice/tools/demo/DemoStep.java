@@ -2,14 +2,26 @@ package dev.sluice.tools.demo;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * One step of a demo scenario.
  *
  * @param description the text printed before the step runs
  * @param printsProgress whether the action prints its own progress lines
+ * @param endsEvent names the event that this step and the steps before it make up, if this step is
+ *     the event's last. The result shows the clients' longest pause in each event.
  */
-record DemoStep(String description, boolean printsProgress, Action action) {
+record DemoStep(
+    String description, boolean printsProgress, Action action, Optional<String> endsEvent) {
+
+  DemoStep(String description, boolean printsProgress, Action action) {
+    this(description, printsProgress, action, Optional.empty());
+  }
+
+  private DemoStep ending(String event) {
+    return new DemoStep(description, printsProgress, action, Optional.of(event));
+  }
 
   /**
    * Whether a step behaved as expected.
@@ -43,13 +55,19 @@ record DemoStep(String description, boolean printsProgress, Action action) {
             "Reloading a file with a new limit for orders, and a typo (sluice reload)",
             false,
             DemoReload::reloadWithTypo),
-        new DemoStep("Reloading the corrected file", false, DemoReload::reloadCorrected));
+        new DemoStep("Reloading the corrected file", false, DemoReload::reloadCorrected)
+            .ending("the reloads"));
   }
 
   static List<DemoStep> rollSteps() {
     return List.of(
-        new DemoStep("Killing a Kafka node with SIGKILL", false, DemoCrash::killNode),
+        new DemoStep("Draining payments (sluice drain)", false, DemoDrain::drain),
+        new DemoStep("Starting payments again (sluice start)", false, DemoDrain::start)
+            .ending("the drain and start"),
+        new DemoStep("Killing a Kafka node with SIGKILL", false, DemoCrash::killNode)
+            .ending("the killed node"),
         new DemoStep("Planning a restart of all nodes (sluice roll plan)", false, DemoRoll::plan),
-        new DemoStep("Restarting all nodes (sluice roll run)", true, DemoRoll::run));
+        new DemoStep("Restarting all nodes (sluice roll run)", true, DemoRoll::run)
+            .ending("the roll"));
   }
 }
