@@ -49,6 +49,7 @@ class GuideCommandsIT {
   private static final Set<String> TESTED_ELSEWHERE =
       Set.of(
           "./sluice up",
+          "./sluice reload",
           "./sluice drain payments",
           "./sluice status",
           "./sluice demo",

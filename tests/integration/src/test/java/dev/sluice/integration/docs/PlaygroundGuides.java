@@ -98,6 +98,9 @@ public final class PlaygroundGuides {
 
   private void verifyReadme() throws Exception {
     for (var example : GuidePage.read(README).examples()) {
+      if (example.command().equals("./sluice reload")) {
+        editConfig(yaml -> yaml.replace("maxConnections: 20000", "maxConnections: 30000"));
+      }
       if (example.command().startsWith("./sluice roll plan")) {
         shell.runSuccessfully(
             "bash '%s' '%s' stop 3"
