@@ -13,7 +13,7 @@ import dev.sluice.proxy.lifecycle.VirtualClusterState.Stopped;
  * State         Event                  Next state
  * Initializing  Prepared               Serving, or the same while startup waits for the others
  * Initializing  ConnectionsAllowed     Serving, if it is prepared
- * Initializing  PrepareFailed          Failed, or Stopped if a reload or a command started it
+ * Initializing  PrepareFailed          Failed; Stopped if a reload added it, or after 'sluice start'
  * Initializing  ConfigurationAccepted  Initializing, with the newer configuration
  * Initializing  removal or shutdown    Stopped
  *

@@ -91,7 +91,7 @@ public record TransitionReason(Code code, String message) {
     /** A command was rejected, because a reload has not ended yet. */
     RELOAD_IN_PROGRESS,
 
-    /** A command was rejected, because of the state, a take-over or a shutdown. */
+    /** A command was rejected, such as a drain while the virtual cluster is not serving. */
     INVALID_STATE,
 
     /** A change was rejected, because the virtual cluster is stopped and must be started first. */

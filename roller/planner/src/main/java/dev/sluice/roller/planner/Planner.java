@@ -54,7 +54,7 @@ import java.util.TreeSet;
  * </ul>
  *
  * <p>No state of the cluster makes a method throw. What could not be observed leads to a wait or a
- * halt. A method that rejects an argument says so.
+ * halt. Only an invalid argument causes an exception, where the method documents one.
  */
 public final class Planner {
 

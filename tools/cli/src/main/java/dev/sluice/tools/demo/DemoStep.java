@@ -9,8 +9,8 @@ import java.util.Optional;
  *
  * @param description the text printed before the step runs
  * @param printsProgress whether the action prints its own progress lines
- * @param endsEvent names the event that this step and the steps before it make up, if this step is
- *     the event's last. The result shows the clients' longest pause in each event.
+ * @param endsEvent for the last of a group of steps, the group's name, and otherwise empty. The
+ *     result shows the clients' longest pause in each group.
  */
 record DemoStep(
     String description, boolean printsProgress, Action action, Optional<String> endsEvent) {

@@ -487,7 +487,8 @@ public final class VirtualCluster {
   /** Applies an event to the state machine and executes the resulting actions. */
   public TransitionResult handle(LifecycleEvent event) {
     var update = lifecycle().handle(event, proxy.clock().instant());
-    // No event brings new settings, so an automatic retry can start despite a rejected login.
+    // Only submit() and initialize() bring new settings, which must pass a trial login. A retry
+    // skips that trial, so that one rejected login cannot keep the virtual cluster down.
     return apply(update, configAfter(update), PreviousConfig.of(latestConfig));
   }
 

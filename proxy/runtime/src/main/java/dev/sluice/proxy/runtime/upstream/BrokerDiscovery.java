@@ -496,7 +496,7 @@ final class BrokerDiscovery {
     return then(ping, channel.eventLoop(), _ -> authenticator.start());
   }
 
-  /** Makes the failure of a request with credentials name its broker. */
+  /** Adds the broker's address to a failure, unless its message already names the broker. */
   private static Throwable explain(Channel channel, Throwable cause) {
     if (cause instanceof LoginFailedException || SocketChannels.isNegotiationFailure(cause)) {
       return cause;

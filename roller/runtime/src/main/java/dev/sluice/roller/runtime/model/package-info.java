@@ -1,4 +1,4 @@
-/** The values that the loop and the packages around it exchange. */
+/** Immutable values that all parts of the roller use: a node, an observation, an outcome. */
 @NullMarked
 package dev.sluice.roller.runtime.model;
 
