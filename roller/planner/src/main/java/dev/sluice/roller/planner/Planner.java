@@ -1,5 +1,6 @@
 package dev.sluice.roller.planner;
 
+import dev.sluice.roller.planner.classify.NodeClassifier;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -52,6 +53,8 @@ import java.util.TreeSet;
  *       HealthTracker} has seen no unannounced harm and finds the cluster as healthy as before.
  *   <li>A serving node is changed only while the roller holds the cluster's lock.
  * </ul>
+ *
+ * <p>{@link NodeClassifier} gives each node its state, and {@link NextStepPlanner} chooses the step.
  *
  * <p>No state of the cluster makes a method throw. What could not be observed leads to a wait or a
  * halt. Only an invalid argument causes an exception, where the method documents one.

@@ -27,7 +27,7 @@ import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Restarts and reconfigures the nodes of a Kafka cluster. Use only on the roll thread. */
+/** Updates configs and elects leaders in a Kafka cluster. The steps of a restart go to the {@link Platform}, which runs commands on a host or evicts a pod. Use only on the roll thread. */
 public final class ClusterRollActionExecutor implements RollActionExecutor {
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
