@@ -4,13 +4,33 @@ import com.google.googlejavaformat.java.ImportOrderer;
 import com.google.googlejavaformat.java.JavaFormatterOptions;
 import com.google.googlejavaformat.java.RemoveUnusedImports;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.Map;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Checks or applies google-java-format for all Java files in a directory tree. */
+/**
+ * Checks or applies the license header for all source files in a directory tree, and
+ * google-java-format for the Java files.
+ */
 final class Format {
+
+  private static final String LICENSE = "SPDX-License-Identifier: Apache-2.0";
+
+  /** The header of each kind of source file, by extension. Scripts without one are shell scripts. */
+  private static final Map<String, String> HEADERS =
+      Map.of(
+          "java", "// " + LICENSE + "\n",
+          "js", "// " + LICENSE + "\n",
+          "mjs", "// " + LICENSE + "\n",
+          "go", "// " + LICENSE + "\n\n",
+          "css", "/* " + LICENSE + " */\n",
+          "py", "# " + LICENSE + "\n",
+          "sh", "# " + LICENSE + "\n");
 
   private Format() {}
 
@@ -20,7 +40,10 @@ final class Format {
     int unformattedCount = 0;
     for (Path file : findSources(root)) {
       String original = Files.readString(file);
-      String formatted = format(original);
+      String formatted = addHeader(original, HEADERS.get(languageOf(file)));
+      if (languageOf(file).equals("java")) {
+        formatted = format(formatted);
+      }
       if (formatted.equals(original)) {
         continue;
       }
@@ -36,6 +59,27 @@ final class Format {
     }
   }
 
+  private static String addHeader(String source, String header) {
+    // The line that names a script's interpreter must stay first.
+    int start = source.startsWith("#!") ? source.indexOf('\n') + 1 : 0;
+    if (source.startsWith(header, start)) {
+      return source;
+    }
+    return source.substring(0, start) + header + source.substring(start);
+  }
+
+  private static String languageOf(Path file) {
+    String name = file.getFileName().toString();
+    if (name.contains(".")) {
+      return name.substring(name.lastIndexOf('.') + 1);
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      return Arrays.equals(in.readNBytes(2), new byte[] {'#', '!'}) ? "sh" : "";
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private static String format(String source) throws FormatterException {
     var ordered =
         ImportOrderer.reorderImports(
@@ -46,9 +90,9 @@ final class Format {
   private static List<Path> findSources(Path root) throws IOException {
     try (Stream<Path> files = Files.walk(root)) {
       return files
-          .filter(file -> file.toString().endsWith(".java"))
-          .filter(file -> !root.relativize(file).toString().matches("(.*/)?target/.*"))
-          .sorted()
+          .filter(file -> !root.relativize(file).toString().matches("(.*/)?(target|node_modules|\\.git)/.*"))
+          .filter(file -> Files.isRegularFile(file) && HEADERS.containsKey(languageOf(file)))
+.sorted()
           .toList();
     }
   }
