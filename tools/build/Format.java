@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 import com.google.googlejavaformat.java.Formatter;
 import com.google.googlejavaformat.java.FormatterException;
 import com.google.googlejavaformat.java.ImportOrderer;
@@ -6,11 +7,11 @@ import com.google.googlejavaformat.java.RemoveUnusedImports;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.util.Arrays;
-import java.util.Map;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -21,7 +22,9 @@ final class Format {
 
   private static final String LICENSE = "SPDX-License-Identifier: Apache-2.0";
 
-  /** The header of each kind of source file, by extension. Scripts without one are shell scripts. */
+  /**
+   * The header of each kind of source file, by extension. Scripts without one are shell scripts.
+   */
   private static final Map<String, String> HEADERS =
       Map.of(
           "java", "// " + LICENSE + "\n",
@@ -90,9 +93,13 @@ final class Format {
   private static List<Path> findSources(Path root) throws IOException {
     try (Stream<Path> files = Files.walk(root)) {
       return files
-          .filter(file -> !root.relativize(file).toString().matches("(.*/)?(target|node_modules|\\.git)/.*"))
+          .filter(
+              file ->
+                  !root.relativize(file)
+                      .toString()
+                      .matches("(.*/)?(target|node_modules|\\.git)/.*"))
           .filter(file -> Files.isRegularFile(file) && HEADERS.containsKey(languageOf(file)))
-.sorted()
+          .sorted()
           .toList();
     }
   }

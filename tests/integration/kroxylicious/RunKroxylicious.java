@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 import io.kroxylicious.proxy.KafkaProxy;
 import io.kroxylicious.proxy.config.ConfigParser;
 import io.kroxylicious.proxy.internal.config.Features;

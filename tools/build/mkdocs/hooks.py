@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """MkDocs hooks that make pages written for GitHub work in the site.
 
 A page may link to any file in the repository. Each such file outside docs/ is published under source/. A link to a missing file is left

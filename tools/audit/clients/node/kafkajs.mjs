@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The audit client for KafkaJS, which honors KIP-219 throttling and retries cancelled requests.
 
 import { readFileSync } from "node:fs";

@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 """The audit client for kcat, which runs as a subprocess. Uses only the standard library."""
 
 import os

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Plans rolling restarts with pure functions that use no I/O, clocks or threads. */
 module dev.sluice.roller.planner {
   requires static transitive org.jspecify;

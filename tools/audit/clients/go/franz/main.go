@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // The audit client for franz-go, whose producer is idempotent by default.
 package main
 

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // Package harness implements the client side of the audit protocol. See ../../README.md.
 package harness
 

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // The audit client for segmentio/kafka-go, which has neither idempotence nor fetch sessions.
 package main
 

@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 package main
 
 // KafkaGoReloadIT uses the roles in this file. Each waits for the records of partition 0 with one of

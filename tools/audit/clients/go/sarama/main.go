@@ -1,3 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+
 // The audit client for Sarama, whose producer is not idempotent by default.
 // Its log has no levels, so only returned errors are reported.
 package main

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.console;
 
 /** Formats counts with nouns that have a regular plural. */

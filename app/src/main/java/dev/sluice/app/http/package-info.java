@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * HTTP server code that the proxy and the roller share: authorization, limits, error responses and
  * the dashboard.

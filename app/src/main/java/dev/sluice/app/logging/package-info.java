@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Text and JSON log formats, implemented with Logback, and the streams that carry them. */
 @NullMarked
 package dev.sluice.app.logging;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Assembles a proxy process from the runtime, the reloader and the management server. */
 @NullMarked
 package dev.sluice.app.proxy;

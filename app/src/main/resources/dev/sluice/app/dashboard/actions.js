@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The buttons that restart, drain and start a virtual cluster.
 
 import { clusterPath, post } from "./api.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Client for the management API. Error messages are suitable for display.
 
 import { showTokenDialog } from "./dialog.js";

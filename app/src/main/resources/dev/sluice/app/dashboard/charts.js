@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The traffic charts of a virtual cluster. They are created once and then given new data.
 
 import { byId, element, formatTime, muted, timeElement, updateChildren } from "./page.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The table of a virtual cluster's client connections. The proxy searches, sorts, counts and pages them.
 
 import { clusterPath, get, post } from "./api.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The page of one virtual cluster.
 
 import { renderActions } from "./actions.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Draws the lifecycle state diagram and highlights the current state.
 
 import { svgElement } from "./page.js";

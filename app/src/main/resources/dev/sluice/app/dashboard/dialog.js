@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Modal dialogs that restore keyboard focus when they close.
 
 import { byId, element, notice } from "./page.js";

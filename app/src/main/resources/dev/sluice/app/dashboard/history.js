@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Renders the transitions of virtual clusters, and picks those that the charts mark.
 
 import { element, emptyState, formatDuration, muted, timeElement } from "./page.js";

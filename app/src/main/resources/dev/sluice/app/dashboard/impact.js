@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Renders what an operation would do to the connected clients.
 
 import { clientText, element, escapeControls, formatCount, muted, notice, pluralize, table, tag } from "./page.js";

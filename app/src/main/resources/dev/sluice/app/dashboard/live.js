@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Decides when the page is refreshed: every five seconds, and every second while something is changing.
 // Refreshes never overlap, and a hidden tab sends no requests.
 

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Chooses the page from the URL and from the kind of process that serves it: a proxy or a roller.
 
 import { CLUSTERS_PATH, getOptional } from "./api.js";

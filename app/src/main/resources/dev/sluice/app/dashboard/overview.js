@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The overview page: totals, one page of virtual clusters, reloads and recent transitions.
 
 import { renderActions } from "./actions.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // DOM and formatting helpers. Strings are always inserted as text, never as markup.
 
 export { updateChildren } from "./patch.js";

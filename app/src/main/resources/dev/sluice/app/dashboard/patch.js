@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Updates the page in place. Nodes that did not change are left alone, so that a refresh keeps the
 // focus, the selection, scroll positions and expanded sections.
 

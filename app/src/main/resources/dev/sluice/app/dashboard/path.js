@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Draws the path of a request: through a gateway and the filters to a broker.
 
 import { element, formatAge, formatRanges, muted, tag } from "./page.js";

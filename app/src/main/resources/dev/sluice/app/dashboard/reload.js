@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Shows recent reloads and lets the user plan and apply a new one.
 
 import { getOptional, post } from "./api.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Renders a roll: its progress, what the next batch waits for, the nodes by rack and a timeline.
 
 import {

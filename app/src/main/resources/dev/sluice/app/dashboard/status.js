@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Describes the health of a virtual cluster and what needs an operator's attention.
 
 import { element, escapeControls, formatCount, formatDuration, formatRanges, formatTime, notice, pluralize, timeElement } from "./page.js";

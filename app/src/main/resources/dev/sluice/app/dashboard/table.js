@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // The parts that the tables of virtual clusters and clients share: sorting, paging and filter buttons.
 
 import { byId, element, formatCount, muted } from "./page.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 // Formats traffic series and draws them as sparklines, which are plain SVG because a page has many.
 
 import { formatBytes, formatNumber, formatScaled, svgElement } from "./page.js";

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.proxy;
 
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package com.example.requiredheader;
 
 import dev.sluice.proxy.filter.api.Filter;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** An example filter that requires a header in the records of one topic. */
 @NullMarked
 package com.example.requiredheader;

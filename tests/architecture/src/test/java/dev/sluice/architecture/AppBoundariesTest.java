@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
@@ -36,7 +37,10 @@ class AppBoundariesTest {
           "dev.sluice.proxy.filter.api..",
           "dev.sluice.proxy.filter.builtin..");
   private static final DescribedPredicate<JavaClass> ROLLER_MODULES =
-      resideInAnyPackage("dev.sluice.roller.runtime..", "dev.sluice.roller.planner..", "dev.sluice.roller.kubernetes..");
+      resideInAnyPackage(
+          "dev.sluice.roller.runtime..",
+          "dev.sluice.roller.planner..",
+          "dev.sluice.roller.kubernetes..");
 
   @ArchTest
   static final ArchRule PROXY_SIDE_DOES_NOT_USE_ROLLER =

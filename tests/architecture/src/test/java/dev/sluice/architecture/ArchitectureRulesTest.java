@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,7 +21,8 @@ class ArchitectureRulesTest {
 
   private static final JavaClasses VIOLATING_CLASSES =
       new ClassFileImporter()
-          .importPackages("dev.sluice.proxy.lifecycle.offender", "dev.sluice.proxy.runtime.offender");
+          .importPackages(
+              "dev.sluice.proxy.lifecycle.offender", "dev.sluice.proxy.runtime.offender");
 
   @ParameterizedTest
   @MethodSource("rules")

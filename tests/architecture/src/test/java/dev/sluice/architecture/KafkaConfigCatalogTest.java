@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,7 +22,8 @@ import org.junit.jupiter.api.Test;
 class KafkaConfigCatalogTest {
 
   private static final Path CATALOG_FILE =
-      Path.of("../../roller/planner/src/main/resources/dev/sluice/roller/planner/config/kafka-4.4.0.tsv");
+      Path.of(
+          "../../roller/planner/src/main/resources/dev/sluice/roller/planner/config/kafka-4.4.0.tsv");
 
   /** Maintained by hand, because Kafka does not declare which keys a controller reads. */
   private static final List<String> CONTROLLER_PREFIXES =

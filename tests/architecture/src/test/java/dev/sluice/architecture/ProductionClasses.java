@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.architecture;
 
 import com.tngtech.archunit.core.importer.ImportOption;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
@@ -20,7 +21,9 @@ import java.util.Set;
 @AnalyzeClasses(packages = ProductionClasses.ROOT_PACKAGE, importOptions = ProductionClasses.class)
 class PureModulesTest {
 
-  private static final String[] PURE_PACKAGES = {"dev.sluice.proxy.lifecycle..", "dev.sluice.roller.planner.."};
+  private static final String[] PURE_PACKAGES = {
+    "dev.sluice.proxy.lifecycle..", "dev.sluice.roller.planner.."
+  };
 
   private static final Set<String> NONDETERMINISTIC_METHODS =
       Set.of("now", "currentTimeMillis", "nanoTime", "random", "randomUUID", "identityHashCode");

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
@@ -97,7 +98,8 @@ class RuntimeModulesTest {
           .and(describe("are declared in source code", RuntimeModulesTest::isDeclaredInSource))
           // RMI consults only the JVM-wide filter, so a thread has no other way to opt in.
           .and()
-          .doNotHaveFullName("dev.sluice.roller.runtime.observe.recovery.JmxDeserializationFilter.ENABLED")
+          .doNotHaveFullName(
+              "dev.sluice.roller.runtime.observe.recovery.JmxDeserializationFilter.ENABLED")
           .should()
           .haveRawType(describe("that is mutable", RuntimeModulesTest::isMutable));
 
@@ -119,7 +121,8 @@ class RuntimeModulesTest {
   void shouldDetectStateSwitchesInLifecycleModule(JavaClasses classes) {
     var detected =
         classes.stream()
-            .filter(javaClass -> javaClass.getPackageName().startsWith("dev.sluice.proxy.lifecycle"))
+            .filter(
+                javaClass -> javaClass.getPackageName().startsWith("dev.sluice.proxy.lifecycle"))
             .filter(StateSwitchDetector::hasStateSwitch)
             .map(JavaClass::getSimpleName);
     assertThat(detected).contains("LifecycleStateMachine", "StartupBarrier", "Readiness");

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Enforces module dependencies, package layers and coding rules. */
 @NullMarked
 package dev.sluice.architecture;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Measures the overhead of the proxy. Run it with {@code tests/bench/run}. */
 @NullMarked
 package dev.sluice.bench;

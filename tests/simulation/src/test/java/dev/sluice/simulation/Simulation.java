@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.simulation;
 
 /** A single run whose behavior is determined by a seed. */

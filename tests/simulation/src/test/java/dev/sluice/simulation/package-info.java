@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Infrastructure shared by the deterministic simulations in the subpackages.
  *

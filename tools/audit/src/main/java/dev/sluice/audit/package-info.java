@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Runs Kafka clients against a bootstrap address and verifies the records that they produce and
  * consume.

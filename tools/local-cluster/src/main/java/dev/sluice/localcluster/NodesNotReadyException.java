@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.localcluster;
 
 /** Thrown when nodes exit or are not ready in time. The message includes the tail of their logs. */

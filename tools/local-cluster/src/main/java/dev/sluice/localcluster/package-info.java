@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Runs a KRaft cluster on the local machine, with one JVM per node. Requires Linux or macOS.
  *

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.localcluster;
 
 import dev.sluice.localcluster.config.LocalClusterConfig;

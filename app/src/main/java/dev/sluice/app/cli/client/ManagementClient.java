@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.cli.client;
 
 import com.fasterxml.jackson.databind.JsonNode;

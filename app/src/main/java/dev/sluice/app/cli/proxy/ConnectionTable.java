@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.cli.proxy;
 
 import static dev.sluice.app.console.TableFormatter.untrusted;

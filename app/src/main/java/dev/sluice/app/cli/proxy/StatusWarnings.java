@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.cli.proxy;
 
 import dev.sluice.app.logging.LogEscaper;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** The commands that edit {@code authentication.usersFile}. */
 @NullMarked
 package dev.sluice.app.cli.users;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Parses and validates the proxy's configuration file. */
 @NullMarked
 package dev.sluice.app.proxy.config;

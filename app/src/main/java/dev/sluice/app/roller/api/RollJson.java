@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.roller.api;
 
 import dev.sluice.app.http.Json;

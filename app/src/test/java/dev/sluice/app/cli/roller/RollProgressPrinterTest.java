@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.cli.roller;
 
 import static org.assertj.core.api.Assertions.assertThat;

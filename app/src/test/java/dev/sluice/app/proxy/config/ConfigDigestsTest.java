@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.proxy.config;
 
 import static dev.sluice.app.ConfigChecksums.withChecksum;

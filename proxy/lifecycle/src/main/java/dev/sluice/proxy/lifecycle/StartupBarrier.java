@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.lifecycle;
 
 import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy.Serve;

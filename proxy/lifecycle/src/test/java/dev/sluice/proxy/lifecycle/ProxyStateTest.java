@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.lifecycle;
 
 import static dev.sluice.proxy.lifecycle.LifecycleSamples.DEADLINE;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.protocol;
 
 /** The extent to which the proxy parses a request or response. */

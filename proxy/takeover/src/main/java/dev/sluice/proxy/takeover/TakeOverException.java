@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.takeover;
 
 /** Thrown when a take-over fails. The message is meant for the operator. */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Rolls Kafka nodes that run as Kubernetes pods. {@link
  * dev.sluice.roller.kubernetes.KubernetesRollContext} is the entry point.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner;
 
 import dev.sluice.roller.planner.classify.NodeClassifier;
@@ -54,7 +55,8 @@ import java.util.TreeSet;
  *   <li>A serving node is changed only while the roller holds the cluster's lock.
  * </ul>
  *
- * <p>{@link NodeClassifier} gives each node its state, and {@link NextStepPlanner} chooses the step.
+ * <p>{@link NodeClassifier} gives each node its state, and {@link NextStepPlanner} chooses the
+ * step.
  *
  * <p>No state of the cluster makes a method throw. What could not be observed leads to a wait or a
  * halt. Only an invalid argument causes an exception, where the method documents one.

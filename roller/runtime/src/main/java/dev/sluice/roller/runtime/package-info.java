@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Runs the loop of a roll. {@link dev.sluice.roller.runtime.RollLoop} observes the cluster, lets
  * the planner classify the nodes and choose an action, confirms that action with a second

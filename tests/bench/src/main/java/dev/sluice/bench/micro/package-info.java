@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * JMH microbenchmarks for the proxy's data path and the roll planner. Run them with {@code
  * tests/bench/micro}.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Configures, starts and monitors the broker and the proxies. */
 @NullMarked
 package dev.sluice.bench.process;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.bench.roll;
 
 /** Prints whether each target of a benchmark was met. */

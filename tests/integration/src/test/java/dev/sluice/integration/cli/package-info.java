@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Tests the packaged distribution: its commands, deployment files and web dashboard. */
 @NullMarked
 package dev.sluice.integration.cli;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.compatibility;
 
 import dev.sluice.integration.compatibility.CellResult.Outcome;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.compatibility;
 
 /** How clients connect. The proxy connects to the brokers in the same way. */

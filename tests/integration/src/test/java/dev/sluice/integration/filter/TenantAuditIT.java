@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.filter;
 
 import static dev.sluice.integration.fixture.JavaClients.getResult;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Tests filters and tenant isolation with real Kafka clients and brokers. */
 @NullMarked
 package dev.sluice.integration.filter;

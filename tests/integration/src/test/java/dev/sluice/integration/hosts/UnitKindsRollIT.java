@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.hosts;
 
 import static dev.sluice.integration.hosts.UnitKind.FAILS_ON_STOP;

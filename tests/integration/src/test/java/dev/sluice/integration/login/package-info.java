@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Tests a proxy that authenticates its clients, and logs in to the brokers for them. */
 @NullMarked
 package dev.sluice.integration.login;

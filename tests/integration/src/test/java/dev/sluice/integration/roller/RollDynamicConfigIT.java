@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.roller;
 
 import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;

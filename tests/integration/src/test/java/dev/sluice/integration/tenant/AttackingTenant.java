@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.tenant;
 
 import static dev.sluice.integration.tenant.ValidRequests.DEFAULTS;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Simulates virtual clusters driven by the real lifecycle state machine.
  *

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Simulates a client, a broker and a proxy connection driven by the real quiesce state machine.
  *

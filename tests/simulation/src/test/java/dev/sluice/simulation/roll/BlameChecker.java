@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.simulation.roll;
 
 import static dev.sluice.simulation.roll.RollInvariant.NO_BLAME_FOR_OTHER_NODES_TROUBLE;

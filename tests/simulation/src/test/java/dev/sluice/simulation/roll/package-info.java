@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Simulates a rolling restart of a Kafka cluster using the real planner.
  *

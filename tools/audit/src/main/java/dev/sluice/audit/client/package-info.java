@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * The interface of an audited client, and shared support for threads, rate limiting and log
  * capture.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.audit.ledger;
 
 import dev.sluice.audit.ledger.ClientReport.Consumption;

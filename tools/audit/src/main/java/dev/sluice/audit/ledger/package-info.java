@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Tracks produced and consumed records and computes the audit's verdict. Uses no Kafka client,
  * clock or thread.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** The {@code sluice audit} command. */
 @NullMarked
 package dev.sluice.tools.audit;

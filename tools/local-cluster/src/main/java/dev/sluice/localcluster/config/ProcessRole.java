@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.localcluster.config;
 
 /** The role of a KRaft node. A combined node has both roles. */

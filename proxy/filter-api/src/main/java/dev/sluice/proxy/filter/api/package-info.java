@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * The API for writing filters.
  *
@@ -11,8 +12,8 @@
  * <ol>
  *   <li>Implement {@link dev.sluice.proxy.filter.api.FilterFactory} and list the class in {@code
  *       META-INF/services/dev.sluice.proxy.filter.api.FilterFactory}.
- *   <li>Implement {@link dev.sluice.proxy.filter.api.Filter}. It receives only the APIs and versions that
- *       {@link dev.sluice.proxy.filter.api.Filter#selector()} selects.
+ *   <li>Implement {@link dev.sluice.proxy.filter.api.Filter}. It receives only the APIs and
+ *       versions that {@link dev.sluice.proxy.filter.api.Filter#selector()} selects.
  *   <li>Put the JAR in the distribution's {@code filters} directory and use the filter type in the
  *       configuration.
  * </ol>
@@ -27,13 +28,13 @@
  * may complete on any thread within the filter's timeout. The proxy preserves the order of requests
  * and responses on each connection. These methods do not run on an event loop: each virtual cluster
  * has its own filter threads, and a call that occupies one for 500 ms is logged. Work that needs
- * much CPU or memory belongs on the {@link dev.sluice.proxy.filter.api.FilterExecutor}. A filter that selects
- * Produce or Fetch can avoid the cost of those threads by implementing {@link
+ * much CPU or memory belongs on the {@link dev.sluice.proxy.filter.api.FilterExecutor}. A filter
+ * that selects Produce or Fetch can avoid the cost of those threads by implementing {@link
  * dev.sluice.proxy.filter.api.InlineFilter}.
  *
- * <p><b>Querying Kafka.</b> {@link dev.sluice.proxy.filter.api.FilterContext#upstream()} sends requests as
- * the client, on its connection. {@link dev.sluice.proxy.filter.api.TopicNames} uses it to find the names of
- * topics, which current clients identify only by ID.
+ * <p><b>Querying Kafka.</b> {@link dev.sluice.proxy.filter.api.FilterContext#upstream()} sends
+ * requests as the client, on its connection. {@link dev.sluice.proxy.filter.api.TopicNames} uses it
+ * to find the names of topics, which current clients identify only by ID.
  *
  * <p><b>Ordering.</b> Requests pass through filters in configuration order, and responses in
  * reverse order. A short-circuit response passes only through the preceding filters. The proxy

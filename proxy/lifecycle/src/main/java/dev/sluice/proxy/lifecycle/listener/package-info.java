@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Decides which listeners of a virtual cluster are open, including retired listeners that clients
  * may still have in their metadata.

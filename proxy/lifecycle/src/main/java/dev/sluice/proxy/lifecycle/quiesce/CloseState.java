@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.lifecycle.quiesce;
 
 /** The state of a connection that is being closed gracefully. Times are in nanoseconds. */

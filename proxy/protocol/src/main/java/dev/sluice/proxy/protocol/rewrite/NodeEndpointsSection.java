@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.protocol.rewrite;
 
 import static org.apache.kafka.common.utils.internals.ByteUtils.sizeOfUnsignedVarint;

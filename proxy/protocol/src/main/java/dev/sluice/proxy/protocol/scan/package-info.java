@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Locates fields in a streamed response without decoding it, using scan plans compiled from Kafka's
  * message schemas.

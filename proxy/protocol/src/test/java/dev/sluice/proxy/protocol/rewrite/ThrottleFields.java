@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.protocol.rewrite;
 
 /** Tells tests in which responses a {@link ThrottleTimeWriter} can set the throttle time. */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.config;
 
 /** What identifies the clients of a gateway. A client that lacks it gets no other identity. */

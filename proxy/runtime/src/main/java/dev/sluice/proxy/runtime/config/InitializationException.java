@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.config;
 
 /** Indicates that a generation cannot be initialized. The message is shown to the operator. */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.config;
 
 /** A configurable limit or timeout, used as the {@code limit} label of metrics. */

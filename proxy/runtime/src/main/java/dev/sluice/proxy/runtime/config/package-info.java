@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * The immutable configuration of the proxy, and the address mappings and fingerprints derived from
  * it. The application parses and validates the configuration file.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.drain;
 
 import dev.sluice.proxy.lifecycle.DurationFormat;

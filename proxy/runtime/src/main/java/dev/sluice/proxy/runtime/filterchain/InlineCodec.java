@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.filterchain;
 
 import dev.sluice.proxy.filter.api.RecordsView;
@@ -261,7 +262,10 @@ final class InlineCodec implements AutoCloseable {
     }
   }
 
-  /** Counts array elements in the same way as {@link dev.sluice.proxy.protocol.BoundedRequestReader}. */
+  /**
+   * Counts array elements in the same way as {@link
+   * dev.sluice.proxy.protocol.BoundedRequestReader}.
+   */
   private final class Reader implements Readable {
     private final Cursor in;
     private int lastLength;

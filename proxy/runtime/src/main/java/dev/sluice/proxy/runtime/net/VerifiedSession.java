@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.net;
 
 import dev.sluice.proxy.runtime.tls.PeerVerifier;

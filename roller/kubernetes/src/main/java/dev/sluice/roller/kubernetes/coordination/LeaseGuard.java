@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.kubernetes.coordination;
 
 /** Checks that this roller holds the lease before it changes the cluster. */

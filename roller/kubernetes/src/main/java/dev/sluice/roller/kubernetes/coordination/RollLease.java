@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.kubernetes.coordination;
 
 import static java.util.Objects.requireNonNullElse;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Evicts pods, publishes restart events and removes the annotations of completed restart requests.
  */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Gives tests access to the real node that {@code tests/kubernetes/node} starts. */
 @NullMarked
 package dev.sluice.roller.kubernetes.cluster;

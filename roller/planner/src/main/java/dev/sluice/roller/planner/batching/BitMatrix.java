@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.batching;
 
 /** A symmetric bit matrix with an empty diagonal. A million entries take 125 KB. */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Tracks the restart or config update of one node, and the node's earlier state with which it is
  * compared afterward.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Compares a node's desired and current configuration and determines which changes need a restart.
  */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.journal;
 
 /** What a roll has done to a node's host, or still owes it. The names are journaled. */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.model;
 
 /** An availability impact of an action that is nevertheless allowed. */

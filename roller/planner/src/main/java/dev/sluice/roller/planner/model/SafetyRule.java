@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.model;
 
 /** A rule that can block an action. Only an exemption for a specific node bypasses a rule. */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Checks whether a restart would take a partition below min ISR or cost the controller quorum its
  * majority.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.snapshot;
 
 /** The state of a node's process on its platform. */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.act;
 
 import dev.sluice.roller.planner.config.ConfigKeyCatalog;
@@ -27,7 +28,10 @@ import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Updates configs and elects leaders in a Kafka cluster. The steps of a restart go to the {@link Platform}, which runs commands on a host or evicts a pod. Use only on the roll thread. */
+/**
+ * Updates configs and elects leaders in a Kafka cluster. The steps of a restart go to the {@link
+ * Platform}, which runs commands on a host or evicts a pod. Use only on the roll thread.
+ */
 public final class ClusterRollActionExecutor implements RollActionExecutor {
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Executes the planner's decisions: restarts, config updates and leader elections. The commands
  * that stop and start a node are in {@code platform}.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.client;
 
 import dev.sluice.roller.planner.journal.RollHistory;

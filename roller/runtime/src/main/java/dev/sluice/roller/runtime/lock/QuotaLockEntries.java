@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.lock;
 
 import dev.sluice.roller.runtime.client.AdminClients;
@@ -27,7 +28,8 @@ import org.apache.kafka.common.quota.ClientQuotaFilterComponent;
  * <p>Unlike a topic or a consumer group, a quota needs only the metadata quorum. It stays available
  * while partitions are not, which is when a broker must be repaired. Thread-safe.
  */
-public record QuotaLockEntries(AdminClients clients, Duration timeout) implements KafkaRollLock.Entries {
+public record QuotaLockEntries(AdminClients clients, Duration timeout)
+    implements KafkaRollLock.Entries {
   public static final String ACLS =
       "AlterConfigs and DescribeConfigs on Cluster, for the roll's lock (or pass --no-lock if no other roller can run)";
 

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.observe;
 
 import static dev.sluice.roller.runtime.client.MissingAclCollector.ALTER;
@@ -183,7 +184,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   }
 
   /** Describes the partitions, by far the most expensive step, only if a broker needs a restart. */
-  public Observation observeWhileIdle(RollHistory history, RollPolicy policy) throws InterruptedException {
+  public Observation observeWhileIdle(RollHistory history, RollPolicy policy)
+      throws InterruptedException {
     BaseObservation base = observeWithoutPartitions(history, policy);
     if (Planner.needsPartitions(base.snapshot(), history, policy)) {
       return toObservation(withPartitions(base, history));

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.observe;
 
 import dev.sluice.roller.planner.config.ConfigApprovals;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Connects one command to a cluster. {@link dev.sluice.roller.runtime.session.RollSession} finds
  * the nodes and creates the clients, and {@link dev.sluice.roller.runtime.session.RollRunner} takes

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Tracks and forecasts the progress of a roll for reports. */
 @NullMarked
 package dev.sluice.roller.runtime.status;

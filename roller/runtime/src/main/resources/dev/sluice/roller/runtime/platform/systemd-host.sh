@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: Apache-2.0
 # Answers the roller's questions about Kafka's systemd unit. It changes nothing on the host.
 #
 # The roller pipes this file to `ssh HOST sh -s QUESTION UNIT [ARGUMENT...]`. Each question is a

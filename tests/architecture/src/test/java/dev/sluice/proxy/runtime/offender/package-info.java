@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Deliberate violations of the rules for the proxy runtime, used by {@code ArchitectureRulesTest}.
  */

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * Runs non-Java clients as child processes, using the JSON protocol described in {@code
  * tools/audit/clients/README.md}.

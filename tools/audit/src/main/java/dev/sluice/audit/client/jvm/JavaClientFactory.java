@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.audit.client.jvm;
 
 import dev.sluice.audit.client.AuditedClient;

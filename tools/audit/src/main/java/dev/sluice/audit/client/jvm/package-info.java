@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * The Java producers, consumers and Streams application that run in the audit's JVM, and the
  * consumer that verifies the topics.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * The audit log filter, which logs requests and their outcomes. It logs resource names but never
  * values, which may contain passwords.

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /** Modifies the arrays and topic IDs in Kafka's messages. */
 @NullMarked
 package dev.sluice.proxy.filter.builtin.message;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.filter.builtin.prefix;
 
 import static dev.sluice.proxy.filter.builtin.message.MessageArrays.rename;

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.connection.forward;
 
 import dev.sluice.proxy.filter.api.ClientIdentity;
@@ -44,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * and encoded again. To preserve order, later requests wait while a request is being filtered, and
  * likewise for responses.
  *
- * <p>A message for {@link dev.sluice.proxy.filter.api.InlineFilter}s is first tried on the event loop,
- * without copying its records. Otherwise decoding, filters and encoding run on the chain's
+ * <p>A message for {@link dev.sluice.proxy.filter.api.InlineFilter}s is first tried on the event
+ * loop, without copying its records. Otherwise decoding, filters and encoding run on the chain's
  * executor, from unpooled heap memory, so a filter that completes late can never access a recycled
  * buffer.
  *

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
  * The stages before forwarding: connection limits, authentication and the verification of the
  * broker.
