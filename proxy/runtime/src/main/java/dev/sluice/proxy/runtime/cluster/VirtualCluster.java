@@ -156,7 +156,6 @@ public final class VirtualCluster {
     var resources =
         GenerationFactory.ClusterResources.create(
             proxy, listenerManager, metrics, memory, registries);
-
     this.clusterIds = registries.clusterIds();
     this.generations = new GenerationManager(resources);
     this.drainManager = new DrainManager(config.name(), proxy, metrics);
@@ -336,7 +335,6 @@ public final class VirtualCluster {
    * @param startedLater false at the start of the process, and true in a reload
    */
   void initialize(boolean startedLater, PreviousConfig previousConfig) {
-
     this.startedLater = startedLater;
     Future<VirtualClusterConfig> config = proxy.controlExecutor().newSucceededFuture(latestConfig);
     prepare(lifecycle().generation(), 1, config, previousConfig);
@@ -461,7 +459,6 @@ public final class VirtualCluster {
         .addKeyValue("generation", next)
         .addKeyValue("mode", decision.mode())
         .log("Prepared the new configuration: {}", decision.message());
-
     return handle(
         new LifecycleEvent.SwitchRequested(
             next, decision.mode(), drainDeadline(), restart.isPresent(), decision.message()));

@@ -15,6 +15,7 @@ import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.runtime.KafkaFrames;
 import dev.sluice.proxy.runtime.ProxyFixture;
 import dev.sluice.proxy.runtime.ProxyOperations;
+import dev.sluice.proxy.runtime.ProxyTlsFixture;
 import dev.sluice.proxy.runtime.SaslStubScript;
 import dev.sluice.proxy.runtime.ScriptedFilter;
 import dev.sluice.proxy.runtime.StubBroker;
@@ -38,8 +39,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLServerSocket;
+import javax.net.ssl.SSLSocket;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -256,6 +260,52 @@ class AuthenticatedDiscoveryTest {
       assertThat(discovery.complete()).isFalse();
       assertThat(discovery.clusterId()).isEmpty();
       assertThat(proxy.status().discovery().error()).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldPresentKeyStoreOfFileButTrustOnlyWhatTargetTrusts() throws Exception {
+    var tls = new ProxyTlsFixture(directory);
+    var socket = (SSLServerSocket) tls.listen(tls.issue("broker"));
+    socket.setWantClientAuth(true);
+    var principal = new CompletableFuture<String>();
+    SaslStubScript.Handler handler =
+        (client, token, header, body) -> {
+          principal.complete(
+              ((SSLSocket) client.socket()).getSession().getPeerPrincipal().getName());
+          handle(client, token, header, body);
+        };
+    var broker = new StubBroker(socket, new SaslStubScript(_ -> true, handler), _ -> {});
+    brokers.add(broker);
+    var keyStore =
+        tls.issue("discovery").writeKeyStore(directory.resolve("store"), "PKCS12", "hunter2");
+    var config =
+        config(
+            plain(PASSWORD)
+                + """
+        ssl.keystore.location=%s
+        ssl.keystore.password=hunter2
+        ssl.truststore.location=missing.p12
+        """
+                    .formatted(keyStore));
+
+    var overTls =
+        new VirtualClusterConfig(
+            NAME,
+            config.drain(),
+            List.of(broker.endpoint()),
+            config.gateways(),
+            config.limits(),
+            List.of(),
+            Optional.of(tls.clientConfig()),
+            config.discoveryProperties(),
+            config.clusterId(),
+            config.source());
+
+    try (var proxy = start(overTls)) {
+      proxy.awaitServing(NAME);
+
+      assertThat(principal).isCompletedWithValue("CN=discovery");
     }
   }
 
