@@ -20,7 +20,7 @@ record DemoStep(
     this(description, printsProgress, action, Optional.empty());
   }
 
-  private DemoStep ending(String event) {
+  DemoStep ending(String event) {
     return new DemoStep(description, printsProgress, action, Optional.of(event));
   }
 
@@ -46,29 +46,5 @@ record DemoStep(
 
   interface Action {
     Result run(DemoEnvironment env) throws IOException, InterruptedException;
-  }
-
-  static List<DemoStep> proxySteps() {
-    return List.of(
-        new DemoStep("Checking both virtual clusters", false, DemoPortConflict::checkIsolation),
-        new DemoStep("Freeing the port of payments", false, DemoPortConflict::freePort),
-        new DemoStep(
-            "Reloading a file with a new limit for orders, and a typo (sluice reload)",
-            false,
-            DemoReload::reloadWithTypo),
-        new DemoStep("Reloading the corrected file", false, DemoReload::reloadCorrected)
-            .ending("the reloads"));
-  }
-
-  static List<DemoStep> rollSteps() {
-    return List.of(
-        new DemoStep("Draining payments (sluice drain)", false, DemoDrain::drain),
-        new DemoStep("Starting payments again (sluice start)", false, DemoDrain::start)
-            .ending("the drain and start"),
-        new DemoStep("Killing a Kafka node with SIGKILL", false, DemoCrash::killNode)
-            .ending("the killed node"),
-        new DemoStep("Planning a restart of all nodes (sluice roll plan)", false, DemoRoll::plan),
-        new DemoStep("Restarting all nodes (sluice roll run)", true, DemoRoll::run)
-            .ending("the roll"));
   }
 }
