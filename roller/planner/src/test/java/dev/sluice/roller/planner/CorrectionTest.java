@@ -88,6 +88,23 @@ class CorrectionTest {
     assertRepairsFirstNodeAtOnce();
   }
 
+  /** The operator may have fixed the cause elsewhere, for example in a firewall. */
+  @ParameterizedTest(name = "the listener recovers: {0}")
+  @ValueSource(booleans = {false, true})
+  void shouldGiveFailedCheckTimeToRecoverAfterRetryWithoutCorrection(boolean recovers) {
+    roll.step();
+    cluster.brokenListeners(1, "CLIENT");
+    var retry = roll.finish().resume();
+
+    assertThat(retry.step()).isInstanceOf(RollDecision.Wait.class);
+    if (recovers) {
+      cluster.brokenListeners(1);
+      assertThat(retry.finish().restartOrder()).containsExactlyInAnyOrder(2, 3);
+    } else {
+      assertThat(retry.finish().restartOrder()).containsExactly(1);
+    }
+  }
+
   /** Kafka unfences a broker only after log recovery, so no probe is needed to rule that out. */
   @Test
   void shouldReplacePodWhoseReadinessProbeIsWrong() {

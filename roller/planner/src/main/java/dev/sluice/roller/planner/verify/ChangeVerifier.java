@@ -847,7 +847,7 @@ public final class ChangeVerifier {
   private Optional<Failure> findFailure(Findings findings, Progress progress) {
     CheckResult result = findings.result();
     if (result instanceof CheckResult.Failing(String cause)
-        && hasHadTimeToSettle(cause, progress)) {
+        && hasHadTimeToSettle(findings.check(), progress)) {
       result = CheckResult.defect(cause);
     }
     if (result instanceof CheckResult.Failed failed) {
@@ -858,14 +858,14 @@ public final class ChangeVerifier {
   }
 
   /**
-   * Returns whether a check has failed for long enough to fail the node. After a retry, there is no
-   * second wait if the same process still fails for the same cause.
+   * Returns whether a check has failed for long enough to fail the node. A retry normally waits for
+   * the check timeout again. It does not if the operator has corrected the node's configuration and
+   * the same process has failed this check before, because only a restart loads the correction.
    */
-  private boolean hasHadTimeToSettle(String cause, Progress progress) {
-    if (repair.isAllowed() && change.failure().isPresent()) {
-      Failure earlier = change.failure().get();
-      String current = new CheckResult.Failed(Failure.Type.DEFECT, cause).afterNodeName();
-      if (isCurrentProcess(earlier.process()) && earlier.cause().equals(current)) {
+  private boolean hasHadTimeToSettle(Check check, Progress progress) {
+    if (repair.runsSupersededChange() && change.hasFailure(Failure.Type.DEFECT)) {
+      Failure earlier = change.failure().orElseThrow();
+      if (isCurrentProcess(earlier.process()) && earlier.check() == check) {
         return true;
       }
     }

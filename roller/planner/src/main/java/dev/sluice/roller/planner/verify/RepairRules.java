@@ -67,6 +67,11 @@ public final class RepairRules {
     return change.allowsRepair();
   }
 
+  /** Returns whether the node was started with a change that the operator has since corrected. */
+  boolean runsSupersededChange() {
+    return change.isSuperseded() && !change.isUpdate();
+  }
+
   /** Returns whether to restart a node that fails a check now, instead of halting. */
   boolean isDueAfter(Failure failure) {
     return isAllowed() && failure.type() == Failure.Type.DEFECT;
@@ -94,8 +99,7 @@ public final class RepairRules {
     // catching up, so missing data alone must not cause a restart. The exception is a process that
     // started with a change that has since been corrected. That change may be why the node cannot
     // be observed, and only a restart removes the change.
-    boolean runsSupersededChange = change.isSuperseded() && !change.isUpdate();
-    if (!progressObservable && !wasAlreadyDue && !runsSupersededChange) {
+    if (!progressObservable && !wasAlreadyDue && !runsSupersededChange()) {
       return false;
     }
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
