@@ -25,7 +25,6 @@ import dev.sluice.roller.runtime.status.RollStatusTracker;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -119,17 +118,15 @@ final class RollExecCommand implements Callable<Integer> {
    */
   private RollOptions toOptions(Optional<UnfinishedRoll> unfinished) {
     // The arguments are left out because they may be secret.
-    String commandId = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
-    // A roll is resumed only if its reason is the same, so the time makes this a new roll.
-    String reason = commandId + " at " + Instant.now().truncatedTo(ChronoUnit.MILLIS);
-    if (unfinished.isPresent() && wasInterrupted(unfinished.get())) {
-      String earlierReason = unfinished.get().request().reason().orElse("");
-      if (earlierReason.startsWith(commandId)) {
-        reason = earlierReason;
-      }
+    String reason = "exec %s #%06x".formatted(command.getFirst(), command.hashCode() & 0xffffff);
+    RollOptions options =
+        execution.toOptions(
+            Optional.of(reason), Set.of(nodeId), Optional.empty(), Optional.empty());
+    boolean interrupted = unfinished.isPresent() && wasInterrupted(unfinished.get());
+    if (interrupted || options.noResume()) {
+      return options;
     }
-    return execution.toOptions(
-        Optional.of(reason), Set.of(nodeId), Optional.empty(), Optional.empty());
+    return options.withResume(RollOptions.Resume.REPLACE);
   }
 
   private boolean wasInterrupted(UnfinishedRoll roll) {

@@ -333,6 +333,23 @@ class RollGuaranteesIT {
   }
 
   @Test
+  void shouldNotRunExecCommandAgainAfterRollerWasKilled() throws Exception {
+    var roller = cluster.roller(dir).withoutPlatform().withRestartScript("node restart; pause");
+
+    try (var exec = roller.startExec(1)) {
+      roller.awaitPause(exec);
+      exec.kill();
+      exec.awaitExit();
+    }
+    roller.release();
+    try (var exec = roller.startExec(1)) {
+      cluster.assertExit(exec, 0, 1);
+    }
+
+    assertThat(cluster.starts()).isEqualTo(Map.of(1, 1));
+  }
+
+  @Test
   void shouldHaltWhenExecCommandRestartsNothing() throws Exception {
     var roller =
         cluster

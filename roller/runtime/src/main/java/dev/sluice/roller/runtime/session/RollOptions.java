@@ -27,6 +27,11 @@ public record RollOptions(
     /** Resume it, unless it is so old that the operator may mean a new one. */
     IF_RECENT,
     ALWAYS,
+    /**
+     * Begin a new roll. Unlike with {@link #NEVER}, the run is refused if it would abandon a
+     * rollback or a restart that has begun.
+     */
+    REPLACE,
     /** Discard any unfinished roll. */
     NEVER
   }
@@ -65,8 +70,7 @@ public record RollOptions(
 
   /** Returns whether a roll with these options continues the given unfinished one. */
   public boolean resumes(RollRequest unfinished) {
-    return !noResume()
-        && reason.equals(unfinished.reason())
-        && nodeIds.equals(unfinished.nodeIds());
+    boolean mayResume = resume == Resume.IF_RECENT || resume == Resume.ALWAYS;
+    return mayResume && reason.equals(unfinished.reason()) && nodeIds.equals(unfinished.nodeIds());
   }
 }

@@ -40,6 +40,7 @@ class RollRunnerTest {
     "23, patch, IF_RECENT, resumed",
     "25, patch, IF_RECENT, A roll with the same options has been unfinished since",
     "25, patch, ALWAYS, resumed",
+    "23, patch, REPLACE, new roll",
     "25, patch, NEVER, new roll",
     "25, upgrade, IF_RECENT, new roll"
   })
@@ -61,6 +62,7 @@ class RollRunnerTest {
   @CsvSource({
     "patch, IF_RECENT, resumed",
     "upgrade, IF_RECENT, The rollback of node 1 is unfinished",
+    "patch, REPLACE, The rollback of node 1 is unfinished",
     "upgrade, NEVER, new roll"
   })
   void shouldAbandonUnfinishedRollbackOnlyOnRequest(
