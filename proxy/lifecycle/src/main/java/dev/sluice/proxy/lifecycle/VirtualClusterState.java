@@ -9,7 +9,7 @@ import java.util.Optional;
  * The lifecycle state of a virtual cluster.
  *
  * <p>States are immutable values without handles, timers or futures. They do not reflect upstream
- * health.
+ * health. {@link LifecycleStateMachine} lists the transitions between the states.
  */
 public sealed interface VirtualClusterState {
 

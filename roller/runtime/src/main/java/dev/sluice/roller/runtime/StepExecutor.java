@@ -9,7 +9,12 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** Runs the steps of restarts in the background. Use only on the roll thread. */
+/**
+ * Runs the steps of restarts in the background. On hosts, {@code CommandStepExecutor} runs the stop
+ * and start commands. On Kubernetes, {@code PodStepExecutor} replaces the pod.
+ *
+ * <p>Use only on the roll thread.
+ */
 public interface StepExecutor {
 
   /** Returns the configured steps in order. */

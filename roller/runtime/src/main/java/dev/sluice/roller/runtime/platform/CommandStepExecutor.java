@@ -24,7 +24,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 
-/** Runs the hooks and the stop, reboot and start commands of the command platform. */
+/**
+ * Restarts nodes on hosts, by running the hooks and the stop, reboot and start commands. The
+ * commands are either the operator's own or those of {@link SystemdUnit}.
+ */
 final class CommandStepExecutor implements StepExecutor {
   /** The exit status of ssh if the connection fails, as when the host closes it for a reboot. */
   private static final String SSH_CONNECTION_ERROR = "255";
