@@ -42,11 +42,15 @@ class RollSimulationTest {
 
   /**
    * States and reasons that need options which this simulation lacks. Failed rechecks are counted
-   * as dropped decisions instead.
+   * as dropped decisions instead. The reasons about shared hosts are left to {@link
+   * HostSimulationTest} and the planner's unit tests.
    */
   private static final Set<Class<?>> EXCLUDED_FROM_COVERAGE =
       Set.of(
+          BlockReason.HookAftermath.class,
+          BlockReason.HostUnknown.class,
           BlockReason.OnlyCopy.class,
+          BlockReason.SharedHost.class,
           BlockReason.Skipped.class,
           BlockReason.StaleDecision.class,
           BlockReason.UnsafeBatch.class);
