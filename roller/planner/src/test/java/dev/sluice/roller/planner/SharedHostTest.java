@@ -211,7 +211,24 @@ class SharedHostTest {
     history = history.after(decide());
     cluster.advanceTime(policy.timeouts().checkTimeout());
 
-    assertThat(decide().message()).contains("cannot run again", "node 101 was left stopped");
+    assertThat(decide().message())
+        .contains("cannot run again", "node 101 was left stopped")
+        .doesNotContain("yourself");
+  }
+
+  @Test
+  void shouldAskOperatorToStartCrashedBrokerThatFailedHookWaitsFor() {
+    history = RollHistory.EMPTY.withSteps(HOOK);
+    beginBatch();
+    finishStop(101);
+    end(101, new StepResult.Failed("exited with status 100"));
+    cluster.notRunning("crashed", 3).unresponsive(3).isr("orders", 1, 2);
+
+    history = history.afterRetry();
+    history = history.after(decide());
+    cluster.advanceTime(policy.timeouts().checkTimeout());
+
+    assertThat(decide().message()).contains("cannot run again", "start node 3 yourself");
   }
 
   @Test

@@ -11,8 +11,10 @@ import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.Resolution;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.RollRequest;
+import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.StepDecision;
+import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Hosts;
@@ -36,15 +38,19 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Simulates one {@code roll run} on hosts that have several nodes, with {@code --reboot} or with a
  * hook that reboots. Other nodes crash, pause and lag meanwhile, and the roller is killed. After a
- * halt, the operator repairs the hosts, waives any outage, and repeats the command.
+ * halt, the operator repairs the hosts, starts the nodes that the halt says to start, waives any
+ * outage, and repeats the command.
  */
 final class HostSimulation implements Simulation {
   private static final Duration FAULT_PHASE = Duration.ofMinutes(30);
   private static final Duration CONVERGENCE_TIMEOUT = Duration.ofHours(6);
+  private static final Pattern START_ADVICE = Pattern.compile("start nodes? ([\\d, ]+) yourself");
 
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
@@ -83,7 +89,10 @@ final class HostSimulation implements Simulation {
     return trace;
   }
 
-  /** Returns each way in which a step of this run did not succeed, such as "STOP Postponed". */
+  /**
+   * Returns each way in which a step of this run did not succeed, such as "STOP Postponed", and
+   * each reason for which the roll was blocked, such as "SharedHost".
+   */
   Set<String> outcomes() {
     return outcomes;
   }
@@ -228,6 +237,10 @@ final class HostSimulation implements Simulation {
     private void decide(ClusterSnapshot snapshot) {
       RollDecision decision = planner.decide(input(snapshot));
       traceDecision(decision);
+      if (decision instanceof RollDecision.Wait wait
+          && wait.reason() instanceof WaitReason.AllBlocked(List<BlockedNode> blocked)) {
+        blocked.forEach(node -> outcomes.add(node.reason().getClass().getSimpleName()));
+      }
       SimRoller.electPreferredLeaders(cluster, decision);
       if (decision instanceof RollDecision.Execute batch) {
         history = history.afterObservation(batch.nodes(), batch.time());
@@ -272,9 +285,19 @@ final class HostSimulation implements Simulation {
           () -> {
             if (!random.oneIn(3)) {
               hosts.repair();
+              startNodesAsAdvised(halt);
             }
             startRun(new Resolution(true, journaled().waivable().keySet()));
           });
+    }
+
+    private void startNodesAsAdvised(RollDecision.Halt halt) {
+      Matcher advice = START_ADVICE.matcher(halt.message());
+      if (advice.find()) {
+        Pattern.compile(", ")
+            .splitAsStream(advice.group(1))
+            .forEach(id -> cluster.startIfDown(cluster.nodes.get(Integer.parseInt(id))));
+      }
     }
 
     private boolean maybeCrash() {

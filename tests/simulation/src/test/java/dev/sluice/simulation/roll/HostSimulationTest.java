@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.roller.planner.journal.HostMaintenance;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
@@ -54,7 +55,9 @@ class HostSimulationTest {
             "WHILE_STOPPED Postponed",
             "REBOOT Postponed",
             "REBOOT Failed",
-            "REBOOT Lost");
+            "REBOOT Lost",
+            BlockReason.SharedHost.class.getSimpleName(),
+            BlockReason.HookAftermath.class.getSimpleName());
   }
 
   @Test

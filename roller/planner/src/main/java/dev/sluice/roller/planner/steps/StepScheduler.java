@@ -169,11 +169,28 @@ public final class StepScheduler {
     String reason = "it could take down the host, and " + BlockedNode.summarize(blocked);
     if (history.forNode(node.nodeId()).host() == HostMaintenance.HOOK_FAILED) {
       // The host may be half patched, so Kafka must not start there.
-      return Optional.of(
-          new NodeEvent.StepEnded(
-              now, new StepResult.Failed("cannot run again, because " + reason)));
+      String failure = "cannot run again, because " + reason + adviceForStoppedNodes();
+      return Optional.of(new NodeEvent.StepEnded(now, new StepResult.Failed(failure)));
     }
     return postpone(reason);
+  }
+
+  /**
+   * Tells the operator to start the nodes that are down although the roll did not stop them. The
+   * hook may be waiting for those nodes, and the roll changes no other node after a failed hook.
+   */
+  private String adviceForStoppedNodes() {
+    List<Integer> stoppedIds = new ArrayList<>();
+    for (NodeAssessment node : planner.nodes()) {
+      if (node.state() instanceof NodeState.NotRunning && node.change().steps().isEmpty()) {
+        stoppedIds.add(node.nodeId());
+      }
+    }
+    if (stoppedIds.isEmpty()) {
+      return "";
+    }
+    return "; start %s yourself, because Sluice starts no other node until the hook has passed"
+        .formatted(PlannerMessageFormat.nodes(stoppedIds));
   }
 
   private Optional<NodeEvent> postpone(String reason) {
