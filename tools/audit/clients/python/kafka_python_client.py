@@ -14,9 +14,28 @@ if importlib.util.find_spec("six"):
 
 from kafka import ConsumerRebalanceListener, KafkaConsumer, KafkaProducer, __version__
 from kafka.admin import KafkaAdminClient, NewTopic
-from kafka.errors import KafkaError
+from kafka.errors import KafkaConnectionError, KafkaError
 
 from harness import Task, RateLimiter, RebalanceReporter, emit, forward_logs, security_config
+
+
+def retry_resets_before_tls_handshake():
+    """Patches version 3.0.12 to raise a retriable error for a connection reset before the TLS handshake.
+
+    A stopping broker resets the connections that it has not accepted yet. The library then raises an
+    OSError, but it retries only a KafkaError, so its metadata refresh stops for good, even without a proxy.
+    """
+    from kafka.net.transport import KafkaSSLTransport
+
+    original_init = KafkaSSLTransport.__init__
+
+    def init(*args, **kwargs):
+        try:
+            original_init(*args, **kwargs)
+        except ConnectionError as error:
+            raise KafkaConnectionError(error) from error
+
+    KafkaSSLTransport.__init__ = init
 
 
 def common_config(task):
@@ -99,6 +118,8 @@ def consume(task):
     consumer.close()
 
 
+if __version__.startswith("3."):
+    retry_resets_before_tls_handshake()
 task = Task()
 forward_logs("kafka")
 emit("started", version=__version__)
