@@ -30,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -67,8 +68,13 @@ class FranzGoSuiteIT {
   private static final Map<String, Outcome> TENANT_FAILURES =
       Map.of(
           "TestConsumeRegex", Outcome.FAIL,
-          "TestConsumeRegexShareSkipsInternal", Outcome.FAIL,
-          "Test848RegexBrokerResolves", Outcome.FAIL);
+          "TestConsumeRegexShareSkipsInternal", Outcome.FAIL);
+
+  /**
+   * This test sometimes fails without a proxy too. It expects records from two topics, but stops
+   * polling after any two, and {@code __consumer_offsets} can be one of them.
+   */
+  private static final String FLAKY = "Test848RegexBrokerResolves";
 
   /** This test sets its own dialer, which franz-go does not allow together with TLS. */
   private static final String PLAINTEXT_ONLY = "TestIssue769";
@@ -170,12 +176,15 @@ class FranzGoSuiteIT {
     // The defaults, 500,000 records and three replicas, are too much for a machine with two cores.
     environment.put("KGO_TEST_RECORDS", "2000");
     environment.put("KGO_TEST_RF", "1");
-    return new GoTestRun(BINARY, environment, excluded, LOGS.resolve(name));
+    var allExcluded = new HashSet<>(excluded);
+    allExcluded.add(FLAKY);
+    return new GoTestRun(BINARY, environment, allExcluded, LOGS.resolve(name));
   }
 
   private static void assertAllPassExcept(GoTestRun run, Map<String, Outcome> exceptions)
       throws IOException, InterruptedException {
     var expected = new HashMap<>(ALWAYS_SKIPPED);
+    expected.put(FLAKY, Outcome.NO_RESULT);
     expected.putAll(exceptions);
     var outcomes = run.awaitOutcomes();
     outcomes.values().removeIf(Outcome.PASS::equals);
