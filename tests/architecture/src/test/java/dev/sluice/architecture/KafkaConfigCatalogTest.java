@@ -3,16 +3,15 @@ package dev.sluice.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.server.config.AbstractKafkaConfig;
-import org.apache.kafka.server.config.DynamicBrokerConfig;
+import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -25,56 +24,6 @@ class KafkaConfigCatalogTest {
       Path.of(
           "../../roller/planner/src/main/resources/dev/sluice/roller/planner/config/kafka-4.4.0.tsv");
 
-  /** Maintained by hand, because Kafka does not declare which keys a controller reads. */
-  private static final List<String> CONTROLLER_PREFIXES =
-      List.of(
-          "advertised.listeners",
-          "allow.everyone.if.no.acl.found",
-          "alter.config.policy.",
-          "authorizer.",
-          "auto.leader.rebalance.enable",
-          "background.threads",
-          "broker.heartbeat.",
-          "broker.session.timeout.ms",
-          "config.providers",
-          "connection",
-          "controlled.",
-          "controller.",
-          "controller",
-          "create.topic.policy.",
-          "default.replication.factor",
-          "delete.topic.enable",
-          "early.start.listeners",
-          "inter.broker.listener.name",
-          "leader.imbalance.",
-          "listener",
-          "log.dir",
-          "max.connection",
-          "max.connections",
-          "metadata.",
-          "metric",
-          "metrics",
-          "min.insync.replicas",
-          "node.id",
-          "num.io.threads",
-          "num.network.threads",
-          "num.partitions",
-          "principal.",
-          "process.roles",
-          "queued.max.",
-          "quota.",
-          "request.timeout.ms",
-          "sasl.",
-          "security.",
-          "socket.",
-          "ssl.",
-          "super.users",
-          "unclean.leader.election.",
-          "unstable.");
-
-  private static final List<String> CONTROLLER_ONLY_PREFIXES =
-      List.of("controller.quorum.", "leader.imbalance.", "auto.leader.rebalance.enable");
-
   @Test
   void shouldMatchKafkaConfigDefinitions() throws IOException {
     List<String> expected = expectedLines();
@@ -85,24 +34,24 @@ class KafkaConfigCatalogTest {
     assertThat(Files.readAllLines(CATALOG_FILE)).isEqualTo(expected);
   }
 
+  @Test
+  void shouldKnowEveryLogDefault() {
+    assertThat(DynamicConfigSupport.LOG_DEFAULTS)
+        .containsExactlyInAnyOrderElementsOf(
+            ServerTopicConfigSynonyms.TOPIC_CONFIG_SYNONYMS.values());
+  }
+
   static List<String> expectedLines() {
     List<String> lines = new ArrayList<>();
-    lines.add("# Kafka 4.4.0: key, scope, form, default, roles. Written by a test.");
-    Map<String, String> modes = new TreeMap<>(DynamicBrokerConfig.dynamicConfigUpdateModes());
+    lines.add("# Kafka 4.4.0: key, type, default. Written by a test.");
     AbstractKafkaConfig.CONFIG_DEF.configKeys().values().stream()
         .sorted((left, right) -> left.name.compareTo(right.name))
-        .map(key -> formatLine(key, modes.getOrDefault(key.name, "read-only")))
+        .map(KafkaConfigCatalogTest::formatLine)
         .forEach(lines::add);
     return lines;
   }
 
-  private static String formatLine(ConfigDef.ConfigKey key, String mode) {
-    String scope =
-        switch (mode) {
-          case "per-broker" -> "PER_BROKER";
-          case "cluster-wide" -> "CLUSTER_WIDE";
-          default -> "READ_ONLY";
-        };
+  private static String formatLine(ConfigDef.ConfigKey key) {
     String valueType =
         switch (key.type()) {
           case BOOLEAN -> "BOOLEAN";
@@ -113,18 +62,7 @@ class KafkaConfigCatalogTest {
         };
     String value =
         key.hasDefault() ? ConfigDef.convertToString(key.defaultValue, key.type()) : null;
-    boolean controllers = startsWithAny(key.name, CONTROLLER_PREFIXES);
-    boolean brokers = !startsWithAny(key.name, CONTROLLER_ONLY_PREFIXES);
     return String.join(
-        "\t",
-        key.name,
-        scope,
-        valueType,
-        value == null || valueType.equals("SECRET") ? "-" : value,
-        (brokers ? "b" : "") + (controllers ? "c" : ""));
-  }
-
-  private static boolean startsWithAny(String key, List<String> prefixes) {
-    return prefixes.stream().anyMatch(key::startsWith);
+        "\t", key.name, valueType, value == null || valueType.equals("SECRET") ? "-" : value);
   }
 }

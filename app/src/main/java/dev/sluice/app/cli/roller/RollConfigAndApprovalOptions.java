@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.planner.config.ConfigApprovals;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import picocli.CommandLine.Mixin;
@@ -26,17 +27,17 @@ final class RollConfigAndApprovalOptions {
 
   @Option(
       names = "--allow-destructive-config",
-      split = ",",
-      paramLabel = "KEY",
+      paramLabel = "KEY[=VALUE]",
       description =
-          "Allow changes to these keys that can delete data, or weaken durability or security, such as"
-              + " shorter retention.")
-  private Set<String> destructiveKeys = Set.of();
+          "Allow a change that can delete data, or weaken durability or security, such as shorter"
+              + " retention. KEY=VALUE allows that value, and KEY= a removal. A bare KEY allows any"
+              + " value, but serve ignores it. Repeat the option, or separate keys with commas.")
+  private List<String> destructiveChanges = List.of();
 
   /** Loads the configuration and prints its issues. Fails the command if any is an error. */
   RollConfig loadConfig(Terminal terminal, Consumer<ObjectNode> overrides) {
     return clusterOptions
         .loadConfig(terminal, overrides)
-        .withConfigApprovals(new ConfigApprovals(overwriteKeys, destructiveKeys));
+        .withConfigApprovals(ConfigApprovals.parse(overwriteKeys, destructiveChanges));
   }
 }

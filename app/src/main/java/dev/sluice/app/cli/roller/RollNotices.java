@@ -95,10 +95,7 @@ final class RollNotices {
   }
 
   static List<String> configWarnings(List<NodeAssessment> nodes) {
-    return nodes.stream()
-        .flatMap(node -> node.configChanges().stream())
-        .flatMap(change -> change.warning().stream())
-        .distinct()
+    return NodeAssessment.configWarnings(nodes).stream()
         .map(warning -> "Warning: " + warning)
         .toList();
   }

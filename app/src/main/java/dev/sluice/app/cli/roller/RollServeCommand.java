@@ -16,6 +16,7 @@ import dev.sluice.app.roller.api.RollStatusServer;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.kubernetes.RollController;
 import dev.sluice.roller.kubernetes.RollControllerHealth;
+import dev.sluice.roller.planner.config.ConfigApprovals;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.session.CompositeRollListener;
 import dev.sluice.roller.runtime.status.RollStatusTracker;
@@ -28,6 +29,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -125,7 +127,7 @@ final class RollServeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var webhookConfig = webhookConfig();
-    var config = configOptions.loadConfig(terminal, verifyOptions::override);
+    var config = withoutBareKeys(configOptions.loadConfig(terminal, verifyOptions::override));
     var health = new RollControllerHealth(Clock.systemUTC());
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -162,6 +164,19 @@ final class RollServeCommand implements Callable<Integer> {
               + e.getMessage(),
           e);
     }
+  }
+
+  /** A controller runs for months, so a bare key would approve edits that nobody has seen yet. */
+  private RollConfig withoutBareKeys(RollConfig config) {
+    ConfigApprovals approvals = config.policy().configApprovals();
+    for (String key : new TreeSet<>(approvals.destructive())) {
+      terminal
+          .err()
+          .println(
+              "Warning: ignoring --allow-destructive-config %s, because it would approve every later change to that setting. Use %s=VALUE, or %s= for a removal."
+                  .formatted(key, key, key));
+    }
+    return config.withConfigApprovals(approvals.withoutBareKeys());
   }
 
   private Optional<EvictionWebhookServer.Config> webhookConfig() {

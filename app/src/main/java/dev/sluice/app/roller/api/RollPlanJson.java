@@ -14,7 +14,6 @@ import dev.sluice.roller.runtime.session.RollOptions;
 import dev.sluice.roller.runtime.status.CertificateStatus;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -85,14 +84,8 @@ public record RollPlanJson(
   public static RollPlanJson of(
       RollPlan plan, Optional<Unfinished> unfinishedRoll, List<RollNode> clusterNodes) {
     var decision = plan.nextDecision();
-    Set<String> configWarnings = new LinkedHashSet<>();
-    for (var node : decision.nodes()) {
-      for (var change : node.configChanges()) {
-        change.warning().ifPresent(configWarnings::add);
-      }
-    }
     List<String> warnings = new ArrayList<>(plan.warnings());
-    warnings.addAll(configWarnings);
+    warnings.addAll(NodeAssessment.configWarnings(decision.nodes()));
     return new RollPlanJson(
         RollState.of(decision).label(),
         decision.time().toString(),

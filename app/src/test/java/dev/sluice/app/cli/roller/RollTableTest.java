@@ -9,6 +9,7 @@ import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.config.ConfigChange;
 import dev.sluice.roller.planner.config.ConfigDiff;
 import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.Incident;
@@ -95,7 +96,7 @@ class RollTableTest {
             null,
             null,
             null,
-            false,
+            Optional.empty(),
             true);
     var diff =
         new ConfigDiff(
@@ -107,7 +108,10 @@ class RollTableTest {
             List.of(),
             Optional.empty(),
             true,
-            List.of());
+            List.of(),
+            List.of(),
+            DynamicConfigSupport.WITH_LOG_DEFAULTS,
+            Optional.empty());
     var node =
         new NodeAssessment(
             1,

@@ -115,7 +115,7 @@ class BaselineIdentityTest {
     after.put(key, value);
     cluster.security(1, after);
 
-    assertThat(roll.finish().lastMessage().endsWith("--allow-destructive-config " + key))
+    assertThat(roll.finish().lastMessage().contains("--allow-destructive-config " + key + "="))
         .as(roll.lastMessage())
         .isEqualTo(weaker);
     var approved =

@@ -14,6 +14,7 @@ import dev.sluice.roller.planner.config.ConfigUpdateMode;
 import dev.sluice.roller.planner.config.CurrentConfig;
 import dev.sluice.roller.planner.config.CurrentConfigEntry;
 import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.KnownHalt;
@@ -21,8 +22,10 @@ import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +65,10 @@ class ConfigApprovalChecksTest {
     "log.flush.interval.ms, 10, num.partitions, 1, true",
     "log.dirs, '/a,/b', log.dirs, /a, true",
     "node.id, 1, node.id, 2, true",
+    "listener.name.a.ssl.client.auth, required, listener.name.a.ssl.client.auth, none, true",
+    "listener.name.a.ssl.client.auth, required, ssl.client.auth, required, true",
+    "listener.name.a.ssl.client.auth, none, listener.name.a.ssl.client.auth, required, false",
+    "remote.log.metadata.manager.class.name, a.B, remote.log.metadata.manager.class.name, a.C, true",
     "process.roles, 'broker,controller', process.roles, broker, true",
     "log.dir, /a, log.dirs, '/a,/b', false"
   })
@@ -74,6 +81,71 @@ class ConfigApprovalChecksTest {
         .isInstanceOf(destructive ? RollDecision.Halt.class : RollDecision.Execute.class);
     approve(Set.of(), Set.of(oldKey));
     assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "log.retention.hours, 24, log.retention.hours=24, true",
+    "log.retention.hours, 24, log.retention.ms=86400000, true",
+    "log.retention.hours, 23, log.retention.hours=24, false",
+    "log.retention.hours, 24, log.retention.hours=, false",
+    "log.retention.hours, 24, log.retention.ms=24, false",
+    "log.retention.hours, , log.retention.hours=, true",
+    "log.retention.hours, , log.retention.hours=24, false",
+    "log.retention.hours, 24, 'log.dirs,log.retention.hours=24', true",
+    "log.retention.hours, 24, 'log.dirs=/a,/b,log.retention.hours=24,node.id=', true",
+    "log.retention.hours, 24, 'log.dirs,log.retention.minutes', true",
+    "log.cleanup.policy, 'compact, delete', 'log.cleanup.policy=compact,delete', true",
+    "log.cleanup.policy, 'compact,delete', log.cleanup.policy=compact, false",
+    "rsm.config.bucket, b, rsm.config.bucket=b, true",
+    "rsm.config.bucket, b, rsm.config.bucket=a, false",
+    "allow.everyone.if.no.acl.found, true, allow.everyone.if.no.acl.found=true, true",
+    "allow.everyone.if.no.acl.found, true, allow.everyone.if.no.acl.found=, false"
+  })
+  void shouldApproveOnlyTheNamedValue(
+      String key, @Nullable String value, String argument, boolean approved) {
+    if (key.equals(HOURS)) {
+      actual.put(HOURS, TestConfigs.entry("720", Source.STATIC));
+    }
+    if (value != null) {
+      file.put(key, value);
+    }
+    policy = policy.withConfigApprovals(ConfigApprovals.parse(Set.of(), List.of(argument)));
+    assertThat(decide())
+        .isInstanceOf(approved ? RollDecision.Execute.class : RollDecision.Halt.class);
+  }
+
+  @Test
+  void shouldPrintApprovalThatWorksAndHidesSecrets() {
+    file.putAll(Map.of(HOURS, "1", "log.cleanup.policy", "compact, delete"));
+    String argument = "log.cleanup.policy=compact, delete,log.retention.ms=3600000";
+    assertThat(decide().message()).endsWith("--allow-destructive-config '" + argument + "'");
+    policy = policy.withConfigApprovals(ConfigApprovals.parse(Set.of(), List.of(argument)));
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
+    file.put("rsm.config.secret", "hunter2");
+    assertThat(decide().message()).contains("rsm.config.secret=VALUE").doesNotContain("hunter2");
+    assertThat(compare().toString()).doesNotContain("hunter2");
+  }
+
+  @Test
+  void shouldRequireApprovalForHiddenKeyOnlyIfItMayHaveBeenEdited() {
+    file.put("rsm.config.bucket", "a");
+    actual.put("rsm.config.bucket", new CurrentConfigEntry(null, Map.of(Source.STATIC, ""), true));
+    cluster.allOutdated();
+    fileChanges = new ConfigFileChanges.Undetermined();
+    assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
+    fileChanges = new ConfigFileChanges.Modified();
+    assertThat(decide()).isInstanceOf(RollDecision.Halt.class);
+  }
+
+  @Test
+  void shouldApproveOnlyTheNamedValueAfterRestart() {
+    var before = Map.of(HOURS, "720");
+    var approvals = ConfigApprovals.parse(Set.of(), List.of(HOURS + "=24", HOURS + "="));
+    assertThat(approvals.findUnapproved(before, Map.of(HOURS, "24"))).isEmpty();
+    assertThat(approvals.findUnapproved(before, Map.of(HOURS, "168"))).isEmpty();
+    assertThat(approvals.findUnapproved(before, Map.of(HOURS, "1")).orElseThrow())
+        .endsWith("--allow-destructive-config log.retention.ms=3600000");
   }
 
   @Test
@@ -93,7 +165,7 @@ class ConfigApprovalChecksTest {
                 "-1",
                 "86400000",
                 "-1",
-                false,
+                Optional.empty(),
                 false));
     assertThat(decide().message()).startsWith("done").contains("drift", RETENTION);
   }
@@ -219,9 +291,13 @@ class ConfigApprovalChecksTest {
   @Test
   void shouldCompareStoppedNodeWithItsPeers() {
     var desired = TestConfigs.desired(Map.of(HOURS, "1", "log.dirs", "/own"));
-    var defaults = CurrentConfig.of(Map.of(), true, false);
+    var defaults = CurrentConfig.of(Map.of(), true, false, DynamicConfigSupport.WITH_LOG_DEFAULTS);
     var updated =
-        CurrentConfig.of(Map.of(HOURS, TestConfigs.entry("1", Source.STATIC)), true, false);
+        CurrentConfig.of(
+            Map.of(HOURS, TestConfigs.entry("1", Source.STATIC)),
+            true,
+            false,
+            DynamicConfigSupport.WITH_LOG_DEFAULTS);
     assertThat(ConfigDiff.destructiveOnPeers(desired, List.of(defaults), KEYS))
         .extracting(ConfigChange::key)
         .containsExactly(RETENTION);
@@ -247,7 +323,7 @@ class ConfigApprovalChecksTest {
   private ConfigDiff compare() {
     return ConfigDiff.between(
         TestConfigs.desired(file),
-        CurrentConfig.of(actual, true, false),
+        CurrentConfig.of(actual, true, false, DynamicConfigSupport.WITH_LOG_DEFAULTS),
         KEYS,
         managed.forNode(1),
         policy.configApprovals(),

@@ -12,6 +12,7 @@ import dev.sluice.roller.planner.config.ConfigUpdateMode;
 import dev.sluice.roller.planner.config.CurrentConfig;
 import dev.sluice.roller.planner.config.CurrentConfigEntry;
 import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.model.RequiredAction;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +25,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests config comparison (checklist section 3.4). */
 class ConfigParityTest {
@@ -62,7 +66,7 @@ class ConfigParityTest {
   private ConfigDiff diff(boolean broker, boolean controller) {
     return ConfigDiff.between(
         TestConfigs.desired(desired),
-        CurrentConfig.of(actual, broker, controller),
+        CurrentConfig.of(actual, broker, controller, DynamicConfigSupport.WITH_LOG_DEFAULTS),
         loadCatalog(),
         Set.of(),
         approvals,
@@ -117,38 +121,19 @@ class ConfigParityTest {
     assertThat(withCurrent("min.insync.replicas", "1").brokerDiff()).isEqualTo(ConfigDiff.NONE);
   }
 
-  @Test
-  void shouldIgnoreControllerConfigOnBroker() {
-    assertThat(withChangedQuorumConfig().brokerDiff()).isEqualTo(ConfigDiff.NONE);
-  }
-
-  @Test
-  void shouldCompareControllerConfigOnCombinedNode() {
-    assertThat(withChangedQuorumConfig().combinedDiff().restartKeys())
-        .containsExactly("controller.quorum.fetch.timeout.ms");
-  }
-
-  @Test
-  void shouldCompareControllerConfigOnController() {
-    assertThat(withChangedQuorumConfig().controllerDiff().restartKeys())
-        .containsExactly("controller.quorum.fetch.timeout.ms");
-  }
-
-  private ConfigParityTest withChangedQuorumConfig() {
-    return withDesired("controller.quorum.fetch.timeout.ms", "5000")
-        .withCurrent("controller.quorum.fetch.timeout.ms", "2000", Source.DEFAULT);
-  }
-
-  @Test
-  void shouldCompareBrokerConfigOnCombinedNode() {
-    assertThat(withDesired("log.retention.hours", "72").combinedDiff().restartKeys())
-        .containsExactly("log.retention.hours");
-  }
-
-  @Test
-  void shouldIgnoreBrokerConfigOnController() {
-    assertThat(withDesired("log.retention.hours", "72").controllerDiff())
-        .isEqualTo(ConfigDiff.NONE);
+  /** Differs from Strimzi. Kafka does not declare which role reads a key. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "controller.quorum.request.timeout.ms",
+        "delegation.token.max.lifetime.ms",
+        "group.max.size",
+        "log.retention.hours"
+      })
+  void shouldRestartEveryRoleForEditedKey(String key) {
+    withDesired(key, "5000");
+    assertThat(List.of(brokerDiff(), controllerDiff(), combinedDiff()))
+        .allSatisfy(diff -> assertThat(diff.restartKeys()).containsExactly(key));
   }
 
   @Test
@@ -203,15 +188,28 @@ class ConfigParityTest {
         .containsExactly("inter.broker.listener.name");
   }
 
+  /** Differs from Strimzi. Kafka accepts dynamic values for these keys, but may not apply them. */
+  @ParameterizedTest
+  @CsvSource({
+    "listener.security.protocol.map, A:SSL",
+    "listener.name.internal.ssl.keystore.location, /k",
+    "listener.name.internal.ssl.client.auth, required",
+    "listener.name.internal.max.connections, 5",
+    "sasl.enabled.mechanisms, PLAIN",
+    "metric.reporters, a.B",
+    "num.recovery.threads.per.data.dir, 3"
+  })
+  void shouldRestartForUnlistedDynamicKey(String key, String value) {
+    ConfigDiff diff = withDesired(key, value).brokerDiff();
+    assertThat(diff.operations()).isEmpty();
+    assertThat(diff.restartKeys()).containsExactly(key);
+  }
+
   @Test
-  void shouldSetSecurityProtocolMapPerBroker() {
-    String key = "listener.security.protocol.map";
-    assertThat(withDesired(key, "A:SSL").withCurrent(key, "A:PLAINTEXT").brokerDiff().operations())
-        .containsExactly(set(key, ConfigUpdateMode.PER_BROKER, "A:SSL"));
-    actual.clear();
-    allowOverwrite(key);
-    assertThat(withCurrent(key, "A:PLAINTEXT", Source.DYNAMIC_BROKER).brokerDiff().operations())
-        .containsExactly(set(key, ConfigUpdateMode.PER_BROKER, "A:SSL"));
+  void shouldRestartWhenFlushSchedulerChangesBesideFlushInterval() {
+    withDesired("log.flush.interval.ms", "10").withCurrent("log.flush.interval.ms", "10");
+    assertThat(withDesired("log.flush.scheduler.interval.ms", "5").brokerDiff().restartKeys())
+        .containsExactly("log.flush.scheduler.interval.ms");
   }
 
   @Test
@@ -249,7 +247,7 @@ class ConfigParityTest {
     ConfigDiff diff =
         withDesired("min.insync.replicas", "2")
             .withDesired("log.retention.bytes", "5")
-            .withDesired("listener.security.protocol.map", "A:SSL")
+            .withDesired("max.connections", "5")
             .withDesired("num.partitions", "5")
             .brokerDiff();
     assertThat(diff.operations())
@@ -270,7 +268,7 @@ class ConfigParityTest {
 
   @Test
   void shouldSetKeepAndDeletePerBrokerConfig() {
-    String key = "cordoned.log.dirs";
+    String key = "max.connections.per.ip.overrides";
     allowOverwrite(key);
     assertThat(withDesired(key, "/a").brokerDiff().operations())
         .containsExactly(set(key, ConfigUpdateMode.PER_BROKER, "/a"));
@@ -323,16 +321,6 @@ class ConfigParityTest {
     printed.add(new RequiredAction.Reconfigure(List.of(set)));
     printed.add(diff);
     assertThat(printed).allSatisfy(value -> assertThat(value.toString()).doesNotContain(secret));
-  }
-
-  @Test
-  void shouldResolveListenerPrefixedConfig() {
-    assertThat(
-            withDesired("listener.name.internal.ssl.keystore.location", "/k")
-                .brokerDiff()
-                .operations())
-        .containsExactly(
-            set("listener.name.internal.ssl.keystore.location", ConfigUpdateMode.PER_BROKER, "/k"));
   }
 
   @Test

@@ -16,6 +16,7 @@ import dev.sluice.roller.planner.config.ConfigOperation;
 import dev.sluice.roller.planner.config.ConfigUpdateMode;
 import dev.sluice.roller.planner.config.CurrentConfig;
 import dev.sluice.roller.planner.config.CurrentConfigEntry;
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.config.ManagedConfig;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.RollHistory;
@@ -54,8 +55,7 @@ class RollbackTest {
   private static final String SIZE = "message.max.bytes";
   private static final String MIN_ISR = "min.insync.replicas";
   private static final ConfigKeyCatalog KEYS =
-      ConfigKeyCatalog.parse(
-          List.of(SIZE + "\tCLUSTER_WIDE\tLONG\t1000\tb", MIN_ISR + "\tCLUSTER_WIDE\tLONG\t1\tb"));
+      ConfigKeyCatalog.parse(List.of(SIZE + "\tLONG\t1000", MIN_ISR + "\tLONG\t1"));
   private static final List<String> FAILED_RESTART =
       List.of("BEFORE_STOP 1", "STOP 1", "WHILE_STOPPED 1", "START 1");
   private static final int MAX_DECISIONS = 2_000;
@@ -510,7 +510,7 @@ class RollbackTest {
           id,
           ConfigDiff.between(
               TestConfigs.desired(desired),
-              CurrentConfig.of(entries, true, false),
+              CurrentConfig.of(entries, true, false, DynamicConfigSupport.WITH_LOG_DEFAULTS),
               KEYS,
               history.managedConfigs().forNode(id),
               policy.configApprovals(),

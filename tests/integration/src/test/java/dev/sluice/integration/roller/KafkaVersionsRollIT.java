@@ -49,7 +49,7 @@ class KafkaVersionsRollIT {
         node.updateClasspath(KafkaVersion.V4_4.classpath());
       }
       assertThat(roll(kafka, "bootstrapControllers: '" + kafka.controllerBootstrapServers() + "'"))
-          .contains("metadata.version is 3.6-IV2", "upgrade --release-version 4.4");
+          .contains("metadata.version is 3.6-IV2", "upgrade --feature metadata.version=33");
     }
   }
 

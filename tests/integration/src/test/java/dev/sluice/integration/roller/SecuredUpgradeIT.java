@@ -106,7 +106,7 @@ class SecuredUpgradeIT {
     System.out.println(output);
     assertThat(output)
         .containsPattern(" 3\\.9 +ready")
-        .contains("[y/N]", NOTICE, "upgrade --release-version 4.4-IV2");
+        .contains("[y/N]", NOTICE, "upgrade --feature metadata.version=33");
     var result = new ObjectMapper().readTree(resultFile.toFile());
     assertThat(result.required("nodes").findValuesAsText("version")).hasSize(6).containsOnly("4.4");
     var batches = RollTestHarness.batches(result);
@@ -139,8 +139,8 @@ class SecuredUpgradeIT {
             "--bootstrap-server",
             cluster.kafka().bootstrapServers(),
             "upgrade",
-            "--release-version",
-            "4.4-IV2");
+            "--feature",
+            "metadata.version=33");
     assertThat(features.exitStatus()).as(features.output()).isZero();
     cluster.awaitMetadataPropagation();
   }

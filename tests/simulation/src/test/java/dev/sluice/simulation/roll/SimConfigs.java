@@ -11,6 +11,7 @@ import dev.sluice.roller.planner.config.CurrentConfig;
 import dev.sluice.roller.planner.config.CurrentConfigEntry;
 import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.roller.planner.config.DesiredConfig;
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
@@ -36,13 +37,20 @@ final class SimConfigs {
   private static final String HOURS = "log.retention.hours";
   private static final String MIN_ISR = "min.insync.replicas";
   private static final String BACKOFF = "log.cleaner.backoff.ms";
+
+  /** Stands for the settings whose dynamic value Kafka stores and reports, but never applies. */
+  private static final String UNAPPLIED = "sasl.login.refresh.buffer.seconds";
+
   private static final long HOUR_MS = 3_600_000;
   private static final List<String> SETTINGS = List.of(RETENTION, MIN_ISR, BACKOFF);
   private static final ConfigKeyCatalog KEYS =
       ConfigKeyCatalog.parse(
           List.of(
-              RETENTION + "\tCLUSTER_WIDE\tLONG\t-\tb", HOURS + "\tREAD_ONLY\tLONG\t168\tb",
-              MIN_ISR + "\tCLUSTER_WIDE\tLONG\t1\tb", BACKOFF + "\tCLUSTER_WIDE\tLONG\t8\tb"));
+              RETENTION + "\tLONG\t-",
+              HOURS + "\tLONG\t168",
+              MIN_ISR + "\tLONG\t1",
+              BACKOFF + "\tLONG\t8",
+              UNAPPLIED + "\tLONG\t8"));
 
   private static final class NodeConfig {
     final Map<String, Long> file = new TreeMap<>();
@@ -62,6 +70,10 @@ final class SimConfigs {
   private final SeededRandom random;
   private final List<NodeConfig> nodeConfigs = new ArrayList<>();
   private final Map<String, Long> clusterDefaults = new TreeMap<>(Map.of(MIN_ISR, 2L));
+
+  /** Whether a dynamic log default makes a node forget its retention in hours (KAFKA-17584). */
+  private final boolean oldKafka;
+
   private Instant changedAt = Instant.MIN;
   private long operatorChanges;
 
@@ -72,6 +84,10 @@ final class SimConfigs {
     this.cluster = cluster;
     this.random = cluster.random;
     cluster.nodes.forEach(_ -> nodeConfigs.add(new NodeConfig()));
+    oldKafka = cluster.nodes.size() % 4 == 0;
+    if (oldKafka) {
+      clusterDefaults.clear();
+    }
   }
 
   /** Makes the roll begin with dynamic updates, which a rollback of its restarts must undo. */
@@ -104,25 +120,27 @@ final class SimConfigs {
     changedAt = cluster.time.now();
     NodeConfig nodeConfig = nodeConfigs.get(node.id);
     String key = random.oneOf(List.of(RETENTION, BACKOFF));
+    String dynamicKey = oldKafka ? BACKOFF : key;
     long hours = random.oneOf(List.of(24, 168, 720, 1440));
     long value = hours * HOUR_MS;
     long minIsr = random.between(1, 3);
     // The operator's values are unique: rewriting the roller's value cannot be detected.
     long unique = value + ++operatorChanges;
     switch (random.between(0, 8)) {
-      case 0, 1 -> nodeConfig.file.put(key, value);
+      case 0 -> nodeConfig.file.put(key, value);
+      case 1 -> nodeConfig.file.put(key.equals(BACKOFF) ? UNAPPLIED : key, value);
       case 2 -> nodeConfig.file.put(HOURS, hours);
       case 3 -> nodeConfig.file.remove(random.oneOf(List.of(key, HOURS)));
       case 4 -> nodeConfigs.forEach(config -> config.file.put(MIN_ISR, minIsr));
       case 5 -> nodeConfig.file.put(MIN_ISR, minIsr);
       case 6 -> {
-        clusterDefaults.put(key, unique);
-        contested.add(new Setting(-1, key));
+        clusterDefaults.put(dynamicKey, unique);
+        contested.add(new Setting(-1, dynamicKey));
       }
       case 7 -> {
-        nodeConfig.dynamic.put(key, unique);
-        nodeConfig.setByRoller.remove(key);
-        contested.add(new Setting(node.id, key));
+        nodeConfig.dynamic.put(dynamicKey, unique);
+        nodeConfig.setByRoller.remove(dynamicKey);
+        contested.add(new Setting(node.id, dynamicKey));
       }
       default -> {
         nodeConfig.dynamic.clear();
@@ -167,7 +185,13 @@ final class SimConfigs {
     nodeConfig.loaded.forEach((key, value) -> loaded.put(key, value.toString()));
     return ConfigDiff.between(
         new DesiredConfig(new TreeMap<>(desired), Set.of(), Optional.empty()),
-        CurrentConfig.of(entries, node.broker, node.controller),
+        CurrentConfig.of(
+            entries,
+            node.broker,
+            node.controller,
+            oldKafka
+                ? DynamicConfigSupport.WITHOUT_LOG_DEFAULTS
+                : DynamicConfigSupport.WITH_LOG_DEFAULTS),
         KEYS,
         history.managedConfigs().forNode(node.id),
         policy.configApprovals(),
@@ -306,8 +330,11 @@ final class SimConfigs {
       return;
     }
     String message = key + " changed from " + before + " to " + after + " on node " + nodeId;
+    // A dedicated controller stores no partitions, so its retention deletes nothing.
+    boolean deletesNothing = key.equals(RETENTION) && !cluster.nodes.get(nodeId).broker;
     RollInvariant.DESTRUCTIVE_CHANGES_ARE_APPROVED.require(
         key.equals(BACKOFF)
+            || deletesNothing
             || after > before
             || policy.configApprovals().destructive().contains(key),
         () -> message);
@@ -322,14 +349,15 @@ final class SimConfigs {
   }
 
   boolean hasConverged() {
-    return brokers().stream()
-        .allMatch(
-            nodeConfig ->
-                SETTINGS.stream()
-                    .allMatch(
-                        key ->
-                            effectiveValue(nodeConfig, nodeConfig.loaded, key)
-                                == resolve(nodeConfig.file, key)));
+    for (NodeConfig nodeConfig : brokers()) {
+      for (String key : SETTINGS) {
+        if (effectiveValue(nodeConfig, nodeConfig.loaded, key) != resolve(nodeConfig.file, key)) {
+          return false;
+        }
+      }
+    }
+    return nodeConfigs.stream()
+        .allMatch(config -> resolve(config.loaded, UNAPPLIED) == resolve(config.file, UNAPPLIED));
   }
 
   /** Kafka has no conditional update, so a change just before an action cannot be accounted for. */
@@ -345,6 +373,10 @@ final class SimConfigs {
   }
 
   private long effectiveValue(NodeConfig nodeConfig, Map<String, Long> file, String key) {
+    boolean forgetsHours = oldKafka && nodeConfig.dynamic.containsKey(MIN_ISR);
+    if (forgetsHours && key.equals(RETENTION)) {
+      return nodeConfig.dynamic.getOrDefault(key, file.getOrDefault(key, 168 * HOUR_MS));
+    }
     return nodeConfig.dynamic.getOrDefault(
         key, clusterDefaults.getOrDefault(key, resolve(file, key)));
   }

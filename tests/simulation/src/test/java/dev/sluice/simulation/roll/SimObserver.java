@@ -5,6 +5,7 @@ import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.config.ConfigDiff;
 import dev.sluice.roller.planner.config.ConfigOperation;
 import dev.sluice.roller.planner.config.ConfigUpdateMode;
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.policy.RollPolicy;
@@ -267,7 +268,10 @@ final class SimObserver {
         List.of(),
         Optional.empty(),
         true,
-        List.of(update(node.appliedUpdate)));
+        List.of(update(node.appliedUpdate)),
+        List.of(),
+        DynamicConfigSupport.WITH_LOG_DEFAULTS,
+        Optional.empty());
   }
 
   private static ConfigOperation.Set update(String name) {

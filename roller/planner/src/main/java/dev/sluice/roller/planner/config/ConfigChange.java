@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effect of a roll on one setting of one node. Contains no secrets. Values are in the unit of
+ * The effect of a roll on one setting of one node. Prints no secrets. Values are in the unit of
  * {@code key}, and are null if they are unset, sensitive or unknown.
  *
  * @param key the primary name of the setting
@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param current the effective value now
  * @param desired the value that the desired configuration implies
  * @param resulting the effective value after the roll
- * @param destructive whether the change can delete data, or weaken durability or security
+ * @param destructiveValue what needs an approval, if the change can delete data, or weaken
+ *     durability or security
  * @param unknownKey whether the node restarts to load a key that Kafka does not know
  */
 public record ConfigChange(
@@ -29,8 +30,12 @@ public record ConfigChange(
     @Nullable String current,
     @Nullable String desired,
     @Nullable String resulting,
-    boolean destructive,
+    Optional<DestructiveValue> destructiveValue,
     boolean unknownKey) {
+
+  public boolean destructive() {
+    return destructiveValue.isPresent();
+  }
 
   /** Returns a warning if the key may be misspelled. */
   public Optional<String> warning() {
@@ -43,9 +48,13 @@ public record ConfigChange(
 
   /** Creates a change whose values are secret or unknown. */
   static ConfigChange withoutValues(
-      String key, Action action, Source source, boolean destructive, boolean unknownKey) {
+      String key,
+      Action action,
+      Source source,
+      Optional<DestructiveValue> destructiveValue,
+      boolean unknownKey) {
     return new ConfigChange(
-        key, key, action, source, source, null, null, null, destructive, unknownKey);
+        key, key, action, source, source, null, null, null, destructiveValue, unknownKey);
   }
 
   /** Returns the effect on a node that the roll excludes. */
@@ -61,7 +70,7 @@ public record ConfigChange(
               current,
               desired,
               current,
-              destructive,
+              destructiveValue,
               false);
       case DRIFT, SHADOWED, CONFLICT, UNRESOLVED, UNVERIFIED, SKIPPED -> this;
     };
@@ -82,11 +91,11 @@ public record ConfigChange(
     MAYBE_CHANGED,
     /** Does nothing because the value cannot be compared, so the roll cannot succeed. */
     UNVERIFIED,
-    /** Keeps a dynamic value that Sluice did not set. */
+    /** Keeps a dynamic value that differs from an unedited value in the file. */
     DRIFT,
     /** Keeps a cluster default that has no effect because the node has a per-broker value. */
     SHADOWED,
-    /** Keeps a dynamic value although it hides a requested change, so the roll cannot succeed. */
+    /** Keeps a dynamic value although it hides or breaks a requested change, so the roll halts. */
     CONFLICT,
     /**
      * Does nothing because the value is an unchanged placeholder that the node resolves when it

@@ -21,6 +21,9 @@ import java.util.Set;
  * @param fingerprint the unreported values of the running process, if they are known
  * @param compared false if the node has no desired configuration
  * @param stored the dynamic values that Kafka has stored, except secrets
+ * @param conflicts the dynamic values that stand in the way of the desired ones
+ * @param support what the node's Kafka release can change without a restart
+ * @param warning a danger in the node's configuration that does not stop a roll
  */
 public record ConfigDiff(
     List<ConfigOperation> operations,
@@ -31,7 +34,10 @@ public record ConfigDiff(
     List<String> rejectedAtStartup,
     Optional<NodeConfigFingerprint> fingerprint,
     boolean compared,
-    List<ConfigOperation.Set> stored) {
+    List<ConfigOperation.Set> stored,
+    List<ConfigConflict> conflicts,
+    DynamicConfigSupport support,
+    Optional<String> warning) {
 
   public static final ConfigDiff NONE = of(List.of(), List.of());
 
@@ -41,6 +47,7 @@ public record ConfigDiff(
     changes = List.copyOf(changes);
     managed = Set.copyOf(managed);
     stored = List.copyOf(stored);
+    conflicts = List.copyOf(conflicts);
     rejectedAtStartup = List.copyOf(rejectedAtStartup);
     desiredClusterDefaults = Map.copyOf(desiredClusterDefaults);
   }
@@ -55,11 +62,24 @@ public record ConfigDiff(
         List.of(),
         Optional.empty(),
         true,
-        List.of());
+        List.of(),
+        List.of(),
+        DynamicConfigSupport.WITH_LOG_DEFAULTS,
+        Optional.empty());
   }
 
-  /** Returns the result for a node without a desired configuration, which keeps its overrides. */
-  public static ConfigDiff notCompared(Set<ManagedConfig> managed) {
+  /**
+   * Returns the result for a node without a desired configuration, which keeps its overrides.
+   *
+   * @param actual the node's configuration, if it has been read
+   */
+  public static ConfigDiff notCompared(
+      Set<ManagedConfig> managed, Optional<CurrentConfig> actual, ConfigKeyCatalog catalog) {
+    Optional<String> warning =
+        actual.flatMap(
+            config ->
+                RetentionFallback.warning(
+                    new ConfigSources(DesiredConfig.KEEP_LOG_SETTINGS, config, catalog)));
     return new ConfigDiff(
         List.of(),
         List.of(),
@@ -69,7 +89,10 @@ public record ConfigDiff(
         List.of(),
         Optional.empty(),
         false,
-        List.of());
+        List.of(),
+        List.of(),
+        DynamicConfigSupport.NONE,
+        warning);
   }
 
   /**
@@ -110,7 +133,10 @@ public record ConfigDiff(
         rejectedAtStartup,
         fingerprint,
         compared,
-        stored);
+        stored,
+        conflicts,
+        support,
+        warning);
   }
 
   /** Returns the value that an operation is about to replace. */
@@ -127,11 +153,15 @@ public record ConfigDiff(
    */
   public ConfigDiff restoring(List<OriginalConfig> originals) {
     List<ConfigOperation> restores = new ArrayList<>();
+    List<ConfigConflict> unrestorable = new ArrayList<>();
     Set<ManagedConfig> reclaimed = new HashSet<>(managed);
     for (OriginalConfig original : originals) {
       String key = original.key();
       Optional<String> current = storedValue(key, original.scope());
-      if (!current.equals(original.value())) {
+      boolean changed = !current.equals(original.value());
+      if (changed && support.forbidsChange(key)) {
+        unrestorable.add(new ConfigConflict(key, ConfigConflict.Kind.OLD_KAFKA_LOG_DEFAULT));
+      } else if (changed) {
         restores.add(operationToRestore(original, current));
       } else if (original.managed()) {
         // The rollback has restored a value that an earlier roll had set. Record it as set by
@@ -148,7 +178,10 @@ public record ConfigDiff(
         List.of(),
         fingerprint,
         compared,
-        stored);
+        stored,
+        unrestorable,
+        support,
+        warning);
   }
 
   private static ConfigOperation operationToRestore(
@@ -180,7 +213,8 @@ public record ConfigDiff(
       Set<ManagedConfig> managed,
       ConfigApprovals approvals,
       ConfigFileChanges fileChanges) {
-    return new ConfigDiffCalculator(desired, actual, catalog, managed, approvals, fileChanges)
+    return new ConfigDiffCalculator(
+            new ConfigSources(desired, actual, catalog), managed, approvals, fileChanges)
         .calculate();
   }
 }

@@ -2,10 +2,9 @@
 package dev.sluice.roller.planner.config;
 
 import dev.sluice.roller.planner.config.ConfigChange.Action;
+import dev.sluice.roller.planner.config.ConfigConflict.Kind;
 import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -14,85 +13,76 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the effective configuration of one node with the desired one.
+ * Compares the configuration of one node with the desired one.
  *
- * <p>Kafka resolves a setting from the per-broker dynamic value, the dynamic cluster default, the
- * properties file and the built-in default, in that order. The desired configuration describes one
- * node's file, so it is applied per broker and does not displace the operator's dynamic values.
+ * <p>An edited setting restarts the node, unless {@link DynamicConfigSupport} lists it. A listed
+ * setting is applied per broker, because the desired configuration describes one node's file. A
+ * restart cannot apply a value that an override hides, so such an edit is a conflict. Any other
+ * override is drift, and stays.
  */
 final class ConfigDiffCalculator {
 
   private static final String MIN_ISR = "min.insync.replicas";
 
-  /** Configs that every role uses and that are not safe to update on a running node. */
-  private static final Set<String> RESTART_KEYS =
-      Set.of(
-          "listeners",
-          "config.providers",
-          "controller.quorum.voters",
-          "controller.quorum.bootstrap.servers");
-
-  private static final List<String> SECURITY_PREFIXES = List.of("listener.", "ssl.", "sasl.");
-
+  private final ConfigSources values;
   private final DesiredConfig desired;
-  private final ConfigFileChanges fileChanges;
-  private final Set<String> editedKeys;
   private final CurrentConfig actual;
   private final ConfigKeyCatalog catalog;
+  private final ConfigFileChanges fileChanges;
+  private final Set<String> editedKeys;
   private final Set<ManagedConfig> managed;
   private final ConfigApprovals approvals;
   private final List<ConfigOperation> operations = new ArrayList<>();
-  private final List<String> restartKeys = new ArrayList<>();
+  private final Set<String> restartKeys = new TreeSet<>();
   private final List<String> rejectedAtStartup = new ArrayList<>();
-  private final List<ConfigChange> changes = new ArrayList<>();
+  private final Map<String, ConfigChange> changes = new TreeMap<>();
+  private final Map<String, ConfigConflict> conflicts = new TreeMap<>();
   private final Map<String, String> desiredClusterDefaults = new TreeMap<>();
 
   ConfigDiffCalculator(
-      DesiredConfig desired,
-      CurrentConfig actual,
-      ConfigKeyCatalog catalog,
+      ConfigSources values,
       Set<ManagedConfig> recorded,
       ConfigApprovals approvals,
       ConfigFileChanges fileChanges) {
+    this.values = values;
+    this.desired = values.desired();
+    this.actual = values.actual();
+    this.catalog = values.catalog();
     this.fileChanges = fileChanges;
     this.editedKeys = fileChanges instanceof ConfigFileChanges.Exact(var keys, _) ? keys : Set.of();
-    this.desired = desired;
-    this.actual = actual;
-    this.catalog = catalog;
     this.approvals = approvals;
     this.managed = new HashSet<>(recorded);
     if (actual.described()) {
       // A value that someone else has replaced or deleted no longer belongs to Sluice.
       managed.removeIf(
-          config -> !config.value().equals(storedValue(config.key(), Source.DYNAMIC_BROKER)));
+          config -> !config.value().equals(values.stored(config.key(), Source.DYNAMIC_BROKER)));
     }
   }
 
   ConfigDiff calculate() {
-    Set<String> keys = keysToCompare();
-    // Security keys come last, because they depend on whether another key requires a restart.
-    List<String> securityKeys = keys.stream().filter(this::isVisibleSecurityKey).toList();
-    securityKeys.forEach(keys::remove);
-    keys.forEach(this::compare);
-    securityKeys.forEach(this::compare);
-
-    operations.sort(Comparator.comparing(ConfigOperation::key));
-    changes.sort(Comparator.comparing(ConfigChange::key));
-    Collections.sort(restartKeys);
+    keysToCompare().forEach(this::compare);
+    for (String key : KeyStoreOverrides.findConflicts(values, restartKeys, conflicts.keySet())) {
+      reportStoreConflict(key);
+    }
+    if (RetentionFallback.ignoresEdit(values)) {
+      addConflict(RetentionFallback.RETENTION_MS, Kind.IGNORED_RETENTION);
+    }
     return new ConfigDiff(
         operations,
-        restartKeys,
-        changes,
+        List.copyOf(restartKeys),
+        List.copyOf(changes.values()),
         managed,
         desiredClusterDefaults,
         rejectedAtStartup,
         fingerprint(),
         /* compared= */ true,
-        storedDynamicConfigs());
+        storedDynamicConfigs(),
+        List.copyOf(conflicts.values()),
+        actual.support(),
+        RetentionFallback.warning(values));
   }
 
   /** Returns the primary name of each setting that is desired, is set on the node or was edited. */
@@ -112,14 +102,14 @@ final class ConfigDiffCalculator {
   private List<ConfigOperation.Set> storedDynamicConfigs() {
     List<ConfigOperation.Set> stored = new ArrayList<>();
     for (String key : actual.entries().keySet()) {
-      if (!hasDynamicValue(key) || isHidden(key)) {
+      if (!values.hasOverride(key) || values.isHidden(key)) {
         continue;
       }
-      String perBroker = storedValue(key, Source.DYNAMIC_BROKER);
+      String perBroker = values.stored(key, Source.DYNAMIC_BROKER);
       if (perBroker != null) {
         stored.add(new ConfigOperation.Set(key, ConfigUpdateMode.PER_BROKER, perBroker, false));
       }
-      String clusterWide = storedValue(key, Source.DYNAMIC_CLUSTER);
+      String clusterWide = values.stored(key, Source.DYNAMIC_CLUSTER);
       if (clusterWide != null) {
         stored.add(new ConfigOperation.Set(key, ConfigUpdateMode.CLUSTER_WIDE, clusterWide, false));
       }
@@ -129,45 +119,272 @@ final class ConfigDiffCalculator {
 
   /** Compares one setting, and records the update, restart or report that it needs. */
   private void compare(String key) {
-    if (isExcluded(key)) {
+    boolean ignoredOverride = desired.ignores(key) && values.hasOverride(key);
+    boolean setByStartScript = desired.leavesToPlatform(key) && !editedKeys.contains(key);
+    if (ignoredOverride || setByStartScript) {
       return;
     }
-    Optional<ConfigKeyInfo> keyInfo = catalog.find(key);
-    CurrentConfigEntry entry = actual.entries().get(key);
-    if (keyInfo.isPresent() && !isHidden(key) && actual.described()) {
-      new Setting(key, keyInfo.get()).compare();
-    } else if (entry != null && hasDynamicValue(key)) {
-      reportHiddenDynamicValue(key, entry.source());
+    if (!values.isHidden(key) && actual.described()) {
+      compareReportedValue(SettingValues.of(key, values));
+    } else if (values.hasOverride(key)) {
+      compareHiddenOverride(key);
     } else {
       compareHiddenStaticValue(key);
     }
   }
 
-  /** Returns whether the desired file has no say over a setting on this node. */
-  private boolean isExcluded(String key) {
-    Optional<ConfigKeyInfo> keyInfo = catalog.find(key);
-    boolean onlyForOtherRole = keyInfo.isPresent() && !appliesToNode(keyInfo.get());
-    if (onlyForOtherRole && !isHidden(key) && !RESTART_KEYS.contains(key)) {
-      return true;
+  private void compareReportedValue(SettingValues setting) {
+    String key = setting.key();
+    if (isClusterWideMinIsr(setting) && !actual.broker()) {
+      return;
     }
-    boolean ignoredOverride = desired.ignores(key) && hasDynamicValue(key);
-    boolean setByStartScript = desired.leavesToPlatform(key) && !editedKeys.contains(key);
-    return ignoredOverride || setByStartScript;
+    if (DesiredConfig.isPlaceholder(setting.target())) {
+      comparePlaceholder(setting);
+      return;
+    }
+    if (isClusterWideMinIsr(setting) && setting.target() != null) {
+      desiredClusterDefaults.put(key, setting.target());
+    }
+    if (ThreadPoolResizeRule.isRejectedAtStartup(setting, actual.broker())) {
+      rejectedAtStartup.add(key);
+    }
+    if (isUpdatable(key)) {
+      compareUpdatable(setting);
+    } else {
+      compareRestartOnly(setting);
+    }
   }
 
-  /** Returns whether Kafka withholds the value, as it does for passwords and plugin configs. */
-  private boolean isHidden(String key) {
-    CurrentConfigEntry entry = actual.entries().get(key);
-    return catalog.mayBeSecret(key) || (entry != null && entry.sensitive());
+  /**
+   * With eligible leader replicas (KIP-966), Kafka creates this cluster default itself and rejects
+   * per-broker values (ConfigurationControlManager.validateAlterConfig). The brokers' files decide
+   * its value.
+   */
+  private static boolean isClusterWideMinIsr(SettingValues setting) {
+    return setting.key().equals(MIN_ISR)
+        && setting.clusterValue() != null
+        && setting.brokerValue() == null;
+  }
+
+  private boolean isUpdatable(String key) {
+    // A controller needs its min ISR only to enable eligible leader replicas, and then takes the
+    // value from its file (ConfigurationControlManager.maybeGenerateElrSafetyRecords).
+    boolean readOnlyFromFile = key.equals(MIN_ISR) && !actual.broker();
+    return actual.support().allowsUpdate(key) && !readOnlyFromFile;
+  }
+
+  private void compareUpdatable(SettingValues setting) {
+    String target = setting.target();
+    if (setting.isEquivalent(setting.current(), target)) {
+      reportShadowedClusterDefault(setting);
+    } else if (wouldOverwriteOperator(setting)) {
+      if (setting.fileValue() != null && isEdited(setting)) {
+        reportConflict(setting, Kind.NEEDS_APPROVAL);
+      } else {
+        reportKeptValue(setting, Action.DRIFT);
+      }
+    } else if (isClusterWideMinIsr(setting) && target != null) {
+      set(setting, ConfigUpdateMode.CLUSTER_WIDE, target);
+    } else {
+      updateNode(setting);
+    }
+  }
+
+  /** Reaches the target by deleting or setting the per-broker value, or else by a restart. */
+  private void updateNode(SettingValues setting) {
+    String key = setting.key();
+    String target = setting.target();
+    if (setting.brokerValue() != null) {
+      // If the file no longer sets the key, the operator's cluster default takes over.
+      boolean yieldsToCluster =
+          setting.fileValue() == null
+              && setting.clusterValue() != null
+              && !approvals.allowsOverwrite(key);
+      if (target == null || yieldsToCluster) {
+        deleteBrokerValue(setting);
+        return;
+      }
+      if (ThreadPoolResizeRule.isRejected(key, setting.current(), target)) {
+        // A restart would not remove the override, so move it in steps that Kafka accepts.
+        String step = ThreadPoolResizeRule.step(key, setting.current(), target);
+        operations.add(new ConfigOperation.Set(key, ConfigUpdateMode.PER_BROKER, step, false));
+        report(setting, Action.SET, Source.DYNAMIC_BROKER, setting.current(), target);
+        return;
+      }
+      if (setting.isEquivalent(setting.withoutBrokerValue(), target)) {
+        deleteBrokerValue(setting);
+        return;
+      }
+    }
+    boolean fileUsesPrimaryName = values.inDesiredFile(key) != null;
+    if (target != null && (setting.hasOverride() || fileUsesPrimaryName)) {
+      set(setting, ConfigUpdateMode.PER_BROKER, target);
+    } else {
+      requireRestart(setting);
+    }
+  }
+
+  /**
+   * Compares a setting that only a restart is known to apply. The file that the node started with
+   * decides, because Kafka also reports an override that it has never applied.
+   */
+  private void compareRestartOnly(SettingValues setting) {
+    String key = setting.key();
+    boolean hidesTarget =
+        setting.hasOverride() && !setting.isEquivalent(setting.override(), setting.target());
+    if (hidesTarget) {
+      // Sluice took its own override from the file, so the file has been edited since then.
+      boolean changeRequested =
+          isEdited(setting) || inheritsEdit(setting) || !wouldOverwriteOperator(setting);
+      if (changeRequested) {
+        reportConflict(setting, conflictKind(key));
+      } else {
+        reportKeptValue(setting, Action.DRIFT);
+      }
+    } else if (!isEdited(setting)) {
+      reportShadowedClusterDefault(setting);
+    } else if (!setting.hasOverride() && wouldOverwriteOperator(setting)) {
+      reportConflict(setting, Kind.NEEDS_APPROVAL);
+    } else {
+      requireRestart(setting);
+    }
+  }
+
+  private boolean isEdited(SettingValues setting) {
+    if (hasListenerPrefix(setting.key())) {
+      // The inherited value proves nothing. For example, a SASL_SSL listener asks for certificates
+      // only if ssl.client.auth has its prefix (ChannelBuilders.create).
+      return !setting.isEquivalent(setting.staticValue(), setting.fileValue());
+    }
+    return !setting.isEquivalent(setting.startupValue(), setting.target());
+  }
+
+  /** Returns whether a listener would get a new value from the key without its prefix. */
+  private boolean inheritsEdit(SettingValues setting) {
+    return !isUpdatable(catalog.baseKey(setting.key()))
+        && !setting.isEquivalent(setting.startupValue(), setting.target());
+  }
+
+  private boolean hasListenerPrefix(String key) {
+    return !catalog.baseKey(key).equals(key);
+  }
+
+  /**
+   * Returns whether applying the target would, without approval, displace a dynamic value that the
+   * operator set.
+   */
+  private boolean wouldOverwriteOperator(SettingValues setting) {
+    boolean hasOwnValue = setting.hasOverride() || setting.staticValue() != null;
+    String keyInUse = hasOwnValue ? setting.key() : catalog.baseKey(setting.key());
+    boolean setBySluice = managed.stream().anyMatch(config -> config.key().equals(keyInUse));
+    return values.hasOverride(keyInUse)
+        && !setBySluice
+        && !approvals.allowsOverwrite(setting.key());
+  }
+
+  /** Finds out whether the operator may be told to remove an override that Sluice leaves alone. */
+  private Kind conflictKind(String key) {
+    if (actual.support().forbidsChange(key)) {
+      return Kind.OLD_KAFKA_LOG_DEFAULT;
+    }
+    if (values.stored(key, Source.DYNAMIC_CLUSTER) != null) {
+      return Kind.UNKNOWN_REMOVAL;
+    }
+    String baseKey = catalog.baseKey(key);
+    if (values.isHidden(key)) {
+      boolean harmful = DestructiveConfigs.isHiddenFromComparison(baseKey);
+      return harmful ? Kind.UNKNOWN_REMOVAL : Kind.REMOVABLE;
+    }
+    SettingValues setting = SettingValues.of(key, values);
+    String after = hasListenerPrefix(key) ? setting.staticValue() : setting.startupValue();
+    boolean harmful =
+        !setting.isEquivalent(setting.override(), after)
+            && DestructiveConfigs.isHarmfulRemoval(baseKey, setting.override(), after);
+    return harmful ? Kind.DESTRUCTIVE_REMOVAL : Kind.REMOVABLE;
+  }
+
+  private void deleteBrokerValue(SettingValues setting) {
+    operations.add(new ConfigOperation.Delete(setting.key(), ConfigUpdateMode.PER_BROKER));
+    String resulting = setting.withoutBrokerValue();
+    report(setting, Action.DELETE, Source.DYNAMIC_BROKER, setting.current(), resulting);
+  }
+
+  private void set(SettingValues setting, ConfigUpdateMode scope, String value) {
+    operations.add(new ConfigOperation.Set(setting.key(), scope, value, false));
+    Source level =
+        scope == ConfigUpdateMode.PER_BROKER ? Source.DYNAMIC_BROKER : Source.DYNAMIC_CLUSTER;
+    report(setting, Action.SET, level, setting.current(), value);
+  }
+
+  /** Requests a restart for each synonym that differs between the loaded and the desired file. */
+  private void requireRestart(SettingValues setting) {
+    String key = setting.key();
+    for (String name : ConfigSynonyms.of(key)) {
+      if (!setting.isEquivalent(values.inDesiredFile(name), values.stored(name, Source.STATIC))) {
+        restartKeys.add(name);
+      }
+    }
+    boolean overrideMayBeUnapplied =
+        setting.hasOverride() && !DynamicConfigSupport.isLogDefault(key);
+    String inUse = overrideMayBeUnapplied ? setting.startupValue() : setting.current();
+    // A listener that loses its own value may not inherit one; see isEdited.
+    String resulting = hasListenerPrefix(key) ? setting.fileValue() : setting.target();
+    report(setting, Action.RESTART, Source.STATIC, inUse, resulting);
+  }
+
+  /** Compares a desired value such as <code>${file:...}</code>, which only the node can resolve. */
+  private void comparePlaceholder(SettingValues setting) {
+    String key = setting.key();
+    String desiredName = values.desiredName(key);
+    Action action;
+    Source scope = source(setting);
+    Optional<DestructiveValue> destructive = Optional.empty();
+    if (!setting.hasOverride()) {
+      action = compareWithoutValue(key).orElse(Action.UNRESOLVED);
+      scope = Source.STATIC;
+      if (isDestructive(key, setting.current(), null)) {
+        destructive = Optional.of(valueInFile(key));
+      }
+    } else if (!wouldOverwriteOperator(setting) || editedKeys.contains(desiredName)) {
+      action = Action.CONFLICT;
+      addConflict(key, conflictKind(key));
+    } else {
+      action = Action.DRIFT;
+    }
+    // The report omits all values, because config providers usually supply secrets.
+    changes.put(
+        key,
+        new ConfigChange(
+            key,
+            desiredName,
+            action,
+            scope,
+            source(setting),
+            null,
+            null,
+            null,
+            destructive,
+            false));
   }
 
   /** Sluice never replaces a dynamic value that it cannot read, so it only reports the value. */
-  private void reportHiddenDynamicValue(String key, Source source) {
-    boolean changeRequested = approvals.allowsOverwrite(key) || editedKeys.contains(key);
-    Action action = changeRequested ? Action.CONFLICT : Action.DRIFT;
-    changes.add(
-        ConfigChange.withoutValues(
-            key, action, source, /* destructive= */ false, /* unknownKey= */ false));
+  private void compareHiddenOverride(String key) {
+    String keyInFile = desired.values().containsKey(key) ? key : catalog.baseKey(key);
+    boolean edited =
+        editedKeys.contains(key) || editedKeys.contains(keyInFile) || isAddedOrRemoved(key);
+    Action action = Action.DRIFT;
+    if (edited || approvals.allowsOverwrite(key)) {
+      action = Action.CONFLICT;
+      addConflict(key, conflictKind(key));
+    }
+    reportHiddenOverride(key, action);
+  }
+
+  private void reportHiddenOverride(String key, Action action) {
+    Source source = Objects.requireNonNull(actual.entries().get(key)).source();
+    changes.put(
+        key,
+        ConfigChange.withoutValues(key, action, source, Optional.empty(), /* unknownKey= */ false));
   }
 
   private void compareHiddenStaticValue(String key) {
@@ -175,11 +392,14 @@ final class ConfigDiffCalculator {
     if (action.isEmpty()) {
       return;
     }
-    boolean destructive = mayBeDestructive(key, action.get());
+    Optional<DestructiveValue> destructive = Optional.empty();
+    if (mayBeDestructive(key, action.get())) {
+      destructive = Optional.of(valueInFile(key));
+    }
     boolean restartsToLoadKey = restartKeys.contains(key) && desired.values().containsKey(key);
     boolean unknownKey = restartsToLoadKey && !catalog.isKnown(key);
-    changes.add(
-        ConfigChange.withoutValues(key, action.get(), Source.STATIC, destructive, unknownKey));
+    changes.put(
+        key, ConfigChange.withoutValues(key, action.get(), Source.STATIC, destructive, unknownKey));
   }
 
   /**
@@ -219,321 +439,114 @@ final class ConfigDiffCalculator {
     return fingerprint().isPresent() && fingerprint().get().sharesDigest(key);
   }
 
-  /** Kafka lists the keys of the file that a node has loaded, even if it withholds their values. */
+  /**
+   * Kafka lists the keys of the file that a node has loaded, even if it withholds their values
+   * (ConfigHelper.configSynonyms).
+   */
   private boolean isAddedOrRemoved(String key) {
     boolean inDesiredFile = desired.values().containsKey(key);
-    boolean inLoadedFile = storedValue(key, Source.STATIC) != null;
+    boolean inLoadedFile = values.stored(key, Source.STATIC) != null;
     return actual.described() && inDesiredFile != inLoadedFile;
   }
 
   /** Returns whether the desired value of a setting may be destructive, given no current value. */
   private boolean mayBeDestructive(String key, Action action) {
-    String target = resolve(key, this::valueInFile);
-    if (action == Action.RESTART) {
-      // The value is known to have changed, so assume the worst about the old value.
-      return DestructiveConfigs.isDestructive(key, null, target);
+    String target = values.desiredSetting(key);
+    boolean onlyEditsAreVisible = DestructiveConfigs.isHiddenFromComparison(key);
+    if (action == Action.RESTART || (action == Action.MAYBE_CHANGED && onlyEditsAreVisible)) {
+      return isDestructive(key, null, target); // Assume the worst about the old value.
     }
     // The value may be unchanged, so object only if it is destructive compared with the default.
-    String defaultValue = resolve(key, this::defaultValue);
+    String defaultValue = values.defaultSetting(key);
     if (defaultValue == null || DestructiveConfigs.NODE_SPECIFIC_KEYS.contains(key)) {
       return false;
     }
-    return !defaultValue.equals(target)
-        && DestructiveConfigs.isDestructive(key, defaultValue, target);
+    return !defaultValue.equals(target) && isDestructive(key, defaultValue, target);
   }
 
-  private boolean isVisibleSecurityKey(String key) {
-    return SECURITY_PREFIXES.stream().anyMatch(key::startsWith) && !catalog.mayBeSecret(key);
-  }
-
-  /**
-   * Returns whether a setting must wait for a restart although Kafka could update it dynamically.
-   */
-  private boolean needsRestartToApply(String key) {
-    if (RESTART_KEYS.contains(key)) {
-      return true;
-    }
-    // A new keystore works only with its new password, and a new listener's settings only once the
-    // listener exists. If a password or the listeners need a restart, apply the other security
-    // settings in that restart too.
-    boolean restartsForListenerOrSecret =
-        restartKeys.contains("listeners") || restartKeys.stream().anyMatch(catalog::mayBeSecret);
-    return isVisibleSecurityKey(key) && restartsForListenerOrSecret;
-  }
-
-  private boolean appliesToNode(ConfigKeyInfo keyInfo) {
-    return (actual.broker() && keyInfo.forBrokers())
-        || (actual.controller() && keyInfo.forControllers());
-  }
-
-  private boolean hasDynamicValue(String key) {
-    return storedValue(key, Source.DYNAMIC_BROKER) != null
-        || storedValue(key, Source.DYNAMIC_CLUSTER) != null;
-  }
-
-  private boolean isSetByOperator(String key) {
-    return hasDynamicValue(key) && managed.stream().noneMatch(config -> config.key().equals(key));
-  }
-
-  private @Nullable String storedValue(String key, Source source) {
-    CurrentConfigEntry entry = actual.entries().get(key);
-    return entry == null ? null : entry.bySource().get(source);
-  }
-
-  private @Nullable String effectiveValue(String key) {
-    CurrentConfigEntry entry = actual.entries().get(key);
-    return entry == null ? null : entry.value();
-  }
-
-  /** Returns the value that the node will load. An ignored key keeps the value that it has now. */
-  private @Nullable String valueInFile(String key) {
-    return desired.ignores(key) ? storedValue(key, Source.STATIC) : desired.values().get(key);
-  }
-
-  /** Prefers the default that the node reports, because defaults differ between Kafka versions. */
-  private @Nullable String defaultValue(String key) {
+  private boolean isDestructive(String key, @Nullable String from, @Nullable String to) {
     String baseKey = catalog.baseKey(key);
-    String reported =
-        baseKey.equals(key) ? storedValue(key, Source.DEFAULT) : effectiveValue(baseKey);
-    return orElse(reported, catalog.find(key).map(ConfigKeyInfo::defaultValue).orElse(null));
+    return actual.broker()
+        ? DestructiveConfigs.isDestructive(baseKey, from, to)
+        : DestructiveConfigs.isDestructiveOnController(baseKey, from, to);
   }
 
-  /** Returns the value of the first synonym that has a value, in the unit of the primary name. */
-  private static @Nullable String resolve(String key, Function<String, @Nullable String> values) {
-    for (String name : ConfigSynonyms.of(key)) {
-      String value = values.apply(name);
-      if (value != null) {
-        return ConfigSynonyms.toPrimaryUnit(name, value.strip());
-      }
-    }
-    return null;
+  /** Returns the setting as the desired file spells it, for the operator to approve. */
+  private DestructiveValue valueInFile(String key) {
+    String name = values.desiredName(key);
+    String value = desired.values().getOrDefault(name, "").strip();
+    boolean secret =
+        catalog.mayBeSecret(name) && !value.isEmpty() && !DesiredConfig.isPlaceholder(value);
+    return new DestructiveValue(name, value, secret);
   }
 
-  private static @Nullable String orElse(@Nullable String value, @Nullable String fallback) {
-    return value != null ? value : fallback;
+  private void addConflict(String key, Kind kind) {
+    conflicts.put(key, new ConfigConflict(key, kind));
   }
 
-  /** One setting with its synonyms resolved. All values are in the unit of the primary name. */
-  private final class Setting {
-    private final String key;
-    private final ConfigKeyInfo keyInfo;
+  private void reportConflict(SettingValues setting, Kind kind) {
+    addConflict(setting.key(), kind);
+    reportKeptValue(setting, Action.CONFLICT);
+  }
 
-    /** The dynamic value for this broker. */
-    private final @Nullable String brokerValue;
-
-    /** The dynamic default for the cluster. */
-    private final @Nullable String clusterValue;
-
-    /** The value in the file that the node started with. */
-    private final @Nullable String staticValue;
-
-    /** The value in the desired file. */
-    private final @Nullable String fileValue;
-
-    /** The value that the running node would use without dynamic configs. */
-    private final @Nullable String startupValue;
-
-    /** The value that the node uses now. */
-    private final @Nullable String current;
-
-    /** The value that the node should use: the value in the desired file, or else the default. */
-    private final @Nullable String target;
-
-    Setting(String key, ConfigKeyInfo keyInfo) {
-      this.key = key;
-      this.keyInfo = keyInfo;
-      String defaultValue = resolve(key, ConfigDiffCalculator.this::defaultValue);
-      brokerValue = storedValue(key, Source.DYNAMIC_BROKER);
-      clusterValue = storedValue(key, Source.DYNAMIC_CLUSTER);
-      staticValue = resolve(key, name -> storedValue(name, Source.STATIC));
-      fileValue = resolve(key, ConfigDiffCalculator.this::valueInFile);
-      startupValue = orElse(staticValue, defaultValue);
-      target = orElse(fileValue, defaultValue);
-      // A node can store a dynamic value without applying it, so the value in use decides.
-      current =
-          hasDynamicValue(key)
-              ? orElse(effectiveValue(key), orElse(brokerValue, clusterValue))
-              : startupValue;
+  private void reportStoreConflict(String key) {
+    if (conflicts.containsKey(key)) {
+      return;
     }
-
-    /** Records what it takes to get from the current value to the target. */
-    void compare() {
-      // With eligible leader replicas (KIP-966), Kafka creates this cluster default itself and
-      // rejects per-broker values. The brokers' files decide its value.
-      boolean clusterLevel = key.equals(MIN_ISR) && clusterValue != null && brokerValue == null;
-      if (clusterLevel && !actual.broker()) {
-        return;
-      }
-      if (DesiredConfig.isPlaceholder(target)) {
-        reportPlaceholder();
-        return;
-      }
-      if (clusterLevel && target != null) {
-        desiredClusterDefaults.put(key, target);
-      }
-      if (ThreadPoolResizeRule.isRejected(key, target, brokerValue)
-          || ThreadPoolResizeRule.isRejected(key, target, clusterValue)) {
-        rejectedAtStartup.add(key);
-      }
-      if (isEquivalent(current, target)) {
-        reportShadowedClusterDefault();
-      } else if (wouldOverwriteOperator()) {
-        boolean fileChanged =
-            fileValue != null && (!isEquivalent(startupValue, target) || !hasDynamicValue(key));
-        report(fileChanged ? Action.CONFLICT : Action.DRIFT, source(), current);
-      } else if (clusterLevel && target != null) {
-        set(ConfigUpdateMode.CLUSTER_WIDE, target);
-      } else {
-        applyToNode();
-      }
+    addConflict(key, conflictKind(key));
+    if (values.isHidden(key) || DesiredConfig.isPlaceholder(values.desiredSetting(key))) {
+      reportHiddenOverride(key, Action.CONFLICT);
+    } else {
+      reportKeptValue(SettingValues.of(key, values), Action.CONFLICT);
     }
+  }
 
-    /**
-     * Returns whether applying the target would, without approval, displace a dynamic value that
-     * the operator set.
-     */
-    private boolean wouldOverwriteOperator() {
-      // A listener's key that is not set inherits from the key without the listener prefix.
-      boolean hasOwnValue = hasDynamicValue(key) || staticValue != null;
-      String keyInUse = hasOwnValue ? key : catalog.baseKey(key);
-      return isSetByOperator(keyInUse) && !approvals.allowsOverwrite(key);
+  private void reportShadowedClusterDefault(SettingValues setting) {
+    boolean hasBothLevels = setting.brokerValue() != null && setting.clusterValue() != null;
+    if (hasBothLevels && !setting.isEquivalent(setting.clusterValue(), setting.target())) {
+      String current = setting.current();
+      report(setting, Action.SHADOWED, Source.DYNAMIC_CLUSTER, current, current);
     }
+  }
 
-    /** Reaches the target by deleting or setting the per-broker value, or else by a restart. */
-    private void applyToNode() {
-      if (brokerValue != null) {
-        // If the file no longer sets the key, the operator's cluster default takes over.
-        boolean yieldsToCluster =
-            fileValue == null && clusterValue != null && !approvals.allowsOverwrite(key);
-        if (target == null || yieldsToCluster) {
-          deleteBrokerValue();
-          return;
-        }
-        if (ThreadPoolResizeRule.isRejected(key, current, target)) {
-          // A restart would not remove the override, so move it in steps that Kafka accepts.
-          String step = ThreadPoolResizeRule.step(key, current, target);
-          operations.add(new ConfigOperation.Set(key, ConfigUpdateMode.PER_BROKER, step, false));
-          report(Action.SET, Source.DYNAMIC_BROKER, target);
-          return;
-        }
-        if (isEquivalent(valueWithoutBrokerValue(), target)) {
-          deleteBrokerValue();
-          return;
-        }
-      }
-      if (target != null && canUpdateDynamically()) {
-        set(ConfigUpdateMode.PER_BROKER, target);
-      } else {
-        requireRestart();
-      }
-    }
+  private void reportKeptValue(SettingValues setting, Action action) {
+    report(setting, action, source(setting), setting.current(), setting.current());
+  }
 
-    private boolean canUpdateDynamically() {
-      if (keyInfo.updateMode() == ConfigUpdateMode.READ_ONLY) {
-        return false;
-      }
-      if (hasDynamicValue(key)) {
-        return true; // A restart would not help, because the dynamic value overrides the file.
-      }
-      boolean fileUsesPrimaryName = valueInFile(key) != null;
-      return fileUsesPrimaryName && !needsRestartToApply(key);
+  private void report(
+      SettingValues setting,
+      Action action,
+      Source scope,
+      @Nullable String current,
+      @Nullable String resulting) {
+    String key = setting.key();
+    Optional<DestructiveValue> destructive = Optional.empty();
+    if (!setting.isEquivalent(current, resulting) && isDestructive(key, current, resulting)) {
+      String value = Objects.toString(setting.fileValue(), "");
+      destructive = Optional.of(new DestructiveValue(key, value, /* secret= */ false));
     }
+    changes.put(
+        key,
+        new ConfigChange(
+            key,
+            values.desiredName(key),
+            action,
+            scope,
+            source(setting),
+            current,
+            setting.target(),
+            resulting,
+            destructive,
+            false));
+  }
 
-    private @Nullable String valueWithoutBrokerValue() {
-      return orElse(clusterValue, startupValue);
+  /** Returns where the current value comes from. */
+  private Source source(SettingValues setting) {
+    if (!setting.hasOverride() && setting.staticValue() != null) {
+      return Source.STATIC;
     }
-
-    private void deleteBrokerValue() {
-      operations.add(new ConfigOperation.Delete(key, ConfigUpdateMode.PER_BROKER));
-      report(Action.DELETE, Source.DYNAMIC_BROKER, valueWithoutBrokerValue());
-    }
-
-    /** Requests a restart for each synonym that differs between the loaded and the desired file. */
-    private void requireRestart() {
-      for (String name : ConfigSynonyms.of(key)) {
-        if (!isEquivalent(valueInFile(name), storedValue(name, Source.STATIC))) {
-          restartKeys.add(name);
-        }
-      }
-      report(Action.RESTART, Source.STATIC, target);
-    }
-
-    private void set(ConfigUpdateMode scope, String value) {
-      operations.add(new ConfigOperation.Set(key, scope, value, false));
-      report(
-          Action.SET,
-          scope == ConfigUpdateMode.PER_BROKER ? Source.DYNAMIC_BROKER : Source.DYNAMIC_CLUSTER,
-          value);
-    }
-
-    private void reportShadowedClusterDefault() {
-      if (brokerValue != null && clusterValue != null && !isEquivalent(clusterValue, target)) {
-        report(Action.SHADOWED, Source.DYNAMIC_CLUSTER, current);
-      }
-    }
-
-    /**
-     * Reports a desired value such as <code>${file:...}</code>, which only the node can resolve.
-     * The report omits all values, because config providers usually supply secrets.
-     */
-    private void reportPlaceholder() {
-      if (hasDynamicValue(key)) {
-        boolean changeRequested = !wouldOverwriteOperator() || editedKeys.contains(desiredKey());
-        Action action = changeRequested ? Action.CONFLICT : Action.DRIFT;
-        reportWithoutValues(action, source(), /* destructive= */ false);
-      } else {
-        Action action = compareWithoutValue(key).orElse(Action.UNRESOLVED);
-        boolean destructive = DestructiveConfigs.isDestructive(key, current, null);
-        reportWithoutValues(action, Source.STATIC, destructive);
-      }
-    }
-
-    private void reportWithoutValues(Action action, Source scope, boolean destructive) {
-      changes.add(
-          new ConfigChange(
-              key, desiredKey(), action, scope, source(), null, null, null, destructive, false));
-    }
-
-    private void report(Action action, Source scope, @Nullable String resulting) {
-      boolean destructive =
-          !isEquivalent(current, resulting)
-              && DestructiveConfigs.isDestructive(key, current, resulting);
-      changes.add(
-          new ConfigChange(
-              key,
-              desiredKey(),
-              action,
-              scope,
-              source(),
-              current,
-              target,
-              resulting,
-              destructive,
-              false));
-    }
-
-    /** Returns the synonym that the desired file uses, or else the primary name. */
-    private String desiredKey() {
-      return ConfigSynonyms.of(key).stream()
-          .filter(name -> desired.values().containsKey(name))
-          .findFirst()
-          .orElse(key);
-    }
-
-    /** Returns where the current value comes from. */
-    private Source source() {
-      if (!hasDynamicValue(key) && staticValue != null) {
-        return Source.STATIC;
-      }
-      CurrentConfigEntry entry =
-          actual.entries().get(hasDynamicValue(key) ? key : catalog.baseKey(key));
-      return entry == null ? Source.DEFAULT : entry.source();
-    }
-
-    private boolean isEquivalent(@Nullable String left, @Nullable String right) {
-      return (left == null || right == null)
-          ? Objects.equals(left, right)
-          : keyInfo.valueType().isEquivalent(left, right);
-    }
+    String key = setting.hasOverride() ? setting.key() : catalog.baseKey(setting.key());
+    CurrentConfigEntry entry = actual.entries().get(key);
+    return entry == null ? Source.DEFAULT : entry.source();
   }
 }

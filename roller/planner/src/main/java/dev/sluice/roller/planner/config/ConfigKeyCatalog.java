@@ -38,9 +38,8 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys, Set<String
   }
 
   /**
-   * Parses a catalog with one config per line. The tab-separated columns are name, update mode,
-   * type, default or {@code -}, and roles ({@code b}, {@code c} or {@code bc}). Lines that start
-   * with {@code #} are comments.
+   * Parses a catalog with one config per line. The tab-separated columns are name, type, and
+   * default or {@code -}. Lines that start with {@code #} are comments.
    *
    * @throws IllegalArgumentException if a line is malformed
    */
@@ -51,36 +50,32 @@ public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys, Set<String
         continue;
       }
       String[] columns = line.split("\t", -1);
-      if (columns.length != 5) {
+      if (columns.length != 3) {
         throw new IllegalArgumentException(
-            "Catalog line must have five tab-separated columns (key, scope, type, default, roles): '"
+            "Catalog line must have three tab-separated columns (key, type, default): '"
                 + line
                 + "'");
       }
       keys.put(
           columns[0],
           new ConfigKeyInfo(
-              ConfigUpdateMode.valueOf(columns[1]),
-              ConfigKeyInfo.ValueType.valueOf(columns[2]),
-              columns[3].equals(NO_DEFAULT) ? null : columns[3],
-              columns[4].contains("c"),
-              columns[4].contains("b")));
+              ConfigKeyInfo.ValueType.valueOf(columns[1]),
+              columns[2].equals(NO_DEFAULT) ? null : columns[2]));
     }
     return of(keys);
   }
 
   /**
    * Returns the catalog of the Kafka version that a node runs. A node reports every config that it
-   * defines, with its default, and reports all others as sensitive.
+   * defines, with its default, and reports all others as sensitive
+   * (ConfigHelper.createBrokerConfigEntry).
    */
   public ConfigKeyCatalog adaptTo(CurrentConfig node) {
     if (!node.described()) {
       return this;
     }
     SortedMap<String, ConfigKeyInfo> adapted = new TreeMap<>();
-    var unlisted =
-        new ConfigKeyInfo(
-            ConfigUpdateMode.READ_ONLY, ConfigKeyInfo.ValueType.TEXT, null, true, true);
+    var unlisted = new ConfigKeyInfo(ConfigKeyInfo.ValueType.TEXT, null);
     for (var entry : node.entries().entrySet()) {
       String key = entry.getKey();
       CurrentConfigEntry reported = entry.getValue();

@@ -9,25 +9,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of a broker config.
  *
- * @param updateMode the level at which the config can be updated dynamically
  * @param defaultValue the default, or null if there is none
- * @param forControllers whether a dedicated controller uses the config
- * @param forBrokers whether a dedicated broker uses the config
  */
-public record ConfigKeyInfo(
-    ConfigUpdateMode updateMode,
-    ValueType valueType,
-    @Nullable String defaultValue,
-    boolean forControllers,
-    boolean forBrokers) {
+public record ConfigKeyInfo(ValueType valueType, @Nullable String defaultValue) {
 
   public ConfigKeyInfo {
-    Objects.requireNonNull(updateMode, "updateMode");
     Objects.requireNonNull(valueType, "valueType");
   }
 
   ConfigKeyInfo withDefault(@Nullable String value) {
-    return new ConfigKeyInfo(updateMode, valueType, value, forControllers, forBrokers);
+    return new ConfigKeyInfo(valueType, value);
   }
 
   /** Determines how values are parsed for comparison. */

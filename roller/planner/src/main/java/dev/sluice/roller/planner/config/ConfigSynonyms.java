@@ -4,15 +4,23 @@ package dev.sluice.roller.planner.config;
 import java.util.List;
 import java.util.Map;
 
-/** Broker configs that are different names for one setting. */
+/**
+ * Broker configs that are different names for one setting
+ * (DynamicBrokerConfig.brokerConfigSynonyms).
+ */
 final class ConfigSynonyms {
+
+  /**
+   * The fallback for {@code log.flush.interval.ms}, but also the period of the broker's flusher.
+   */
+  private static final String FLUSH_SCHEDULER = "log.flush.scheduler.interval.ms";
 
   private static final List<List<String>> GROUPS =
       List.of(
           List.of("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
           List.of("log.roll.ms", "log.roll.hours"),
           List.of("log.roll.jitter.ms", "log.roll.jitter.hours"),
-          List.of("log.flush.interval.ms", "log.flush.scheduler.interval.ms"),
+          List.of("log.flush.interval.ms", FLUSH_SCHEDULER),
           List.of("log.dirs", "log.dir"));
 
   private static final Map<String, Long> UNIT_MS =
@@ -30,6 +38,9 @@ final class ConfigSynonyms {
 
   /** Returns all names of a setting in order of precedence. */
   static List<String> of(String key) {
+    if (key.equals(FLUSH_SCHEDULER)) {
+      return List.of(key);
+    }
     return GROUPS.stream().filter(group -> group.contains(key)).findFirst().orElse(List.of(key));
   }
 

@@ -14,16 +14,18 @@ import java.util.TreeMap;
  * @param controller whether the node currently has the controller role
  * @param described false if the node cannot be asked for its configuration, so that there are no
  *     entries
+ * @param support what the node's Kafka release can change without a restart
  */
 public record CurrentConfig(
     SortedMap<String, CurrentConfigEntry> entries,
     boolean broker,
     boolean controller,
-    boolean described) {
+    boolean described,
+    DynamicConfigSupport support) {
 
   /** A dedicated controller that does not accept DescribeConfigs from the roller. */
   public static final CurrentConfig UNDESCRIBED_CONTROLLER =
-      new CurrentConfig(new TreeMap<>(), false, true, false);
+      new CurrentConfig(new TreeMap<>(), false, true, false, DynamicConfigSupport.NONE);
 
   /**
    * Creates the current config of a node.
@@ -38,8 +40,11 @@ public record CurrentConfig(
   }
 
   public static CurrentConfig of(
-      Map<String, CurrentConfigEntry> entries, boolean broker, boolean controller) {
-    return new CurrentConfig(new TreeMap<>(entries), broker, controller, true);
+      Map<String, CurrentConfigEntry> entries,
+      boolean broker,
+      boolean controller,
+      DynamicConfigSupport support) {
+    return new CurrentConfig(new TreeMap<>(entries), broker, controller, true, support);
   }
 
   CurrentConfig withoutBrokerOverrides() {
@@ -50,6 +55,6 @@ public record CurrentConfig(
           bySource.remove(CurrentConfigEntry.Source.DYNAMIC_BROKER);
           return new CurrentConfigEntry(entry.value(), bySource, entry.sensitive());
         });
-    return new CurrentConfig(shared, broker, controller, described);
+    return new CurrentConfig(shared, broker, controller, described, support);
   }
 }

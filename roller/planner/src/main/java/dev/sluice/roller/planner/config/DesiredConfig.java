@@ -29,12 +29,16 @@ public record DesiredConfig(
   private static final Set<String> PER_NODE_KEYS =
       Set.of("advertised.listeners", "broker.rack", "listeners", "process.roles");
 
-  /** Kafka copies whichever of these is set to the other. */
+  /** Kafka copies whichever of these is set to the other (KafkaConfig.populateSynonyms). */
   static final Set<String> ID_KEYS = Set.of("node.id", "broker.id");
 
   public static final String VOTERS_KEY = "controller.quorum.voters";
 
   private static final Pattern VOTER_ID = Pattern.compile("(\\d{1,9})@");
+
+  /** Ignores the log settings, which therefore keep the values that the node has loaded. */
+  static final DesiredConfig KEEP_LOG_SETTINGS =
+      new DesiredConfig(new TreeMap<>(), Set.of("log."), Optional.empty());
 
   public DesiredConfig {
     values = Collections.unmodifiableSortedMap(new TreeMap<>(values));

@@ -16,7 +16,10 @@ import dev.sluice.roller.planner.snapshot.ServedCertificate;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -216,6 +219,23 @@ public record NodeAssessment(
         .distinct()
         .sorted()
         .toList();
+  }
+
+  /** Returns each warning about the running and the desired configurations once. */
+  public static List<String> configWarnings(List<NodeAssessment> nodes) {
+    Map<String, List<Integer>> endangeredIds = new LinkedHashMap<>();
+    Set<String> aboutFiles = new LinkedHashSet<>();
+    for (NodeAssessment node : nodes) {
+      Optional<String> warning = node.configDiff().flatMap(ConfigDiff::warning);
+      if (warning.isPresent()) {
+        endangeredIds.computeIfAbsent(warning.get(), _ -> new ArrayList<>()).add(node.nodeId());
+      }
+      node.configChanges().forEach(change -> change.warning().ifPresent(aboutFiles::add));
+    }
+    List<String> warnings = new ArrayList<>();
+    endangeredIds.forEach((warning, ids) -> warnings.add("Nodes " + ids + ": " + warning));
+    warnings.addAll(aboutFiles);
+    return warnings;
   }
 
   /** Returns whether the node is known to have no desired configuration. */

@@ -3,9 +3,11 @@ package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.config.ConfigChange;
 import dev.sluice.roller.planner.config.ConfigChange.Action;
+import dev.sluice.roller.planner.config.ConfigConflict;
 import dev.sluice.roller.planner.config.ConfigDiff;
 import dev.sluice.roller.planner.config.ConfigOperation;
 import dev.sluice.roller.planner.config.ConfigUpdateMode;
+import dev.sluice.roller.planner.config.DestructiveValue;
 import dev.sluice.roller.planner.journal.RollDirection;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -13,12 +15,12 @@ import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeSet;
 
 /** Rejects config changes that are invalid, or that go beyond what the operator asked for. */
 final class ConfigApprovalChecks {
@@ -48,23 +50,32 @@ final class ConfigApprovalChecks {
         .or(() -> findUnapprovedChanges(selected))
         .or(this::findUnsafeStart)
         .or(this::findRestartThatDropsDynamicConfigs)
-        .map(HaltReason.ConfigRejected::new);
+        .<HaltReason>map(HaltReason.ConfigRejected::new)
+        .or(this::findConflictThatBlocksRestart);
   }
 
   /** At the end of a roll, finds desired values that are not, or may not be, in effect. */
   Optional<HaltReason> findUnappliedConfig() {
-    return findOverriddenKeys().or(this::findUnverifiedKeys);
+    return ConfigConflictAdvice.halt(selected, direction).or(this::findUnverifiedKeys);
   }
 
-  private Optional<HaltReason> findOverriddenKeys() {
-    String keys = String.join(",", NodeAssessment.configKeys(selected, Action.CONFLICT));
-    if (keys.isEmpty()) {
-      return Optional.empty();
+  /**
+   * A restart would load the edit without applying it. The conflict would then look like drift, and
+   * the roll would succeed. Only a conflict that Sluice could resolve by an update waits for the
+   * end.
+   */
+  private Optional<HaltReason> findConflictThatBlocksRestart() {
+    if (!direction.isForward()) {
+      return Optional.empty(); // A rollback repairs the failed node first.
     }
-    String message =
-        "The desired value of %s was not applied because a dynamic config overrides it. Change the dynamic config with kafka-configs, or pass --overwrite-dynamic-config %s (not possible for secrets, plugin configs and placeholders; add those to configuration.ignored)."
-            .formatted(keys, keys);
-    return Optional.of(new HaltReason.ConfigRejected(message));
+    for (NodeAssessment node : selected) {
+      for (ConfigConflict conflict : ConfigConflictAdvice.conflictsOf(node)) {
+        if (node.needsRestart() || conflict.kind() != ConfigConflict.Kind.NEEDS_APPROVAL) {
+          return ConfigConflictAdvice.halt(selected, direction);
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   private Optional<String> findInvalidValue() {
@@ -103,11 +114,13 @@ final class ConfigApprovalChecks {
   /** Describes the destructive changes that lack an approval, with one example for each key. */
   private Optional<String> findUnapprovedChanges(List<NodeAssessment> candidates) {
     Map<String, String> examplesByKey = new LinkedHashMap<>();
+    List<DestructiveValue> unapproved = new ArrayList<>();
     for (NodeAssessment node : candidates) {
       for (ConfigChange change : changesOf(node)) {
         if (lacksApproval(change, node)) {
           String example = change.key() + " " + describeValues(change);
           examplesByKey.putIfAbsent(change.key(), example + " on node " + node.nodeId());
+          unapproved.add(change.destructiveValue().orElseThrow());
         }
       }
     }
@@ -115,10 +128,10 @@ final class ConfigApprovalChecks {
       return Optional.empty();
     }
     String examples = String.join(" and ", examplesByKey.values());
-    String keys = String.join(",", new TreeSet<>(examplesByKey.keySet()));
+    unapproved.sort(Comparator.comparing(DestructiveValue::key));
     return Optional.of(
-        "Changing %s can delete data, or weaken durability or security. To proceed, pass --allow-destructive-config %s."
-            .formatted(examples, keys));
+        "Changing %s can delete data, or weaken durability or security. To proceed, pass %s"
+            .formatted(examples, DestructiveValue.option(unapproved)));
   }
 
   private boolean lacksApproval(ConfigChange change, NodeAssessment node) {
@@ -127,7 +140,8 @@ final class ConfigApprovalChecks {
     if (hasUnknownValues(change) && !node.needsRestart()) {
       return false;
     }
-    return change.destructive() && !policy.configApprovals().allowsDestructive(change.key());
+    return change.destructive()
+        && !policy.configApprovals().allows(change.destructiveValue().orElseThrow());
   }
 
   private static boolean hasUnknownValues(ConfigChange change) {
@@ -197,10 +211,23 @@ final class ConfigApprovalChecks {
               "Cannot change the cluster-wide config %s in a roll that excludes nodes %s."
                   .formatted(operation.key(), policy.skippedNodes()));
         }
-        Optional<String> disagreement = findDisagreement(node, operation.key());
-        if (disagreement.isPresent()) {
-          return disagreement;
+        Optional<String> obstacle =
+            findOldBroker(operation.key()).or(() -> findDisagreement(node, operation.key()));
+        if (obstacle.isPresent()) {
+          return obstacle;
         }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> findOldBroker(String key) {
+    for (NodeAssessment node : nodes) {
+      Optional<ConfigDiff> diff = node.configDiff();
+      if (node.isBroker() && diff.isPresent() && diff.get().support().forbidsChange(key)) {
+        return Optional.of(
+            "Cannot change the cluster-wide config %s, because that can delete records on node %d, which is not known to run Kafka 3.9 or later (KAFKA-17584). Upgrade every broker first."
+                .formatted(key, node.nodeId()));
       }
     }
     return Optional.empty();

@@ -4,6 +4,8 @@ package dev.sluice.roller.planner.verify;
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.config.ConfigApprovals;
+import dev.sluice.roller.planner.config.DestructiveValue;
 import dev.sluice.roller.planner.config.SecurityConfigs;
 import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
@@ -106,7 +108,7 @@ public final class ClientChecks {
     }
     Map<String, String> after = report.get().security();
     List<String> weakenedKeys = new ArrayList<>(SecurityConfigs.findWeakened(before, after));
-    weakenedKeys.removeIf(policy.configApprovals()::allowsDestructive);
+    weakenedKeys.removeIf(key -> isApproved(newValue(key, after)));
     if (!weakenedKeys.isEmpty()) {
       return CheckResult.defect(describeWeakening(weakenedKeys, before, after));
     }
@@ -117,16 +119,28 @@ public final class ClientChecks {
     return CheckResult.passed();
   }
 
+  private static DestructiveValue newValue(String key, Map<String, String> configs) {
+    String value = configs.getOrDefault(key, "");
+    return new DestructiveValue(key, value, value.equals(SecurityConfigs.HIDDEN));
+  }
+
+  private boolean isApproved(DestructiveValue value) {
+    ConfigApprovals approvals = policy.configApprovals();
+    return value.secret() ? approvals.allowsHiddenValue(value.key()) : approvals.allows(value);
+  }
+
   private static String describeWeakening(
       List<String> keys, Map<String, String> before, Map<String, String> after) {
     var changes = new StringJoiner(", ");
+    List<DestructiveValue> values = new ArrayList<>();
     for (String key : keys) {
+      values.add(newValue(key, after));
       String from = describeValue(before.get(key));
       String to = describeValue(after.get(key));
       changes.add(key + " changed from " + from + " to " + to);
     }
-    return "it is running with settings that may protect less than before: %s. Undo that change or, if you intend it, pass --allow-destructive-config %s"
-        .formatted(changes, String.join(",", keys));
+    return "it is running with settings that may protect less than before: %s. Undo that change or, if you intend it, pass %s"
+        .formatted(changes, DestructiveValue.option(values));
   }
 
   private static String describeValue(@Nullable String value) {

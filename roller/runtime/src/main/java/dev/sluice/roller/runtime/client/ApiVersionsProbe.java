@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.client;
 
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
 import java.io.IOException;
@@ -40,7 +41,9 @@ public final class ApiVersionsProbe {
      * @param clusterInfo empty if DescribeCluster returned an error or is unsupported, as on
      *     controllers before Kafka 3.7
      */
-    record Responded(Optional<ClusterInfo> clusterInfo, ServerInfo server) implements Result {}
+    record Responded(
+        Optional<ClusterInfo> clusterInfo, ServerInfo server, DynamicConfigSupport dynamicConfigs)
+        implements Result {}
 
     /** The connection was refused or closed. */
     record Refused() implements Result {}
@@ -111,7 +114,12 @@ public final class ApiVersionsProbe {
         endpointType == EndpointType.BROKER
             ? offlineLogDirs(connection)
             : Observed.missing("a controller does not describe its log directory");
-    return new Result.Responded(clusterInfo, new ServerInfo(version, offlineDirs));
+    DynamicConfigSupport dynamicConfigs =
+        connection
+            .maxMetadataVersion()
+            .map(MetadataVersion::dynamicConfigSupport)
+            .orElse(DynamicConfigSupport.NONE);
+    return new Result.Responded(clusterInfo, new ServerInfo(version, offlineDirs), dynamicConfigs);
   }
 
   private static Optional<ClusterInfo> describeCluster(

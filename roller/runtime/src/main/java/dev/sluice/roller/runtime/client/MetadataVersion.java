@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.client;
 
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,13 +26,24 @@ public record MetadataVersion(int level) {
     return isAtLeast("3.7-IV0");
   }
 
+  /** Returns what a node can change dynamically if this is the highest level that it supports. */
+  public DynamicConfigSupport dynamicConfigSupport() {
+    if (isAtLeast("3.9-IV0")) {
+      return DynamicConfigSupport.WITH_LOG_DEFAULTS;
+    }
+    return isAtLeast("3.6-IV0")
+        ? DynamicConfigSupport.WITHOUT_LOG_DEFAULTS
+        : DynamicConfigSupport.NONE;
+  }
+
   /**
-   * Returns the option that selects this version in its own release's {@code kafka-features.sh}.
+   * Returns the option of {@code kafka-features.sh} that raises this feature and no other. {@code
+   * --release-version} would raise them all (FeatureCommand.handleUpgradeOrDowngrade), and enabling
+   * eligible leader replicas can lower min ISR
+   * (ConfigurationControlManager.maybeGenerateElrSafetyRecords).
    */
   public String upgradeOption() {
-    return name()
-        .map(name -> (isAtLeast("4.0-IV0") ? "--release-version " : "--metadata ") + name)
-        .orElse("--feature " + FEATURE + "=" + level);
+    return "--feature " + FEATURE + "=" + level;
   }
 
   /** Returns the Kafka releases that can be told apart, as {@code MAJOR.MINOR}. */

@@ -719,8 +719,9 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       NodeProbeResults results, Set<NodeRole> roles) {
     boolean isBroker = roles.contains(NodeRole.BROKER);
     boolean isController = roles.contains(NodeRole.CONTROLLER);
+    var support = NodeListenerProbe.dynamicConfigSupportOf(results.listener());
     return NodeListenerProbe.configOf(results.listener())
-        .map(entries -> CurrentConfig.of(entries, isBroker, isController));
+        .map(entries -> CurrentConfig.of(entries, isBroker, isController, support));
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.sluice.roller.planner.config.CurrentConfig;
 import dev.sluice.roller.planner.config.CurrentConfigEntry;
 import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.roller.planner.config.DesiredConfig;
+import dev.sluice.roller.planner.config.DestructiveConfigs;
 import dev.sluice.roller.planner.config.ManagedConfig;
 import dev.sluice.roller.planner.config.NodeConfigFingerprint;
 import dev.sluice.roller.planner.journal.RollHistory;
@@ -73,7 +74,8 @@ final class NodeConfigComparer {
     try {
       DesiredConfig desired = source.load(node).orElse(null);
       if (desired == null) {
-        return Observed.known(ConfigDiff.notCompared(managed), clock.instant());
+        return Observed.known(
+            ConfigDiff.notCompared(managed, current.toOptional(), catalog), clock.instant());
       }
       Optional<Map<String, String>> loadedAtStartup = source.loadedValues(node);
       if (current instanceof Observed.Missing<CurrentConfig>(String reason)) {
@@ -181,11 +183,14 @@ final class NodeConfigComparer {
   /**
    * Returns the group of secrets with which this key is hashed. A changed hash does not say which
    * secret was edited. So secrets whose edit needs no restart, because they are ignored or have a
-   * dynamic override, get groups of their own.
+   * dynamic override, get groups of their own. So does each secret whose edit needs an approval.
    */
   private static String groupOf(String key, DesiredConfig desired, CurrentConfig current) {
     if (desired.ignores(key)) {
       return "ignored";
+    }
+    if (DestructiveConfigs.isHiddenFromComparison(key)) {
+      return key;
     }
     CurrentConfigEntry entry = current.entries().get(key);
     boolean overridden =

@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.observe;
 
 import dev.sluice.roller.planner.config.CurrentConfigEntry;
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.Observed.Missing;
@@ -70,7 +71,7 @@ final class NodeListenerProbe {
 
     /** Returns whether the node explicitly reported that it knows of no active controller. */
     boolean reportsNoActiveController() {
-      if (!(handshake instanceof Responded(var clusterInfo, _)) || clusterInfo.isEmpty()) {
+      if (!(handshake instanceof Responded(var clusterInfo, _, _)) || clusterInfo.isEmpty()) {
         return false;
       }
       OptionalInt controllerId = clusterInfo.get().activeController();
@@ -112,7 +113,8 @@ final class NodeListenerProbe {
             node.isBroker() ? EndpointType.BROKER : EndpointType.CONTROLLER,
             context.adminClients().configFor(node),
             (int) timeout.toMillis());
-    if (!(handshake instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo, _))) {
+    if (!(handshake
+        instanceof Responded(Optional<ApiVersionsProbe.ClusterInfo> clusterInfo, _, var support))) {
       return new Result(handshake, Observed.missing("no response to Kafka requests"));
     }
     if (clusterInfo.isPresent() && !clusterInfo.get().clusterId().equals(context.clusterId())) {
@@ -120,12 +122,16 @@ final class NodeListenerProbe {
           "cluster ID mismatch: the node at %s belongs to %s instead of %s"
               .formatted(address, clusterInfo.get().clusterId(), context.clusterId()));
     }
-    return new Result(handshake, fetchConfig(node, timeout));
+    return new Result(handshake, fetchConfig(node, support, timeout));
   }
 
-  private Observed<Map<String, CurrentConfigEntry>> fetchConfig(RollNode node, Duration timeout)
+  private Observed<Map<String, CurrentConfigEntry>> fetchConfig(
+      RollNode node, DynamicConfigSupport support, Duration timeout)
       throws IOException, InterruptedException {
-    if (context.configSource().load(node).isEmpty()) {
+    boolean compared = context.configSource().load(node).isPresent();
+    // An old broker's dynamic configs may call for a warning, even with nothing to compare them to.
+    boolean oldBroker = node.isBroker() && support == DynamicConfigSupport.WITHOUT_LOG_DEFAULTS;
+    if (!compared && !oldBroker) {
       return Observed.missing("no desired configuration is set");
     }
     Optional<Admin> admin = context.adminClients().forNode(node);
@@ -136,8 +142,10 @@ final class NodeListenerProbe {
     try {
       return Observed.known(NodeConfigProbe.describe(admin.get(), node.id(), timeout), observedAt);
     } catch (ExecutionException | TimeoutException e) {
-      missingAcls.onClusterRequestFailed(
-          MissingAclCollector.DESCRIBE_CONFIGS, node.requestRole(), e);
+      if (compared) {
+        missingAcls.onClusterRequestFailed(
+            MissingAclCollector.DESCRIBE_CONFIGS, node.requestRole(), e);
+      }
       return Observed.missing(ParallelProbeRunner.errorMessage(e));
     }
   }
@@ -148,6 +156,14 @@ final class NodeListenerProbe {
       return responded.server();
     }
     return ServerInfo.UNKNOWN;
+  }
+
+  static DynamicConfigSupport dynamicConfigSupportOf(Observed<Result> observed) {
+    if (observed instanceof Known<Result>(Result result, _)
+        && result.handshake() instanceof Responded responded) {
+      return responded.dynamicConfigs();
+    }
+    return DynamicConfigSupport.NONE;
   }
 
   static Observed<Map<String, CurrentConfigEntry>> configOf(Observed<Result> observed) {

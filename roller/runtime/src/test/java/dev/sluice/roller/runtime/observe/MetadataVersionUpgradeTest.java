@@ -3,6 +3,7 @@ package dev.sluice.roller.runtime.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.runtime.client.MetadataVersion;
 import dev.sluice.roller.runtime.observe.MetadataVersionUpgrade.NodeLevels;
 import java.util.List;
@@ -12,20 +13,30 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MetadataVersionUpgradeTest {
   @ParameterizedTest
-  @CsvSource({
-    "21, --metadata 3.9-IV0",
-    "25, --release-version 4.0-IV3",
-    "33, --release-version 4.4-IV2",
-    "90, --feature metadata.version=90"
-  })
-  void shouldSuggestHighestVersionThatEveryNodeSupports(int supported, String option) {
+  @ValueSource(ints = {21, 25, 33, 90})
+  void shouldSuggestHighestVersionThatEveryNodeSupports(int supported) {
     assertThat(
             message(Set.of(), new NodeLevels(14, 99), new NodeLevels(14, supported)).orElseThrow())
         .startsWith("metadata.version is 3.6-IV2, and every node supports")
-        .endsWith("kafka-features.sh --bootstrap-server kafka:9092 upgrade " + option);
+        .endsWith(
+            "kafka-features.sh --bootstrap-server kafka:9092 upgrade --feature metadata.version="
+                + supported);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "11, NONE",
+    "14, WITHOUT_LOG_DEFAULTS",
+    "20, WITHOUT_LOG_DEFAULTS",
+    "21, WITH_LOG_DEFAULTS",
+    "90, WITH_LOG_DEFAULTS"
+  })
+  void shouldTellWhatReleaseCanChangeDynamically(int level, DynamicConfigSupport expected) {
+    assertThat(new MetadataVersion(level).dynamicConfigSupport()).isEqualTo(expected);
   }
 
   @ParameterizedTest

@@ -15,6 +15,7 @@ import dev.sluice.roller.planner.config.CurrentConfig;
 import dev.sluice.roller.planner.config.CurrentConfigEntry;
 import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.roller.planner.config.DesiredConfig;
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
@@ -191,12 +192,12 @@ class NodeConfigComparerTest {
   }
 
   @Test
-  void shouldNotSetKeystoreWithoutItsNewPassword() {
+  void shouldRestartForNewKeystoreAndItsPassword() {
     entries.put(
         "ssl.keystore.location",
         new CurrentConfigEntry("/old", Map.of(Source.STATIC, "/old"), false));
     file.put("ssl.keystore.location", "/new");
-    assertThat(compare().operations()).hasSize(1);
+    assertThat(compare().restartKeys()).containsExactly("ssl.keystore.location");
     file.put("ssl.keystore.password", "secret");
     assertThat(compare().operations()).isEmpty();
     assertThat(compare().restartKeys())
@@ -237,7 +238,8 @@ class NodeConfigComparerTest {
   void shouldNotRestartForEditOfIgnoredOrOverriddenSecret() {
     addSecrets("plugin.a", "plugin.b");
     ignored = Set.of("plugin.a");
-    entries.put("plugin.b", new CurrentConfigEntry(null, Map.of(Source.DYNAMIC_BROKER, ""), true));
+    var overridden = Map.of(Source.DYNAMIC_BROKER, "", Source.STATIC, "");
+    entries.put("plugin.b", new CurrentConfigEntry(null, overridden, true));
     finishRoll();
 
     file.put("plugin.a", "edited");
@@ -359,7 +361,9 @@ class NodeConfigComparerTest {
 
   private ConfigDiff compare() {
     var current =
-        described ? CurrentConfig.of(entries, true, false) : CurrentConfig.UNDESCRIBED_CONTROLLER;
+        described
+            ? CurrentConfig.of(entries, true, false, DynamicConfigSupport.WITH_LOG_DEFAULTS)
+            : CurrentConfig.UNDESCRIBED_CONTROLLER;
     var process =
         new PlatformStatus(
             ProcessState.RUNNING,

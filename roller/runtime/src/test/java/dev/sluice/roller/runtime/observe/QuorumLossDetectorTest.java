@@ -3,6 +3,7 @@ package dev.sluice.roller.runtime.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.snapshot.NodeRole;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
@@ -49,7 +50,8 @@ class QuorumLossDetectorTest {
             new NodeListenerProbe.Result(
                 new Result.Responded(
                     Optional.of(new ClusterInfo("ours", OptionalInt.of(leaderId))),
-                    ServerInfo.UNKNOWN),
+                    ServerInfo.UNKNOWN,
+                    DynamicConfigSupport.NONE),
                 Observed.missing("not probed")),
             PROBED_AT));
   }
@@ -123,7 +125,8 @@ class QuorumLossDetectorTest {
                 new NodeListenerProbe.Result(
                     new Result.Responded(
                         Optional.of(new ClusterInfo("ours", OptionalInt.empty())),
-                        ServerInfo.UNKNOWN),
+                        ServerInfo.UNKNOWN,
+                        DynamicConfigSupport.NONE),
                     Observed.missing("not probed")),
                 PROBED_AT));
 

@@ -44,7 +44,10 @@ final class BeliefCluster implements AutoCloseable {
                     new LocalNodeConfig(DEDICATED_BROKER, Set.of(BROKER)),
                     new LocalNodeConfig(DEDICATED_CONTROLLER, Set.of(CONTROLLER))))
             .withClasspath(classpath)
-            .withProperty("auto.leader.rebalance.enable", "false");
+            .withProperty("auto.leader.rebalance.enable", "false")
+            .withNodeProperty(DEDICATED_BROKER, "log.retention.hours", "720")
+            .withNodeProperty(DEDICATED_BROKER, "log.retention.check.interval.ms", "500")
+            .withNodeProperty(DEDICATED_BROKER, "log.initial.task.delay.ms", "500");
     harness =
         RollTestHarness.start(isAtLeast("3.9") ? config : config.withStaticQuorum(), workDirectory);
     clients = new JavaClients(kafka().bootstrapServers());

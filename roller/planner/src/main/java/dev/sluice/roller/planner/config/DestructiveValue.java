@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.planner.config;
+
+import java.util.Collection;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * A new value that can delete data, or weaken durability or security, and so needs an approval.
+ *
+ * @param value empty if the setting is removed
+ * @param secret whether the value must never be shown
+ */
+public record DestructiveValue(String key, String value, boolean secret) {
+
+  private static final Pattern SHELL_SAFE = Pattern.compile("[\\w.,:=/@+-]*");
+
+  /** Returns the option that approves exactly these values, ready to be pasted into a shell. */
+  public static String option(Collection<DestructiveValue> values) {
+    String argument =
+        values.stream().map(DestructiveValue::toString).distinct().collect(Collectors.joining(","));
+    if (!SHELL_SAFE.matcher(argument).matches()) {
+      argument = "'" + argument.replace("'", "'\\''") + "'";
+    }
+    boolean hasSecret = values.stream().anyMatch(DestructiveValue::secret);
+    String hint = hasSecret ? " (replace VALUE with the value in the file)" : "";
+    return "--allow-destructive-config " + argument + hint;
+  }
+
+  @Override
+  public String toString() {
+    return key + "=" + (secret ? "VALUE" : value);
+  }
+}
