@@ -140,6 +140,34 @@ class QuorumParityTest {
   }
 
   @Test
+  void shouldNotCountVoterWhoseNewDirectoryHasNotCaughtUpYet() {
+    var loading = new Replica(3, new UUID(7, 7), QuorumStatus.UNKNOWN_TIMESTAMP, 10_000);
+    QuorumStatus status = dynamicQuorum(10_000, 9_000, loading);
+
+    assertThat(canRestart(quorum(3).quorum(status), 2)).isFalse();
+    assertThat(status.isCaughtUp(3)).isFalse();
+  }
+
+  @Test
+  void shouldCountVoterThatWasAddedAgainWithNewDirectory() {
+    var removed = new Replica(3, new UUID(7, 7), 9_000);
+
+    assertThat(canRestart(quorum(3).quorum(dynamicQuorum(1_000, 10_000, removed)), 3)).isFalse();
+    assertThat(canRestart(quorum(3).quorum(dynamicQuorum(10_000, 10_000, removed)), 2)).isTrue();
+  }
+
+  private static QuorumStatus dynamicQuorum(long secondAtMs, long thirdAtMs, Replica observer) {
+    return new QuorumStatus(
+        OptionalInt.of(1),
+        List.of(
+            new Replica(1, new UUID(1, 1), 10_000),
+            new Replica(2, new UUID(2, 2), secondAtMs),
+            new Replica(3, new UUID(3, 3), thirdAtMs)),
+        List.of(observer),
+        Duration.ofSeconds(2));
+  }
+
+  @Test
   void shouldStartStoppedVotersTogetherWhenQuorumIsLost() {
     MockCluster cluster = quorum(3).allOutdated().notRunning("bad option", 2, 3).noLeader();
     RollDecision decision =

@@ -46,7 +46,8 @@ public final class QuorumSafety {
 
   /**
    * Returns whether fewer than a majority of the voters are caught up. The leader of such a quorum
-   * stays in office for a few more seconds, but cannot commit anything.
+   * cannot commit anything. It resigns after 1.5 fetch timeouts
+   * (LeaderState.timeUntilCheckQuorumExpires), but on Kafka 3.6 it stays in office.
    */
   public boolean lacksMajority() {
     return quorum instanceof Known<QuorumStatus>(QuorumStatus status, _)
@@ -171,7 +172,7 @@ public final class QuorumSafety {
     SortedSet<Integer> caughtUp = new TreeSet<>();
     for (Replica voter : status.voters()) {
       if (isWithinFetchTimeout(status, voter)
-          && !hasReplacedDirectory(status, voter)
+          && !status.hasReplacedDirectory(voter)
           && canVote(voter.id())) {
         caughtUp.add(voter.id());
       }
@@ -186,7 +187,10 @@ public final class QuorumSafety {
         && leaderTimeMs - voter.lastCaughtUpTimeMs() <= status.fetchTimeout().toMillis();
   }
 
-  /** Returns the current time by the leader's clock: a leader is always caught up with itself. */
+  /**
+   * Returns the current time by the leader's clock: a leader is always caught up with itself
+   * (RaftUtil.toReplicaState).
+   */
   private static long leaderTimeMs(QuorumStatus status) {
     if (status.leader().isEmpty()) {
       return QuorumStatus.UNKNOWN_TIMESTAMP;
@@ -197,8 +201,9 @@ public final class QuorumSafety {
 
   /**
    * Returns whether a controller is healthy enough to count toward the majority. A combined node
-   * votes during its broker's log recovery, but counts only if its metrics show the recovery.
-   * Recovery threads are not enough, because a frozen process has them too.
+   * votes during its broker's log recovery (KafkaRaftServer.startup), but counts only if its
+   * metrics show the recovery. Recovery threads are not enough, because a frozen process has them
+   * too.
    */
   private boolean canVote(int nodeId) {
     NodeAssessment node = nodes.get(nodeId);
@@ -210,26 +215,8 @@ public final class QuorumSafety {
   /** Returns the node's entry among the voters, unless the node has lost that voter's directory. */
   private static Optional<Replica> findVoter(QuorumStatus status, int nodeId) {
     return status.voters().stream()
-        .filter(voter -> voter.id() == nodeId && !hasReplacedDirectory(status, voter))
+        .filter(voter -> voter.id() == nodeId && !status.hasReplacedDirectory(voter))
         .findFirst();
-  }
-
-  /**
-   * A node that fetches with a different directory ID has lost the voter's log and is only an
-   * observer.
-   */
-  private static boolean hasReplacedDirectory(QuorumStatus status, Replica voter) {
-    if (!hasDirectoryId(voter)) {
-      return false;
-    }
-    for (Replica observer : status.observers()) {
-      boolean otherDirectory =
-          hasDirectoryId(observer) && !observer.directoryId().equals(voter.directoryId());
-      if (observer.id() == voter.id() && otherDirectory) {
-        return true;
-      }
-    }
-    return false;
   }
 
   private static boolean hasDirectoryId(Replica replica) {

@@ -2,9 +2,12 @@
 package dev.sluice.roller.planner.snapshot;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -16,13 +19,16 @@ import java.util.stream.Stream;
  * controllers.
  *
  * @param leader the active controller; empty only if every controller reported that there is none
- * @param observers the replicas that fetch the log but do not vote
+ * @param observers the replicas that fetch the log but do not vote, without those of a directory
+ *     that their node no longer uses
  * @param fetchTimeout the quorum's {@code controller.quorum.fetch.timeout.ms}; positive
  */
 public record QuorumStatus(
     OptionalInt leader, List<Replica> voters, List<Replica> observers, Duration fetchTimeout) {
 
-  /** The zero UUID, which Kafka reports for the voters of a static quorum. */
+  /**
+   * The zero UUID, which Kafka reports for the voters of a static quorum (RaftUtil.toReplicaState).
+   */
   public static final UUID NO_DIRECTORY_ID = new UUID(0, 0);
 
   /** Indicates that a replica's last caught-up time is unknown. */
@@ -36,11 +42,52 @@ public record QuorumStatus(
   public QuorumStatus {
     Objects.requireNonNull(leader, "leader");
     voters = List.copyOf(voters);
-    observers = List.copyOf(observers);
+    observers = withoutFormerDirectories(voters, observers);
     if (!fetchTimeout.isPositive()) {
       throw new IllegalArgumentException(
           "fetchTimeout must be positive: " + fetchTimeout.toMillis() + "ms");
     }
+  }
+
+  /**
+   * The leader lists an observer for five minutes after its last fetch, and a removed voter becomes
+   * an observer (LeaderState.observerStates, LeaderState.updateVoterAndObserverStates). A node with
+   * a new disk therefore has several entries, and uses the directory that fetched last.
+   */
+  private static List<Replica> withoutFormerDirectories(
+      List<Replica> voters, List<Replica> observers) {
+    Map<Integer, Long> lastFetchByNode = new HashMap<>();
+    for (Replica voter : voters) {
+      lastFetchByNode.put(voter.id(), voter.lastFetchTimeMs());
+    }
+    for (Replica observer : observers) {
+      lastFetchByNode.merge(observer.id(), observer.lastFetchTimeMs(), Math::max);
+    }
+
+    List<Replica> current = new ArrayList<>();
+    for (Replica observer : observers) {
+      long lastFetchMs = Objects.requireNonNull(lastFetchByNode.get(observer.id()));
+      if (observer.lastFetchTimeMs() == lastFetchMs) {
+        current.add(observer);
+      }
+    }
+    return List.copyOf(current);
+  }
+
+  /**
+   * Returns whether the voter's node now fetches with another directory ID. It has then lost the
+   * voter's log, and is only an observer (KIP-853).
+   */
+  public boolean hasReplacedDirectory(Replica voter) {
+    if (voter.directoryId().equals(NO_DIRECTORY_ID)) {
+      return false; // A static voter is identified by its node ID (ReplicaState.matchesKey).
+    }
+    for (Replica observer : observers) {
+      if (observer.id() == voter.id() && !observer.directoryId().equals(voter.directoryId())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -56,7 +103,11 @@ public record QuorumStatus(
    * identified by its directory too (KIP-853), so an observer with its node ID does not count.
    */
   public boolean isCaughtUp(int nodeId) {
-    return voter(nodeId).map(this::isCaughtUp).orElseGet(() -> hasCaughtUpObserver(nodeId));
+    Optional<Replica> voter = voter(nodeId);
+    if (voter.isEmpty()) {
+      return hasCaughtUpObserver(nodeId);
+    }
+    return isCaughtUp(voter.get()) && !hasReplacedDirectory(voter.get());
   }
 
   public Optional<Replica> voter(int nodeId) {
@@ -75,10 +126,13 @@ public record QuorumStatus(
     return false;
   }
 
-  /** Returns whether a node is known to fetch the metadata log, and to have fallen behind. */
+  /**
+   * Returns whether the leader lists a node that has fallen behind. A new leader has no caught-up
+   * time for a replica until that replica catches up (ReplicaState.updateFollowerState).
+   */
   public boolean isLagging(int nodeId) {
-    return replicas(nodeId).anyMatch(replica -> replica.lastCaughtUpTimeMs() != UNKNOWN_TIMESTAMP)
-        && replicas(nodeId).noneMatch(this::isCaughtUp);
+    boolean listed = leader.isPresent() && replicas(nodeId).findAny().isPresent();
+    return listed && replicas(nodeId).noneMatch(this::isCaughtUp);
   }
 
   private boolean isCaughtUp(Replica replica) {
@@ -103,10 +157,17 @@ public record QuorumStatus(
    *
    * @param lastCaughtUpTimeMs when the replica was last caught up, by the leader's clock, or {@link
    *     #UNKNOWN_TIMESTAMP}
+   * @param lastFetchTimeMs when the replica last fetched, likewise
    */
-  public record Replica(int id, UUID directoryId, long lastCaughtUpTimeMs) {
+  public record Replica(int id, UUID directoryId, long lastCaughtUpTimeMs, long lastFetchTimeMs) {
+
     public Replica {
       Objects.requireNonNull(directoryId, "directoryId");
+    }
+
+    /** Creates a replica that was caught up at its last fetch. */
+    public Replica(int id, UUID directoryId, long lastCaughtUpTimeMs) {
+      this(id, directoryId, lastCaughtUpTimeMs, lastCaughtUpTimeMs);
     }
 
     /** Returns the directory ID as Kafka's tools print it. */

@@ -7,6 +7,7 @@ import dev.sluice.roller.planner.snapshot.QuorumStatus.Replica;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class QuorumStatusTest {
@@ -28,6 +29,19 @@ class QuorumStatusTest {
   @Test
   void shouldIgnoreFetchOfPreviousProcess() {
     assertThat(quorum.isFetching(2, Duration.ofMillis(500))).isFalse();
+  }
+
+  @Test
+  void shouldKeepOnlyObserverEntryThatFetchedLast() {
+    var former = new Replica(4, new UUID(1, 1), 59_000);
+    var current = new Replica(4, new UUID(2, 2), QuorumStatus.UNKNOWN_TIMESTAMP, 60_000);
+    var status =
+        new QuorumStatus(
+            quorum.leader(), quorum.voters(), List.of(former, current), quorum.fetchTimeout());
+
+    assertThat(status.observers()).containsExactly(current);
+    assertThat(status.isCaughtUp(4)).isFalse();
+    assertThat(status.isLagging(4)).isTrue();
   }
 
   private static Replica voter(int id, long caughtUpAtMs) {

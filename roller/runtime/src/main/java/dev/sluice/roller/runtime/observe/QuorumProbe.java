@@ -19,7 +19,7 @@ final class QuorumProbe {
 
   private static final String FETCH_TIMEOUT_CONFIG = "controller.quorum.fetch.timeout.ms";
 
-  /** Kafka's default, used if the leader's value cannot be read. */
+  /** Kafka's default (QuorumConfig), used if the leader's value cannot be read. */
   private static final Duration DEFAULT_FETCH_TIMEOUT = Duration.ofSeconds(2);
 
   /** Reading the fetch timeout is optional, so it must not use up the time of the observation. */
@@ -53,7 +53,8 @@ final class QuorumProbe {
     var id = state.replicaDirectoryId();
     var directoryId = new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
     long lastCaughtUpMs = state.lastCaughtUpTimestamp().orElse(QuorumStatus.UNKNOWN_TIMESTAMP);
-    return new Replica(state.replicaId(), directoryId, lastCaughtUpMs);
+    long lastFetchMs = state.lastFetchTimestamp().orElse(QuorumStatus.UNKNOWN_TIMESTAMP);
+    return new Replica(state.replicaId(), directoryId, lastCaughtUpMs, lastFetchMs);
   }
 
   /** Returns the leader's {@code controller.quorum.fetch.timeout.ms}, or Kafka's default. */
