@@ -108,6 +108,24 @@ public record NodeStatus(
         newHost);
   }
 
+  /** Returns a copy that has the broker role too, with what is known of the node as a broker. */
+  public NodeStatus asBroker(Observed<Boolean> newResponsive, Observed<Boolean> newFenced) {
+    Set<NodeRole> newRoles = EnumSet.copyOf(roles);
+    newRoles.add(NodeRole.BROKER);
+    return new NodeStatus(
+        id,
+        newRoles,
+        platform,
+        recovery,
+        newResponsive,
+        newFenced,
+        configDiff,
+        server,
+        startupConfig,
+        checks,
+        host);
+  }
+
   /** Returns the boot ID of the node's host, or empty if the platform did not report it. */
   public Optional<String> bootId() {
     return platform.toOptional().flatMap(PlatformStatus::bootId);

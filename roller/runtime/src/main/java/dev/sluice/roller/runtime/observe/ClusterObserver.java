@@ -103,6 +103,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
   private final PermanentErrorDetector permanentErrors = new PermanentErrorDetector();
 
   private final ClusterMembershipProbe membership;
+  private final ReplicaHolders replicaHolders;
 
   /**
    * Keyed by node ID and process start time, so that a new process inherits no earlier progress.
@@ -165,6 +166,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     this.partitionProbeRunner =
         new ParallelProbeRunner(
             clock, context.timeout().multipliedBy(PARTITION_TIMEOUT_FACTOR), permanentErrors);
+    this.replicaHolders = new ReplicaHolders(context.nodes());
     this.nodesWithRacks = new ArrayList<>(context.nodes());
     this.listenerProbe = new NodeListenerProbe(context, missingAcls);
     this.membership =
@@ -203,7 +205,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       throws InterruptedException {
     ClusterSnapshot snapshot = base.snapshot();
     if (base.registeredBrokers() instanceof Missing<Map<Integer, Node>>(String reason)) {
-      return snapshot.withPartitions(Observed.missing(reason));
+      ClusterSnapshot incomplete = snapshot.withPartitions(Observed.missing(reason));
+      return replicaHolders.track(incomplete, base.registeredBrokers(), history);
     }
     Collection<Node> brokers = base.registeredBrokers().toOptional().orElseThrow().values();
     Observed<PartitionTable> partitions = describePartitions(snapshot, brokers, history);
@@ -212,8 +215,10 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Instant now = clock.instant();
     Obstacles obstacles =
         snapshot.obstacles().plusErrors(List.of(), permanentErrors.drain(history, now));
-    return new ClusterSnapshot(
-        now, snapshot.nodes(), snapshot.quorum(), partitions, reassignments, obstacles);
+    var complete =
+        new ClusterSnapshot(
+            now, snapshot.nodes(), snapshot.quorum(), partitions, reassignments, obstacles);
+    return replicaHolders.track(complete, base.registeredBrokers(), history);
   }
 
   /**
@@ -287,7 +292,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   /**
    * Describes the first broker whose metadata is outdated, if any. The Admin client may ask any
-   * unfenced broker for the ISRs, so all of them must be up to date.
+   * unfenced broker for the ISRs (KafkaAdminClient.describeTopics), so all of them must be up to
+   * date.
    */
   private static Optional<String> findStaleMetadata(
       Observed<QuorumStatus> observedQuorum, Collection<Node> brokers, Set<Integer> respondingIds) {
@@ -484,7 +490,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         () -> QuorumProbe.describe(context.adminClients(), context.timeout());
     if (hasControllerClient()) {
       // Do not report an authorization error here as a missing Describe ACL, because connecting to
-      // controllers also needs Alter. The request that lists reassignments detects a missing
+      // controllers also needs Alter (ControllerApis.handleDescribeCluster). The request that lists
+      // reassignments detects a missing
       // Describe ACL.
       return request.call();
     }
@@ -517,7 +524,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Observed<Boolean> responsive =
         responsiveness(results, roles, quorum, policy.timeouts().startupTimeout());
     Observed<Boolean> fenced =
-        brokers.map(byId -> roles.contains(NodeRole.BROKER) && isFenced(byId, node));
+        brokers.map(byId -> roles.contains(NodeRole.BROKER) && isFenced(byId, node.id()));
     Observed<PlatformStatus> process =
         discardIfContradicted(results.platform(), responsive)
             .map(status -> withNodeIdHint(node, status, brokers))
@@ -597,22 +604,25 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
 
   /**
    * Returns the roles reported by Kafka, or the configured roles if Kafka does not report the node.
+   * {@link ReplicaHolders} adds the broker role of a node that only the partitions show as a
+   * broker.
    */
   static Set<NodeRole> actualRoles(
       RollNode node, Observed<Map<Integer, Node>> brokers, Observed<QuorumStatus> quorum) {
     Optional<Map<Integer, Node>> brokersById = brokers.toOptional();
     Optional<QuorumStatus> quorumStatus = quorum.toOptional();
-    if (brokersById.isEmpty() || quorumStatus.isEmpty()) {
-      return node.roles();
-    }
+
     Set<NodeRole> roles = EnumSet.noneOf(NodeRole.class);
-    if (brokersById.get().containsKey(node.id())) {
+    if (brokersById.isPresent() && brokersById.get().containsKey(node.id())) {
       roles.add(NodeRole.BROKER);
     }
-    if (quorumStatus.get().voters().stream().anyMatch(voter -> voter.id() == node.id())) {
+    if (quorumStatus.isPresent() && quorumStatus.get().voter(node.id()).isPresent()) {
       roles.add(NodeRole.CONTROLLER);
     }
-    return roles.isEmpty() ? node.roles() : roles;
+    if (roles.isEmpty() || brokersById.isEmpty() || quorumStatus.isEmpty()) {
+      roles.addAll(node.roles());
+    }
+    return roles;
   }
 
   /**
@@ -635,7 +645,10 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
         "the process is reported as not running, but Kafka responds; if this persists, check the unit name or status command");
   }
 
-  /** Keeps the last known rack of a fenced broker, which Kafka does not describe before 4.0. */
+  /**
+   * Keeps the last known rack of a fenced broker, which Kafka does not describe before 4.0
+   * (KIP-1073).
+   */
   static RollNode withReportedRack(RollNode node, Map<Integer, Node> brokers) {
     Node broker = brokers.get(node.id());
     if (broker == null || (broker.isFenced() && !broker.hasRack())) {
@@ -658,7 +671,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
    */
   static Optional<String> describeUnknownBrokerOnHost(
       RollNode node, Map<Integer, Node> brokers, List<RollNode> nodes) {
-    if (!node.isBroker() || !isFenced(brokers, node)) {
+    if (!node.isBroker() || !isFenced(brokers, node.id())) {
       return Optional.empty();
     }
     Set<String> hosts = new HashSet<>();
@@ -678,9 +691,12 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     return Optional.empty();
   }
 
-  /** Treats an unregistered broker as fenced, because it serves no partitions either. */
-  private static boolean isFenced(Map<Integer, Node> brokers, RollNode node) {
-    Node broker = brokers.get(node.id());
+  /**
+   * Treats an unlisted broker as fenced. {@link ReplicaHolders} corrects that if an ISR disproves
+   * it.
+   */
+  static boolean isFenced(Map<Integer, Node> brokers, int nodeId) {
+    Node broker = brokers.get(nodeId);
     return broker == null || broker.isFenced();
   }
 

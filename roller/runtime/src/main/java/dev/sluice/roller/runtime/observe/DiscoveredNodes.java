@@ -92,7 +92,7 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
     saved.ifPresent(node -> roles.addAll(node.roles()));
     if (topology.isBroker(id)) {
       roles.add(NodeRole.BROKER);
-    } else if (topology.includesFenced()) {
+    } else if (topology.includesFenced() && topology.brokerListError().isEmpty()) {
       roles.remove(NodeRole.BROKER);
     }
     if (topology.voterIds().contains(id)) {
@@ -102,8 +102,7 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
     }
     configured.ifPresent(node -> roles.addAll(node.roles()));
     if (roles.isEmpty() && topology.observerIds().contains(id)) {
-      // A standby controller. A broker looks the same only until it first registers, and has no
-      // replicas to protect before then.
+      // A standby controller. A broker looks the same only if it has no replicas to protect.
       roles.add(NodeRole.CONTROLLER);
     }
     return roles;

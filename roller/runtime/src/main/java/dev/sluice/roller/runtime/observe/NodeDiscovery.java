@@ -43,7 +43,8 @@ public final class NodeDiscovery {
   private static final Pattern VOTER = Pattern.compile("(\\d{1,10})@\\[?(.+?)]?:(\\d{1,5})");
 
   /**
-   * Kafka's default fetch timeout. The leader lists an observer for five minutes after it is gone.
+   * Kafka's default fetch timeout. The leader lists an observer for five minutes after it is gone
+   * (LeaderState.observerStates).
    */
   private static final long MAX_FETCH_AGE_MS = 2_000;
 
@@ -148,8 +149,7 @@ public final class NodeDiscovery {
               addStaticVoters(registered);
             }
             Optional<String> brokerListError = Optional.empty();
-            if (!registered.includesFenced()) {
-              // Before Kafka 4.0, a broker that is down shows only in the replica assignments.
+            if (mayOmitBroker(registered, saved)) {
               brokerListError = addReplicasOrExplain(registered);
             }
             yield topology(registered, brokerListError);
@@ -164,6 +164,17 @@ public final class NodeDiscovery {
       }
     }
     return result;
+  }
+
+  /**
+   * Returns whether a broker may show only in the replica assignments. DescribeCluster omits a
+   * broker that lacks the client's listener and, before Kafka 4.0, one that is down (KIP-1073).
+   */
+  private boolean mayOmitBroker(Brokers brokers, List<RollNode> saved) {
+    Set<Integer> knownIds = new TreeSet<>(voterIds);
+    knownIds.addAll(observerIds);
+    saved.forEach(node -> knownIds.add(node.id()));
+    return !brokers.includesFenced() || !brokers.byId().keySet().containsAll(knownIds);
   }
 
   /**
@@ -264,7 +275,8 @@ public final class NodeDiscovery {
 
   /**
    * Reads the voters from a broker's {@code controller.quorum.voters}. DescribeQuorum is not
-   * enough, because it has no endpoints before Kafka 3.9, and fails if the quorum has no leader.
+   * enough, because it has no endpoints before Kafka 3.9 (KIP-853), and fails if the quorum has no
+   * leader.
    */
   private void addStaticVoters(Brokers brokers) throws InterruptedException {
     List<Node> unfenced =

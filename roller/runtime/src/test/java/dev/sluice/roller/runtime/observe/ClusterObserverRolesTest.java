@@ -68,6 +68,17 @@ class ClusterObserverRolesTest {
   }
 
   @Test
+  void shouldAddReportedRoleWhenOtherRoleIsUnknown() {
+    var controller = new RollNode(3, Set.of(NodeRole.CONTROLLER), Optional.empty());
+    var broker = new RollNode(3, Set.of(NodeRole.BROKER), Optional.empty());
+
+    assertThat(ClusterObserver.actualRoles(controller, brokers(3), Observed.missing("timeout")))
+        .isEqualTo(COMBINED.roles());
+    assertThat(ClusterObserver.actualRoles(broker, Observed.missing("timeout"), voters(3)))
+        .isEqualTo(COMBINED.roles());
+  }
+
+  @Test
   void shouldKeepRackOnlyWhileBrokerIsFenced() {
     var node = COMBINED.withRack(Optional.of("zone-1"));
 

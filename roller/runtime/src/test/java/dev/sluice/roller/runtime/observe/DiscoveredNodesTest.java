@@ -58,6 +58,14 @@ class DiscoveredNodesTest {
   }
 
   @Test
+  void shouldKeepSavedBrokersWhileAssignmentsAreHidden() {
+    includesFenced = true;
+    brokerListError = Optional.of("missing ACL");
+
+    assertThat(merge(SAVED_COMBINED, SAVED_BROKER).nodes()).contains(SAVED_COMBINED, SAVED_BROKER);
+  }
+
+  @Test
   void shouldNotGuessRolesOfDownVoterAmongCombinedNodes() {
     laggingVoterIds = Set.of(2);
 
