@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * Holds a starting broker in log recovery, one log at a time. The leader epoch checkpoint of each
  * log is replaced with a named pipe, on which the broker blocks until the gate writes to it.
  */
-final class LogRecoveryGate implements AutoCloseable {
+public final class LogRecoveryGate implements AutoCloseable {
 
   private final Semaphore permits = new Semaphore(0);
   private final CountDownLatch reached = new CountDownLatch(1);
@@ -30,7 +30,7 @@ final class LogRecoveryGate implements AutoCloseable {
   }
 
   /** Starts a killed broker and waits until it blocks on a log of the topic. */
-  static LogRecoveryGate startBroker(LocalNode broker, String topic, int partitions)
+  public static LogRecoveryGate startBroker(LocalNode broker, String topic, int partitions)
       throws IOException, InterruptedException {
     var gate = new LogRecoveryGate(partitions);
     var logDir = Path.of(broker.properties().getProperty("log.dirs"));

@@ -304,7 +304,8 @@ public final class NodeClassifier {
       return Optional.of(
           new RecoveryEvidence.Metrics(status.remainingLogs(), status.remainingSegments()));
     }
-    // Kafka unfences a broker only after log recovery, whatever threads remain.
+    // Kafka unfences a broker only after log recovery (BrokerServer.startup), whatever threads
+    // remain.
     if (node.servesRequests()) {
       return Optional.empty();
     }

@@ -182,7 +182,8 @@ public final class AdminClients implements AutoCloseable {
 
   /**
    * Closes the controller client, which would otherwise retry its bootstrap indefinitely. Keeps one
-   * that has worked before, because a starting controller also reports an unsupported version.
+   * that has worked before, because a starting controller also reports an unsupported version
+   * (ControllerApis.handleDescribeCluster).
    */
   public synchronized void disableControllerClient() {
     if (controllers().isPresent() && !controllersResponded) {

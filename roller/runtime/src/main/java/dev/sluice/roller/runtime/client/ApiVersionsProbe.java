@@ -39,7 +39,7 @@ public final class ApiVersionsProbe {
      * The node responded.
      *
      * @param clusterInfo empty if DescribeCluster returned an error or is unsupported, as on
-     *     controllers before Kafka 3.7
+     *     controllers before Kafka 3.7 (KIP-919)
      */
     record Responded(
         Optional<ClusterInfo> clusterInfo, ServerInfo server, DynamicConfigSupport dynamicConfigs)
@@ -56,7 +56,7 @@ public final class ApiVersionsProbe {
    * A node's own view of the cluster.
    *
    * @param activeController negative if the node knows of no active controller; empty for broker
-   *     endpoints, which report an arbitrary broker instead
+   *     endpoints, which report an arbitrary broker instead (KafkaApis.handleDescribeCluster)
    */
   public record ClusterInfo(String clusterId, OptionalInt activeController) {}
 
@@ -149,7 +149,8 @@ public final class ApiVersionsProbe {
       var request = new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData());
       var directories = connection.send(request, DescribeLogDirsResponse.class).data().results();
       if (directories.isEmpty()) {
-        // Older versions report a missing ACL only by listing no directory.
+        // Older versions report a missing ACL only by listing no directory
+        // (KafkaApis.handleDescribeLogDirsRequest).
         return Observed.missing("DescribeLogDirs listed no directory");
       }
       List<String> offline = new ArrayList<>();

@@ -51,9 +51,10 @@ final class ReloadableAdmin {
   private static final String REBOOTSTRAP_TRIGGER_MS = "10000";
 
   /**
-   * In KRaft mode, Metadata responses name a random broker as the controller. The client sends that
-   * broker all controller requests until its next refresh, even if the broker hangs. A controller
-   * client that refreshes during an election sends no request at all until its next refresh.
+   * In KRaft mode, Metadata responses name a random broker as the controller
+   * (KafkaApis.handleTopicMetadataRequest). The client sends that broker all controller requests
+   * until its next refresh, even if the broker hangs. A controller client that refreshes during an
+   * election sends no request at all until its next refresh.
    */
   private static final String METADATA_MAX_AGE_MS = "1000";
 

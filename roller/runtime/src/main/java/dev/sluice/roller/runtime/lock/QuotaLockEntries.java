@@ -42,7 +42,8 @@ public record QuotaLockEntries(AdminClients clients, Duration timeout)
   public long now() throws IOException, InterruptedException {
     var options = new DescribeMetadataQuorumOptions().timeoutMs((int) timeout.toMillis());
     QuorumInfo quorum = get(clients.brokers().describeMetadataQuorum(options).quorumInfo());
-    // The leader reports its current time as the moment at which it was last caught up.
+    // The leader reports its current time as the moment at which it was last caught up
+    // (RaftUtil.toReplicaState).
     return quorum.voters().stream()
         .flatMapToLong(voter -> voter.lastCaughtUpTimestamp().stream())
         .max()

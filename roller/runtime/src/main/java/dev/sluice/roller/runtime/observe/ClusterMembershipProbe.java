@@ -47,7 +47,8 @@ final class ClusterMembershipProbe {
       if (!(e.getCause() instanceof UnsupportedVersionException)) {
         throw e;
       }
-      // Kafka omits fenced brokers before 4.0. Without an entry, a fenced combined node would be
+      // Kafka omits fenced brokers before 4.0 (KIP-1073). Without an entry, a fenced combined node
+      // would be
       // taken for a dedicated controller and skip the partition checks.
       brokers = describeBrokers(false);
       for (int id : brokerIds) {

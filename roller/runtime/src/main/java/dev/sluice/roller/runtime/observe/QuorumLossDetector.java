@@ -17,9 +17,13 @@ import java.util.OptionalInt;
 /**
  * Detects that the metadata quorum has no leader.
  *
- * <p>Only the leader can describe the quorum. If that request fails, the quorum counts as
- * leaderless only when every running controller reports no leader. An unresponsive controller might
- * know of one, so it leaves the status unknown.
+ * <p>Only the leader can describe the quorum (KafkaRaftClient.handleDescribeQuorumRequest). If that
+ * request fails, the quorum counts as leaderless only when every running controller reports no
+ * leader. An unresponsive controller might know of one, so it leaves the status unknown.
+ *
+ * <p>Since Kafka 4.0, a follower goes on naming a leader that it has lost, unless it wins a
+ * pre-vote (KafkaRaftClient.prospectiveTransitionAfterElectionLoss). That too leaves the status
+ * unknown.
  *
  * <p>Use only on the roll thread.
  */

@@ -40,7 +40,8 @@ final class UnmanagedNodeTracker {
     if (snapshot.quorum() instanceof Known<QuorumStatus>(var quorum, _)) {
       quorum.voters().forEach(voter -> ids.add(voter.id()));
       for (QuorumStatus.Replica observer : quorum.observers()) {
-        // The leader goes on listing an observer for some minutes after it has left.
+        // The leader goes on listing an observer for five minutes after it has left
+        // (LeaderState.observerStates).
         if (observer.id() >= 0 && quorum.isCaughtUp(observer.id())) {
           ids.add(observer.id());
         }

@@ -16,7 +16,10 @@ public final class ProcessExits {
   /** Enough to outlast a crash loop of the next process until the roller asks. */
   static final int MAX_EXITS_PER_NODE = 32;
 
-  /** SIGHUP, SIGINT and SIGTERM, on which Kafka shuts down. */
+  /**
+   * SIGHUP, SIGINT and SIGTERM, on which the JVM runs the shutdown hook that stops Kafka
+   * (Kafka.main).
+   */
   private static final Set<Integer> SHUTDOWN_SIGNALS = Set.of(1, 2, 15);
 
   private static final int SIGNAL_STATUS_OFFSET = 128;

@@ -7,8 +7,9 @@ import java.io.IOException;
 /**
  * Interprets the {@code kafka.server:type=KafkaServer,name=BrokerState} metric.
  *
- * <p>A KRaft broker can recover its logs while still in the STARTING state. Only the number of
- * remaining logs and segments reveals that.
+ * <p>A KRaft broker can recover its logs while still in the STARTING state, because only a
+ * heartbeat response moves it to RECOVERY (BrokerLifecycleManager). Only the number of remaining
+ * logs and segments reveals that (LogManager.addLogRecoveryMetrics).
  *
  * @see <a href="https://kafka.apache.org/documentation/#monitoring">Kafka monitoring</a>
  */
