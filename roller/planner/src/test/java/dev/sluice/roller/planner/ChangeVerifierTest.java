@@ -78,6 +78,21 @@ class ChangeVerifierTest {
   }
 
   @Test
+  void shouldNotAwaitLeadershipWhileNodeInIsrIsStillCopying() {
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    cluster.leader("a", 2).catchingUp(1, "a-0").fetches(true, 1);
+
+    roll.runFor(TIMEOUTS.restartProgressTimeout().multipliedBy(2));
+
+    assertThat(roll.waitReason()).isInstanceOf(WaitReason.RestartInProgress.class);
+    assertThat(roll.stateOf(1))
+        .isInstanceOfSatisfying(
+            CatchingUp.class, state -> assertThat(state.check()).isEqualTo(Check.ISR));
+    cluster.catchingUp(1).leader("a", 1);
+    assertThat(roll.finish().isDone()).isTrue();
+  }
+
+  @Test
   void shouldHaltAtOnceOnOfflineLogDirectory() {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.offlineLogDirs(1, "/data/b");

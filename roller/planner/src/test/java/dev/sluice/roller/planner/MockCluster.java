@@ -93,6 +93,7 @@ public final class MockCluster {
     Optional<String> version = Optional.of("4.4");
     Optional<List<String>> offlineLogDirs = Optional.of(List.of());
     ReplicationStatus replication = ReplicationStatus.ADVANCING;
+    Set<String> catchingUp = Set.of();
     Set<String> brokenListeners = Set.of();
     boolean listenersUnavailable;
     Optional<Instant> checkedAt = Optional.empty();
@@ -260,6 +261,12 @@ public final class MockCluster {
 
   MockCluster replication(int id, ReplicationStatus status) {
     node(id).replication = status;
+    return this;
+  }
+
+  /** Names the partitions whose ISR the node has joined without the leader's records. */
+  MockCluster catchingUp(int id, String... partitions) {
+    node(id).catchingUp = Set.of(partitions);
     return this;
   }
 
@@ -856,6 +863,7 @@ public final class MockCluster {
           builder.partition(0, leaderOf(topic), topic.replicas, isr, topic.eligible);
         });
     nodes.forEach((id, node) -> builder.replication(id, node.replication));
+    nodes.forEach((id, node) -> builder.catchingUp(id, node.catchingUp));
     return builder.build();
   }
 

@@ -82,6 +82,11 @@ public final class PartitionCursor {
     return isOffline() || isrSize() < Math.min(minIsrs[minIsrs.length - 1], replicaCount);
   }
 
+  /** Returns whether the partition may be below min ISR without any one of its ISR members. */
+  public boolean needsWholeIsr() {
+    return isrSize() <= minIsrs[minIsrs.length - 1];
+  }
+
   /** Returns whether the leader has lost all its followers, or too many to accept writes. */
   public boolean hasIsolatedLeader() {
     return !isOffline() && isrSize() < Math.min(Math.max(2, minIsr()), replicaCount);

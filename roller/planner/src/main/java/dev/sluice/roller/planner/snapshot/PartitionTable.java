@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -40,6 +41,7 @@ public final class PartitionTable {
   private final long sizeInBytes;
   private final PartitionVisibility visibility;
   private final Map<Integer, ReplicationStatus> replication;
+  private final Map<Integer, Set<String>> catchingUp;
 
   private PartitionTable(Builder builder) {
     this.chunks = List.copyOf(builder.chunks);
@@ -51,6 +53,7 @@ public final class PartitionTable {
     this.sizeInBytes = builder.sizeInBytes;
     this.visibility = builder.visibility;
     this.replication = Map.copyOf(builder.replication);
+    this.catchingUp = Map.copyOf(builder.catchingUp);
   }
 
   /** Consecutive partitions of one topic and the position of their encoded data. */
@@ -78,6 +81,19 @@ public final class PartitionTable {
   /** Returns what the high watermarks of a broker's partitions have shown since its restart. */
   public ReplicationStatus replication(int brokerId) {
     return replication.getOrDefault(brokerId, ReplicationStatus.IDLE);
+  }
+
+  /**
+   * Returns whether the replica of a changed broker is in the ISR, but has not been seen to have
+   * the records that the leader accepted while the partition was below min ISR.
+   */
+  public boolean isCatchingUp(PartitionCursor partition, int brokerId) {
+    Set<String> names = catchingUp.get(brokerId);
+    return names != null && names.contains(partition.name());
+  }
+
+  public boolean hasCatchingUpReplicas() {
+    return !catchingUp.isEmpty();
   }
 
   /** Returns the encoded size of the partitions, excluding topic names. */
@@ -163,6 +179,7 @@ public final class PartitionTable {
     private int runOffset;
     private PartitionVisibility visibility = PartitionVisibility.COMPLETE;
     private final Map<Integer, ReplicationStatus> replication = new HashMap<>();
+    private final Map<Integer, Set<String>> catchingUp = new HashMap<>();
 
     private Builder() {}
 
@@ -237,6 +254,14 @@ public final class PartitionTable {
 
     public Builder replication(int brokerId, ReplicationStatus status) {
       replication.put(brokerId, status);
+      return this;
+    }
+
+    /** Names the partitions on which a broker {@linkplain #isCatchingUp is catching up}. */
+    public Builder catchingUp(int brokerId, Set<String> partitionNames) {
+      if (!partitionNames.isEmpty()) {
+        catchingUp.put(brokerId, Set.copyOf(partitionNames));
+      }
       return this;
     }
 

@@ -52,6 +52,11 @@ final class ReplicationChecks {
   /** Whether another follower is in sync on a partition on which this node lags. */
   private boolean othersKeepUp;
 
+  /** The number of partitions whose ISR this node has joined without having caught up. */
+  private int catchingUp;
+
+  private final Set<Integer> catchingUpLeaderIds = new TreeSet<>();
+
   /** The number of partitions that prefer this node as their leader, but have another leader. */
   private int awaitingLeadership;
 
@@ -106,6 +111,9 @@ final class ReplicationChecks {
     if (partition.lags(node.id())) {
       leadersAhead.add(leaderId);
       othersKeepUp |= partition.isrSize() > 1;
+    } else if (table.isCatchingUp(partition, node.id())) {
+      catchingUpLeaderIds.add(leaderId);
+      catchingUp++;
     }
   }
 
@@ -184,6 +192,14 @@ final class ReplicationChecks {
         return new CheckResult.Pending(condition, outOfSync);
       }
       return new CheckResult.Inconclusive(condition, outOfSync, List.copyOf(leadersAhead));
+    }
+    if (catchingUp > 0) {
+      // If the node led now, the current leaders would truncate the records that the node lacks.
+      String condition =
+          "in the ISR, but still copying "
+              + partitions(catchingUp)
+              + describeLag(node.checks().lag());
+      return new CheckResult.Inconclusive(condition, catchingUp, List.copyOf(catchingUpLeaderIds));
     }
     boolean comparedOnlyCounts = !healthBeforeRoll.outOfSync(node.id()).isComplete();
     if (comparedOnlyCounts && table.outOfSyncCount(node.id()) > 0) {

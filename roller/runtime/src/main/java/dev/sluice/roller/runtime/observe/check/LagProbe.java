@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the end offsets of the cluster's out-of-sync replicas and of their leaders. {@link
- * LagTracker} turns them into lag and progress.
+ * LagTracker} turns them into lag and progress. A replica that {@linkplain
+ * PartitionTable#isCatchingUp is catching up} in the ISR counts as out of sync.
  *
  * <p>It reads end offsets, because DescribeLogDirs reports no lag for a follower, and retention
  * changes sizes.
@@ -50,8 +51,8 @@ final class LagProbe {
       throws InterruptedException {
     Map<Integer, List<LaggingReplica>> byFollower = new HashMap<>();
     PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
-    if (table.hasOutOfSyncReplicas()) {
-      table.forEach(partition -> addLaggingReplicas(partition, snapshot, byFollower));
+    if (table.hasOutOfSyncReplicas() || table.hasCatchingUpReplicas()) {
+      table.forEach(partition -> addLaggingReplicas(partition, table, snapshot, byFollower));
     }
     List<LaggingReplica> lagging = byFollower.values().stream().flatMap(List::stream).toList();
 
@@ -78,6 +79,7 @@ final class LagProbe {
 
   private static void addLaggingReplicas(
       PartitionCursor partition,
+      PartitionTable table,
       ClusterSnapshot snapshot,
       Map<Integer, List<LaggingReplica>> byFollower) {
     if (partition.isOffline()) {
@@ -85,7 +87,8 @@ final class LagProbe {
     }
     for (int i = 0; i < partition.replicaCount(); i++) {
       int followerId = partition.replica(i);
-      if (partition.isInSync(i) || !snapshot.servesRequests(followerId)) {
+      boolean lags = !partition.isInSync(i) || table.isCatchingUp(partition, followerId);
+      if (!lags || !snapshot.servesRequests(followerId)) {
         continue;
       }
       List<LaggingReplica> replicas =

@@ -6,7 +6,10 @@ import static java.util.Objects.requireNonNull;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PartitionVisibility;
 import dev.sluice.roller.runtime.client.AdminClients;
+import dev.sluice.roller.runtime.client.EndOffsets;
 import dev.sluice.roller.runtime.client.MissingAclCollector;
+import dev.sluice.roller.runtime.client.NodeConnection;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,14 +29,18 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicCollection;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Describes all partitions in chunks of topics, retaining only about 16 bytes per partition. An
@@ -47,6 +54,7 @@ public final class PartitionProbe {
   static final int MAX_CHUNK_TOPICS = 250;
 
   private static final int[] NO_IDS = new int[0];
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionProbe.class);
 
   private final AdminClients clients;
   private final Admin admin;
@@ -123,9 +131,31 @@ public final class PartitionProbe {
       if (probe != null) {
         builder.replication(
             broker.id(), probe.probe(broker, table, clients.brokerConfig(), timeoutMs));
+        builder.catchingUp(broker.id(), probe.catchUp().probe(broker.id(), table, this::logEnds));
       }
     }
     return builder.build();
+  }
+
+  /** Returns the end offsets of one broker's replicas, or none if the broker does not answer. */
+  private Map<TopicPartition, Long> logEnds(int brokerId, List<TopicPartition> partitions) {
+    for (Node broker : scope.brokers()) {
+      if (broker.id() != brokerId || broker.isFenced()) {
+        continue;
+      }
+      try {
+        var ends =
+            NodeConnection.exchange(
+                broker,
+                clients.brokerConfig(),
+                timeoutMs / 2,
+                connection -> EndOffsets.logEnds(connection, partitions));
+        return ends.orElse(Map.of());
+      } catch (IOException | KafkaException e) {
+        LOG.debug("Cannot read the end offsets of broker {}", brokerId, e);
+      }
+    }
+    return Map.of();
   }
 
   /** Returns, by broker ID, why the table may be incomplete or outdated for that broker. */

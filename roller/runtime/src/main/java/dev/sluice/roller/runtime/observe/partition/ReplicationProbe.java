@@ -23,10 +23,16 @@ import org.apache.kafka.common.TopicPartition;
 public final class ReplicationProbe {
   private static final int MAX_PARTITIONS = 1_000;
 
+  private final CatchUpProbe catchUp = new CatchUpProbe();
   private Map<TopicPartition, Offsets> previous = Map.of();
   private boolean advanced;
 
   record Offsets(long highWatermark, long logEnd) {}
+
+  /** Returns the probe for the partitions that the same process follows. */
+  CatchUpProbe catchUp() {
+    return catchUp;
+  }
 
   /** Samples the partitions that the broker leads and that have in-sync followers. */
   public ReplicationStatus probe(
