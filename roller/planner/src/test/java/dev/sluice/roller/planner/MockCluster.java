@@ -122,6 +122,7 @@ public final class MockCluster {
     int[] replicas = {};
     final Set<Integer> isr = new TreeSet<>();
     int[] eligible = {};
+    boolean uncleanElections;
     OptionalInt leader = OptionalInt.empty();
   }
 
@@ -408,6 +409,11 @@ public final class MockCluster {
     topic.eligible = eligible;
     topics.put(name, topic);
     return minIsrs(name, minIsr).isr(name, isr);
+  }
+
+  MockCluster uncleanElections(String topic, boolean allowed) {
+    findTopic(topic).uncleanElections = allowed;
+    return this;
   }
 
   /** Sets the values of min ISR that the brokers report for a topic. */
@@ -859,7 +865,7 @@ public final class MockCluster {
     topics.forEach(
         (name, topic) -> {
           int[] isr = topic.isr.stream().mapToInt(Integer::intValue).toArray();
-          builder.topic(name, topic.minIsrs);
+          builder.topic(name, topic.minIsrs).uncleanElections(topic.uncleanElections);
           builder.partition(0, leaderOf(topic), topic.replicas, isr, topic.eligible);
         });
     nodes.forEach((id, node) -> builder.replication(id, node.replication));

@@ -65,6 +65,18 @@ class RepairTest {
   }
 
   @Test
+  void shouldNotRestartIsolatedLeaderUntilUncleanElectionsAreDisabled() {
+    var roll = nextRun(haltWith(() -> cluster.isr("a", 1).uncleanElections("a", true)));
+
+    roll.runFor(CHECK_TIMEOUT.multipliedBy(2));
+
+    assertThat(roll.blockingRules()).containsExactly(SafetyRule.MIN_ISR);
+    assertThat(roll.lastMessage()).contains("unclean.leader.election.enable=false on topic a");
+    cluster.uncleanElections("a", false);
+    assertThat(roll.finish().restartOrder()).containsExactly(1);
+  }
+
+  @Test
   void shouldNotAdviseKillingRepairWhoseOutageWasAnnounced() {
     RollHistory halted = haltWith(() -> cluster.isr("a", 1));
     RollHistory history =

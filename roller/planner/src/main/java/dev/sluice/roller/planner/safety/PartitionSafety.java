@@ -283,7 +283,7 @@ public final class PartitionSafety {
     SortedMap<Integer, String> unavailable = new TreeMap<>();
     for (int i = 0; i < partition.replicaCount(); i++) {
       if (!isInLiveIsr(partition, i)) {
-        unavailable.put(partition.replica(i), describeUnavailable(partition.nodeIndex(i)));
+        unavailable.put(partition.replica(i), describeUnavailable(partition, i));
       }
     }
     return new PartitionIsrStatus(
@@ -297,10 +297,15 @@ public final class PartitionSafety {
   }
 
   /** Says why the replica on a node is not in the live ISR. */
-  private String describeUnavailable(int index) {
+  private String describeUnavailable(PartitionCursor partition, int position) {
+    int index = partition.nodeIndex(position);
     NodeAssessment node = nodes.get(nodeIds[index]);
     if (node == null) {
       return "not managed by this roller";
+    }
+    if (awaitsLeaderRepair(partition) && partition.risksUncleanElection()) {
+      return "out of sync, and electing it would lose records (to repair the leader, set unclean.leader.election.enable=false on topic %s)"
+          .formatted(partition.topic());
     }
     return serving[index] ? "out of sync but " + node.state().message() : node.state().message();
   }
@@ -357,7 +362,10 @@ public final class PartitionSafety {
     if (!partition.isInSync(position) || partition.isOffline()) {
       return true;
     }
-    return position == partition.leaderPosition() && awaitsLeaderRepair(partition);
+    // The repair may take the partition offline, but must not cost it any committed records.
+    return position == partition.leaderPosition()
+        && awaitsLeaderRepair(partition)
+        && !partition.risksUncleanElection();
   }
 
   /**

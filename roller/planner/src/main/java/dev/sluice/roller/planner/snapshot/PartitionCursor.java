@@ -20,6 +20,7 @@ public final class PartitionCursor {
   String topic = "";
   int partition;
   int[] minIsrs = {1};
+  boolean uncleanElection;
   int replicaCount;
   int leaderPosition;
   final int[] nodeIndexes = new int[MAX_REPLICAS];
@@ -90,6 +91,14 @@ public final class PartitionCursor {
   /** Returns whether the leader has lost all its followers, or too many to accept writes. */
   public boolean hasIsolatedLeader() {
     return !isOffline() && isrSize() < Math.min(Math.max(2, minIsr()), replicaCount);
+  }
+
+  /**
+   * Returns whether Kafka may replace the leader with an out-of-sync replica when the leader stops,
+   * and so discard acknowledged records (PartitionChangeBuilder.electAnyLeader).
+   */
+  public boolean risksUncleanElection() {
+    return uncleanElection && isrSize() == 1;
   }
 
   public boolean allReplicasMatch(IntPredicate nodeIdMatches) {

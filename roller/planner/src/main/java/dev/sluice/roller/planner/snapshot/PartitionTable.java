@@ -59,7 +59,13 @@ public final class PartitionTable {
   /** Consecutive partitions of one topic and the position of their encoded data. */
   @SuppressWarnings("ArrayRecordComponent") // Never compared, and never modified.
   private record Run(
-      String topic, int[] minIsrs, int firstPartition, int length, int chunk, int offset) {}
+      String topic,
+      int[] minIsrs,
+      boolean uncleanElection,
+      int firstPartition,
+      int length,
+      int chunk,
+      int offset) {}
 
   public static Builder builder() {
     return new Builder();
@@ -127,6 +133,7 @@ public final class PartitionTable {
     for (Run run : runs) {
       cursor.topic = run.topic;
       cursor.minIsrs = run.minIsrs;
+      cursor.uncleanElection = run.uncleanElection;
       int chunk = run.chunk;
       int offset = run.offset;
       byte[] buffer = chunks.get(chunk);
@@ -173,6 +180,7 @@ public final class PartitionTable {
     private int chunkOffset;
     private String topic = "";
     private int[] minIsrs = {1};
+    private boolean uncleanElection;
     private int runFirst;
     private int runLength;
     private int runChunk;
@@ -192,10 +200,17 @@ public final class PartitionTable {
     public Builder topic(String name, int... minIsrs) {
       endRun();
       this.topic = name;
+      this.uncleanElection = false;
       int[] sorted = minIsrs.clone();
       Arrays.sort(sorted);
       // Most topics have the same values, so they share one array.
       this.minIsrs = Arrays.equals(sorted, this.minIsrs) ? this.minIsrs : sorted;
+      return this;
+    }
+
+    /** Sets whether Kafka may elect an out-of-sync replica of the current topic. */
+    public Builder uncleanElections(boolean allowed) {
+      this.uncleanElection = allowed;
       return this;
     }
 
@@ -314,7 +329,8 @@ public final class PartitionTable {
 
     private void endRun() {
       if (runLength > 0) {
-        runs.add(new Run(topic, minIsrs, runFirst, runLength, runChunk, runOffset));
+        runs.add(
+            new Run(topic, minIsrs, uncleanElection, runFirst, runLength, runChunk, runOffset));
       }
       runLength = 0;
     }

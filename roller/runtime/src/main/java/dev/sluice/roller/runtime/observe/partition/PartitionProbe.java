@@ -63,6 +63,7 @@ public final class PartitionProbe {
   private final PartitionTable.Builder builder = PartitionTable.builder();
   private final Set<Integer> defaultMinIsrs = new TreeSet<>();
   private final MissingAclCollector missingAcls = new MissingAclCollector();
+  private final UncleanElectionProbe uncleanElections;
   private final NavigableSet<String> unknownTopics = new TreeSet<>();
 
   /**
@@ -92,11 +93,14 @@ public final class PartitionProbe {
     }
   }
 
+  private record TopicConfigs(ConfigEntry minIsr, @Nullable ConfigEntry uncleanElection) {}
+
   private PartitionProbe(AdminClients clients, Scope scope, Duration timeout) {
     this.clients = clients;
     this.admin = clients.brokers();
     this.scope = scope;
     this.timeoutMs = (int) timeout.toMillis();
+    this.uncleanElections = new UncleanElectionProbe(clients.controllers(), timeout.dividedBy(2));
   }
 
   /**
@@ -199,7 +203,7 @@ public final class PartitionProbe {
 
   private void readChunk(List<String> names)
       throws ExecutionException, InterruptedException, TimeoutException {
-    var minIsrByTopic = fetchMinIsr(names);
+    var configsByTopic = fetchConfigs(names);
     var options =
         new DescribeTopicsOptions()
             .partitionSizeLimitPerResponse(TARGET_CHUNK_PARTITIONS)
@@ -207,11 +211,11 @@ public final class PartitionProbe {
     Map<String, KafkaFuture<TopicDescription>> futures =
         admin.describeTopics(TopicCollection.ofTopicNames(names), options).topicNameValues();
     for (String name : names) {
-      ConfigEntry minIsr = minIsrByTopic.get(name);
+      TopicConfigs configs = configsByTopic.get(name);
       Optional<TopicDescription> topic =
           topicResult(name, MissingAclCollector.DESCRIBE, requireNonNull(futures.get(name)));
-      if (minIsr != null && topic.isPresent()) {
-        addTopic(name, possibleValues(name, minIsr), topic.get().partitions());
+      if (configs != null && topic.isPresent()) {
+        addTopic(name, configs, topic.get().partitions());
       }
     }
   }
@@ -233,24 +237,26 @@ public final class PartitionProbe {
     }
   }
 
-  /** Returns the min ISR of each topic whose configuration can be described. */
-  private Map<String, ConfigEntry> fetchMinIsr(List<String> names)
+  /** Leaves out the topics whose configuration cannot be described. */
+  private Map<String, TopicConfigs> fetchConfigs(List<String> names)
       throws ExecutionException, InterruptedException, TimeoutException {
     List<ConfigResource> resources =
         names.stream().map(name -> new ConfigResource(ConfigResource.Type.TOPIC, name)).toList();
     var options = new DescribeConfigsOptions().timeoutMs(timeoutMs);
     Map<ConfigResource, KafkaFuture<Config>> futures =
         admin.describeConfigs(resources, options).values();
-    Map<String, ConfigEntry> minIsrByTopic = new HashMap<>();
+    Map<String, TopicConfigs> configsByTopic = new HashMap<>();
     for (ConfigResource resource : resources) {
       String topic = resource.name();
       KafkaFuture<Config> response = requireNonNull(futures.get(resource));
       Optional<Config> config = topicResult(topic, MissingAclCollector.DESCRIBE_CONFIGS, response);
       if (config.isPresent()) {
-        minIsrByTopic.put(topic, config.get().get(MinIsrProbe.MIN_ISR_CONFIG));
+        ConfigEntry minIsr = config.get().get(MinIsrProbe.MIN_ISR_CONFIG);
+        ConfigEntry uncleanElection = config.get().get(UncleanElectionProbe.CONFIG);
+        configsByTopic.put(topic, new TopicConfigs(minIsr, uncleanElection));
       }
     }
-    return minIsrByTopic;
+    return configsByTopic;
   }
 
   /**
@@ -272,8 +278,12 @@ public final class PartitionProbe {
     return defaultMinIsrs.stream().mapToInt(Integer::intValue).toArray();
   }
 
-  private void addTopic(String name, int[] minIsrs, List<TopicPartitionInfo> infos) {
-    builder.topic(name, minIsrs);
+  private void addTopic(String name, TopicConfigs configs, List<TopicPartitionInfo> infos)
+      throws ExecutionException, InterruptedException {
+    builder.topic(name, possibleValues(name, configs.minIsr()));
+    if (infos.stream().anyMatch(PartitionProbe::hasOnlyOutOfSyncFollowers)) {
+      builder.uncleanElections(uncleanElections.mayBeEnabled(configs.uncleanElection()));
+    }
     for (TopicPartitionInfo info : infos) {
       builder.partition(
           info.partition(),
@@ -282,6 +292,10 @@ public final class PartitionProbe {
           ids(info.isr()),
           ids(info.elr()));
     }
+  }
+
+  private static boolean hasOnlyOutOfSyncFollowers(TopicPartitionInfo partition) {
+    return partition.isr().size() == 1 && partition.replicas().size() > 1;
   }
 
   private static int[] ids(@Nullable List<Node> nodes) {

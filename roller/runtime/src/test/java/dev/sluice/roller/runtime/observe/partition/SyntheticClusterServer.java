@@ -86,6 +86,9 @@ public final class SyntheticClusterServer implements AutoCloseable {
   /** The value for topics that have none of their own. */
   volatile int defaultMinIsr = 2;
 
+  /** The node's own default. */
+  volatile boolean uncleanElections;
+
   final Map<String, Integer> minIsrByTopic = new ConcurrentHashMap<>();
   public final Set<String> offlineLogDirs = ConcurrentHashMap.newKeySet();
 
@@ -382,7 +385,8 @@ public final class SyntheticClusterServer implements AutoCloseable {
           minIsr.setValue(own.toString()).setConfigSource(TOPIC_CONFIG_SOURCE);
         }
         result.configs().add(minIsr);
-        for (int i = 1; i < CONFIGS_PER_TOPIC; i++) {
+        result.configs().add(config(UncleanElectionProbe.CONFIG, "" + uncleanElections));
+        for (int i = 2; i < CONFIGS_PER_TOPIC; i++) {
           result.configs().add(config("some.other.config." + i, "example-value"));
         }
       }
