@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.Incident;
 import dev.sluice.roller.planner.model.Outage;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the runs that follow a halt which the restart of node 1 caused. */
@@ -74,6 +76,25 @@ class RepairTest {
     assertThat(roll.lastMessage()).contains("unclean.leader.election.enable=false on topic a");
     cluster.uncleanElections("a", false);
     assertThat(roll.finish().restartOrder()).containsExactly(1);
+  }
+
+  @ParameterizedTest(name = "last in-sync replica {0}, ELR {1}")
+  @CsvSource({"1, false, false", "1, true, false", "2, false, true", "2, true, true"})
+  void shouldExcuseOfflinePartitionOnlyIfRepairedNodeWasLastInSync(
+      int lastId, boolean elr, boolean incident) {
+    var roll = nextRun(haltWith(() -> cluster.isr("a", 1)));
+    while (roll.actions.isEmpty()) {
+      roll.runFor(RollTestDriver.POLL_INTERVAL);
+    }
+
+    int[] isr = elr ? new int[0] : new int[] {lastId};
+    int[] eligible = elr ? new int[] {lastId} : new int[0];
+    cluster.exited(1).topicWithElr("b", 1, replicas(2, 1), isr, eligible).leader("b", -1);
+    roll.step();
+
+    assertThat(roll.history.health().incidents())
+        .filteredOn(found -> found.type() == Incident.Type.OFFLINE)
+        .hasSize(incident ? 1 : 0);
   }
 
   @Test

@@ -176,6 +176,16 @@ public final class PartitionCursor {
     return copy;
   }
 
+  public List<Integer> eligibleLeaders() {
+    List<Integer> copy = new ArrayList<>(replicaCount);
+    for (int i = 0; i < replicaCount; i++) {
+      if (isEligibleLeader(i)) {
+        copy.add(replica(i));
+      }
+    }
+    return copy;
+  }
+
   /** Returns whether the partition has a leader, and a replica on the node that is not in sync. */
   public boolean lags(int nodeId) {
     for (int i = 0; i < replicaCount(); i++) {

@@ -545,11 +545,21 @@ public final class HealthTracker {
   }
 
   /**
-   * Returns whether the partition is offline with no other node in its ISR. Kafka keeps the last
-   * replica in the ISR, or empties the ISR if eligible leader replicas are enabled (KIP-966).
+   * Returns whether the partition is offline, and the node may have been its last in-sync replica.
+   * Kafka keeps that replica in the ISR, or moves it to the eligible leader replicas if those are
+   * enabled (PartitionChangeBuilder.maybePopulateTargetElr).
    */
   private static boolean wasLastInSync(PartitionCursor partition, int nodeId) {
-    return partition.isOffline() && partition.isr().stream().allMatch(id -> id == nodeId);
+    if (!partition.isOffline()) {
+      return false;
+    }
+    if (partition.isrSize() > 0) {
+      return partition.isr().equals(List.of(nodeId));
+    }
+    // A broker stops being eligible when it returns from an unclean shutdown
+    // (ReplicationControlManager.handleBrokerShutdown).
+    List<Integer> eligibleIds = partition.eligibleLeaders();
+    return eligibleIds.isEmpty() || eligibleIds.contains(nodeId);
   }
 
   /** Returns an incident when the first evidence shows that a restart has killed the node. */
