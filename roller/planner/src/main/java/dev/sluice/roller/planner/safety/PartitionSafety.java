@@ -25,7 +25,8 @@ import java.util.TreeMap;
  * Checks that restarts leave every partition with enough in-sync replicas.
  *
  * <p>Only the <em>live ISR</em> counts: the replicas that are in the ISR and whose node is serving.
- * A failed broker can stay in Kafka's ISR until its session times out.
+ * A failed broker can stay in Kafka's ISR until its session times out
+ * (ReplicationControlManager.handleBrokerFenced).
  *
  * <p>A check scans every partition, so the facts about nodes are kept in arrays. An <em>index</em>
  * is a node's place in these arrays, and a <em>position</em> is its place in a list of replicas.
@@ -242,7 +243,9 @@ public final class PartitionSafety {
 
   /**
    * Returns the number of in-sync replicas that the partition must keep. A partition without a
-   * spare replica cannot keep min ISR, but a batch must not take it offline.
+   * spare replica cannot keep min ISR, but a batch must not take it offline. Kafka does not prevent
+   * that: a controlled shutdown stops even the last in-sync replica
+   * (ReplicationControlManager.handleBrokerInControlledShutdown).
    */
   public int requiredIsrSize(PartitionCursor partition) {
     return partition.hasSpareReplica() ? partition.minIsr() + effectiveMargin(partition) : 1;

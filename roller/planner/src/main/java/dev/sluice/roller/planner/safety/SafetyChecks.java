@@ -129,7 +129,7 @@ public final class SafetyChecks {
         .toList();
   }
 
-  /** The rules skip a node that is known to be stopped, because starting it harms nothing. */
+  /** The rules skip a node that is known to be stopped, because starting it stops no replica. */
   private static boolean mayBeRunning(NodeAssessment node) {
     return !(node.state() instanceof NodeState.NotRunning);
   }

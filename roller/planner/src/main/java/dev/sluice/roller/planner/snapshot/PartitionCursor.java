@@ -42,7 +42,8 @@ public final class PartitionCursor {
 
   /**
    * Returns the {@code min.insync.replicas} that restarts must maintain. Each leader applies its
-   * own default, so if the brokers disagree, this is the highest value that leaves a spare replica.
+   * own default (Partition.effectiveMinIsr), so if the brokers disagree, this is the highest value
+   * that leaves a spare replica.
    */
   public int minIsr() {
     for (int i = minIsrs.length - 1; i >= 0; i--) {
@@ -77,7 +78,10 @@ public final class PartitionCursor {
   }
 
   /**
-   * Returns whether the partition is offline, or has fewer in-sync replicas than writes may need.
+   * Returns whether the partition is offline, or has fewer in-sync replicas than writes may need. A
+   * leader needs no more replicas than the partition has, including those that a reassignment is
+   * adding (Partition.effectiveMinIsr). Kafka 3.6 lacks that limit, but there such a partition
+   * never accepts {@code acks=all}.
    */
   public boolean isUnderMinIsr() {
     return isOffline() || isrSize() < Math.min(minIsrs[minIsrs.length - 1], replicaCount);

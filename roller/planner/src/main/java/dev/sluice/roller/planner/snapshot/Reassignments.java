@@ -22,6 +22,7 @@ public record Reassignments(SortedMap<String, Reassignment> byPartition, Optiona
    * The reassignment of one partition (KIP-455).
    *
    * @param replicaIds the brokers that have a replica, including those that gain or lose one
+   *     (ReplicationControlManager.getOngoingPartitionReassignment)
    * @param addingIds the brokers that gain a replica
    */
   public record Reassignment(Set<Integer> replicaIds, Set<Integer> addingIds) {}

@@ -35,7 +35,8 @@ final class DisturbanceDetector {
         new HashMap<>(history.health().recent().disturbances());
     Optional<ClusterHealth> previous = history.health().latest();
     for (NodeStatus node : snapshot.nodes().values()) {
-      // A frozen follower holds up every write with acks=all, until Kafka fences it.
+      // A frozen follower holds up every write with acks=all, until Kafka fences it
+      // (Partition.maybeIncrementLeaderHW).
       boolean holdsUpWrites = node.isUnfenced() && !node.responds();
       // Leaders and coordinators move when a broker leaves or returns.
       boolean leftOrReturned =

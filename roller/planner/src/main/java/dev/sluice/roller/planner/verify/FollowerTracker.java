@@ -171,7 +171,9 @@ public final class FollowerTracker {
       return Evidence.UNDECIDED;
     }
     // End offsets do not grow on a partition without writes. A follower that is still in the ISR of
-    // such a partition is fetching nevertheless, because Kafka would otherwise have removed it.
+    // such a partition has fetched from this leader, or Kafka would have removed it
+    // (Replica.resetReplicaState). It may have stopped since, because Kafka keeps a follower in the
+    // ISR for as long as the end offsets are equal (ReplicaState.isCaughtUp).
     return isStillInSomeIsr(stall.get()) ? Evidence.FETCHES : Evidence.STALLED;
   }
 

@@ -479,7 +479,8 @@ public final class HealthTracker {
   /**
    * Returns a suffix that names the nodes that may have caused an outage, because they are often
    * back by the time the roll halts. It includes nodes that are only out of sync, because a broker
-   * that is shutting down leaves the ISR while it still responds.
+   * that is shutting down leaves the ISR while it still responds
+   * (ReplicationControlManager.handleBrokerInControlledShutdown).
    */
   private String describeMissingNodes() {
     PartitionTable table = partitions.orElse(PartitionTable.EMPTY);

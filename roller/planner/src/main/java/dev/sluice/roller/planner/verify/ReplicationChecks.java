@@ -252,7 +252,8 @@ final class ReplicationChecks {
     if (awaitingLeadership == 0) {
       return CheckResult.passed();
     }
-    // The node is in sync, so only the controller can be holding up the election.
+    // The node is in sync, so only the controller can be holding up the election
+    // (PartitionChangeBuilder.isValidNewLeader).
     String condition = "not yet the leader of " + partitions(awaitingLeadership);
     return new CheckResult.Inconclusive(condition, awaitingLeadership, List.of());
   }
@@ -299,7 +300,8 @@ final class ReplicationChecks {
   /** Checks that no high watermark is stuck, which shows a fault long before the ISR shrinks. */
   CheckResult replication() {
     if (table.replication(node.id()) == ReplicationStatus.STALLED) {
-      // One slow follower in the ISR is enough to hold back a high watermark.
+      // One slow follower in the ISR is enough to hold back a high watermark. So is an ISR below
+      // min ISR (Partition.maybeIncrementLeaderHW).
       return new CheckResult.Inconclusive(
           "a follower does not fetch its new records", 0, inSyncFollowerIds());
     }
@@ -320,7 +322,8 @@ final class ReplicationChecks {
 
   /**
    * Returns whether the node leads partitions without writes, and nothing else shows that followers
-   * can reach it. Followers that cannot fetch stay in the ISR of such partitions for a while.
+   * can reach it. Followers that cannot fetch stay in the ISR of such partitions for a while: a new
+   * leader drops them after {@code replica.lag.time.max.ms} (Replica.resetReplicaState).
    */
   boolean isIdleLeader() {
     if (change.isUpdate()) {

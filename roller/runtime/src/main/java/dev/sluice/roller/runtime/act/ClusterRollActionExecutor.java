@@ -35,7 +35,10 @@ import org.slf4j.LoggerFactory;
 public final class ClusterRollActionExecutor implements RollActionExecutor {
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
+
+  /** The controller rejects more than 10,000 elections (ReplicationControlManager.electLeaders). */
   private static final int ELECTION_BATCH_SIZE = 1_000;
+
   private static final int LOG_TAIL_LINES = 15;
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRollActionExecutor.class);
 
@@ -108,6 +111,7 @@ public final class ClusterRollActionExecutor implements RollActionExecutor {
       } catch (ExecutionException | TimeoutException e) {
         LOG.debug("The preferred leader election for {} partitions failed", batch.size(), e);
         // The next observation retries, and automatic leader rebalancing eventually does the same.
+        // A missing ACL fails the whole request (ControllerApis.handleElectLeaders).
         if (e.getCause() instanceof ClusterAuthorizationException && !electionDenied) {
           electionDenied = true;
           LOG.warn(

@@ -21,7 +21,10 @@ public final class EndOffsets {
 
   private EndOffsets() {}
 
-  /** Returns the log end offsets of the broker's own replicas, whether it leads or follows. */
+  /**
+   * Returns the log end offsets of the broker's own replicas, whether it leads or follows
+   * (ReplicaManager.fetchOffset).
+   */
   public static Map<TopicPartition, Long> logEnds(
       NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
     var anyReplica =

@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * Recommends a shorter {@code replica.fetch.backoff.ms}.
  *
  * <p>A follower can learn of a new leader before the leader does. Its first fetch then fails, and
- * it waits for this backoff, during which no write with {@code acks=all} is acknowledged.
+ * it waits for this backoff (AbstractFetcherThread.handlePartitionsWithErrors), during which no
+ * write with {@code acks=all} is acknowledged.
  */
 public final class FetchBackoffProbe {
 

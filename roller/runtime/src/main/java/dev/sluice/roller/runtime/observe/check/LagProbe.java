@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * LagTracker} turns them into lag and progress. A replica that {@linkplain
  * PartitionTable#isCatchingUp is catching up} in the ISR counts as out of sync.
  *
- * <p>It reads end offsets, because DescribeLogDirs reports no lag for a follower, and retention
- * changes sizes.
+ * <p>It reads end offsets, because DescribeLogDirs reports no lag for a follower
+ * (ReplicaManager.getLogEndOffsetLag), and retention changes sizes.
  */
 final class LagProbe {
 

@@ -22,8 +22,9 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
  * Asks every broker for the {@code min.insync.replicas} that it applies to topics without a value
  * of their own.
  *
- * <p>The Admin client would ask one broker at random. Describing such a topic needs no ACL on the
- * cluster, unlike describing the broker.
+ * <p>Each broker describes such a topic with its own default (ConfigHelper.describeConfigs), and
+ * the Admin client would ask only one broker. Describing such a topic needs no ACL on the cluster,
+ * unlike describing the broker.
  */
 final class MinIsrProbe {
   static final String MIN_ISR_CONFIG = "min.insync.replicas";

@@ -261,7 +261,8 @@ public final class PartitionProbe {
 
   /**
    * Returns every min ISR that may apply to a topic during the roll. Without a topic-level value,
-   * each partition uses its leader's default, which can differ between brokers and after a restart.
+   * each partition uses its leader's default (Partition.effectiveMinIsr), which can differ between
+   * brokers and after a restart.
    */
   private int[] possibleValues(String topic, ConfigEntry minIsr)
       throws ExecutionException, InterruptedException {

@@ -29,8 +29,10 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 /**
  * Lists all topics, including those that the principal may not describe.
  *
- * <p>A Metadata response silently omits such topics. ListConfigResources (Kafka 4.1) and
- * DescribeLogDirs check only a cluster permission, so they either list everything or fail.
+ * <p>A Metadata response silently omits such topics (KafkaApis.handleTopicMetadataRequest).
+ * ListConfigResources (Kafka 4.1) and DescribeLogDirs check only a cluster permission, so they
+ * either list everything or fail (KafkaApis.handleListConfigResources and
+ * handleDescribeLogDirsRequest).
  *
  * <p>Not thread-safe; use one instance per observation.
  */
@@ -95,7 +97,7 @@ final class TopicLister {
 
   private void addHostedTopics(Map<String, Integer> topics) throws InterruptedException {
     // A fenced broker matters only as an eligible leader replica. Those exist since Kafka 4.0,
-    // which is also the first version to report the address of a fenced broker.
+    // which is also the first version to report the address of a fenced broker (KIP-1073).
     for (Node broker : brokers) {
       if (broker.isFenced() && !broker.isEmpty()) {
         unverifiedBrokers.put(broker.id(), "a fenced broker cannot list its replicas");
