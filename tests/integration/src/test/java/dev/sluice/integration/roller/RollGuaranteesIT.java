@@ -4,8 +4,10 @@ package dev.sluice.integration.roller;
 import static dev.sluice.integration.fixture.JavaClients.getResult;
 import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static dev.sluice.integration.fixture.RollTestHarness.result;
+import static dev.sluice.integration.roller.WatchedCluster.FETCH_BYTES;
 import static dev.sluice.integration.roller.WatchedCluster.INTER_BROKER_LISTENER;
 import static dev.sluice.integration.roller.WatchedCluster.MAX_REPLICA_LAG;
+import static dev.sluice.integration.roller.WatchedCluster.MIN_ISR;
 import static dev.sluice.integration.roller.WatchedCluster.NODE_IDS;
 import static dev.sluice.integration.roller.WatchedCluster.eventually;
 import static java.util.Objects.requireNonNull;
@@ -47,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RollGuaranteesIT {
 
   private static final String ELR_FEATURE = "eligible.leader.replicas.version";
+  private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
   private static final String VOTERS = "controller.quorum.voters";
   private static final String ADVERTISED_LISTENERS = "advertised.listeners";
 
@@ -103,6 +106,50 @@ class RollGuaranteesIT {
 
     repair(topic, badNodeId, "--reason=a repair", "--node=" + badNodeId);
     assertThat(cluster.starts()).isEqualTo(Map.of(badNodeId, 2));
+  }
+
+  @Test
+  void shouldNotRepairUnreachableLeaderWhileUncleanElectionWouldDiscardRecords() throws Exception {
+    var topic =
+        cluster.createTopic(
+            List.of(List.of(1, 2, 3), List.of(2, 1, 3)),
+            Map.of(MIN_ISR, "1", UNCLEAN_ELECTION, "true"));
+    int badNodeId = haltAtUnreachableLeader(cluster.createBusyTopic());
+    cluster.assertIsr(topic, badNodeId - 1, List.of(badNodeId));
+    cluster.assertWritable(topic);
+    long acknowledged = cluster.highWatermark(topic, badNodeId - 1);
+    cluster.restoreFiles();
+
+    var remedy = "set " + UNCLEAN_ELECTION + "=false on topic " + topic;
+    try (var roll = cluster.roller(dir).start("run", "--reason=a repair", "--node=" + badNodeId)) {
+      await()
+          .atMost(ROLL_TIMEOUT)
+          .until(() -> roll.output().contains(remedy) || roll.exitsWithin(Duration.ZERO));
+      cluster.setTopicConfig(topic, UNCLEAN_ELECTION, "false");
+      cluster.assertExit(roll, 0, 1);
+      assertThat(cluster.highWatermark(topic, badNodeId - 1))
+          .as(roll.output())
+          .isEqualTo(acknowledged);
+    }
+  }
+
+  @Test
+  void shouldKeepRecordsThatWereWrittenBelowMinIsr() throws Exception {
+    var topic = cluster.createTopic(List.of(List.of(1, 2)), Map.of(MIN_ISR, "2"));
+    long before = cluster.highWatermark(topic, 0);
+    // No fetch reaches this size, so each waits for half a second, and returns one record.
+    cluster.kafka().node(1).updateProperties(Map.of("replica.fetch.min.bytes", "1000000000"));
+
+    var roller = cluster.roller(dir).withRestartScript("node stop; pause; node start");
+    try (var roll = roller.start("run", "--reason=a test", "--node=1")) {
+      roller.awaitPause(roll);
+      cluster.writeToLeaderOnly(topic, 30, FETCH_BYTES);
+      roller.release();
+      cluster.assertExit(roll, 0, 1);
+      eventually(
+          () ->
+              assertThat(cluster.highWatermark(topic, 0)).as(roll.output()).isEqualTo(before + 30));
+    }
   }
 
   @ParameterizedTest

@@ -35,6 +35,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
@@ -226,6 +227,19 @@ final class WatchedCluster implements AutoCloseable {
     }
   }
 
+  /** Writes with {@code acks=1}, which a partition accepts even below min ISR. */
+  void writeToLeaderOnly(String topic, int records, int bytes) throws Exception {
+    try (var producer = clients.producer(Map.of("acks", "1"))) {
+      write(producer, topic, records, bytes);
+    }
+  }
+
+  long highWatermark(String topic, int partition) throws Exception {
+    var name = new TopicPartition(topic, partition);
+    var offsets = admin.listOffsets(Map.of(name, OffsetSpec.latest()));
+    return getResult(offsets.partitionResult(name)).offset();
+  }
+
   private static void write(Producer<String, String> producer, String topic, int records, int bytes)
       throws Exception {
     var sends =
@@ -296,7 +310,11 @@ final class WatchedCluster implements AutoCloseable {
   }
 
   void setMinIsr(String topic, int minIsr) {
-    alterConfig(topic(topic), MIN_ISR, "" + minIsr, AlterConfigOp.OpType.SET);
+    setTopicConfig(topic, MIN_ISR, "" + minIsr);
+  }
+
+  void setTopicConfig(String topic, String key, String value) {
+    alterConfig(topic(topic), key, value, AlterConfigOp.OpType.SET);
   }
 
   List<TopicPartitionInfo> partitions(String topic) throws Exception {
