@@ -270,6 +270,11 @@ final class StubCluster implements AutoCloseable {
       assignments.keySet().forEach(name -> response.topics().add(topicMetadata(name)));
     } else {
       for (var topic : request.topics()) {
+        if (!assignments.containsKey(topic.name())) {
+          var unknown = new MetadataResponseTopic().setName(topic.name());
+          response.topics().add(unknown.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code()));
+          continue;
+        }
         response.topics().add(topicMetadata(topic.name()));
         describedPartitions.add(assignment(topic.name()).size());
       }

@@ -97,6 +97,7 @@ class RollAclIT {
         var roll =
             roller.grantMinimumAcls().start("run", "--reason=minimum ACLs", "--no-lock", nodes)) {
       assertThat(roll.awaitExit(ROLL_TIMEOUT)).as(roll.output()).isZero();
+      assertThat(roll.output()).contains("the coordinators check", "the ACL Describe on Group *");
       assertThat(isrMonitor.pollCount()).isPositive();
       assertThat(isrMonitor.underMinIsrPartitions()).isEmpty();
     }

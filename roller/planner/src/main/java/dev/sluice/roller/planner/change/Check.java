@@ -37,7 +37,7 @@ public enum Check {
   FOLLOWERS,
   /** The followers fetch new records. */
   REPLICATION,
-  /** The group and transaction coordinators that it leads have loaded. */
+  /** The group, transaction and share coordinators have loaded all their state. */
   COORDINATORS,
   /**
    * The roller's test clients (canaries) can reconnect to the broker, and fail no more often than

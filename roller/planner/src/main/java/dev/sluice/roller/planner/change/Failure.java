@@ -53,7 +53,7 @@ public record Failure(
    */
   public boolean isWaivable() {
     return switch (check) {
-      case VERSION, LISTENERS, CANARY, HOOK -> true;
+      case VERSION, LISTENERS, COORDINATORS, CANARY, HOOK -> true;
       default -> type == Type.STORAGE_LOST;
     };
   }

@@ -78,6 +78,10 @@ public final class UnverifiedChecks {
       findStorageGap(node)
           .filter(VerificationGap::isLimit)
           .ifPresent(gap -> limits.add(gap.reason()));
+      Optional<VerificationGap> coordinatorGap = node.checks().coordinators().gap();
+      if (coordinatorGap.isPresent() && coordinatorGap.get().isLimit()) {
+        limits.add(coordinatorGap.get().reason());
+      }
       for (ListenerReport.Check check : listenerReport(node).checks()) {
         if (check.lacksCredentials()) {
           listeners.add(check.property().listener());
@@ -158,6 +162,7 @@ public final class UnverifiedChecks {
       case VERSION -> "look up the version in Kafka's log";
       case QUORUM -> "check the quorum with kafka-metadata-quorum.sh";
       case ISR, LEADERSHIP -> "check the node's partitions with kafka-topics.sh";
+      case COORDINATORS -> "search the brokers' logs for 'Failed to load' and 'Error loading'";
       default -> "test the node with a client";
     };
   }

@@ -22,7 +22,8 @@ import java.util.TreeMap;
  *     adding; empty if there are none, or if their end offsets cannot be read
  * @param followerLag by the ID of the follower, the lag of its out-of-sync replicas that this node
  *     leads; lacks the followers whose end offsets cannot be read
- * @param coordinatorsLoaded whether the broker's group and transaction coordinators have loaded
+ * @param coordinatorsLoaded whether the broker's coordinators have stopped loading their partitions
+ * @param coordinators what the loading has resulted in
  */
 public record NodeChecks(
     Observed<ListenerReport> listeners,
@@ -32,7 +33,8 @@ public record NodeChecks(
     Optional<ShutdownReport> shutdown,
     Optional<ReplicaLag> lag,
     Map<Integer, ReplicaLag> followerLag,
-    Observed<Boolean> coordinatorsLoaded) {
+    Observed<Boolean> coordinatorsLoaded,
+    CoordinatorReport coordinators) {
 
   /** For an observation that precedes no change, and so needs no checks. */
   public static final NodeChecks NONE =
@@ -49,6 +51,28 @@ public record NodeChecks(
   public NodeChecks {
     canaries = List.copyOf(canaries);
     followerLag = Map.copyOf(followerLag);
+  }
+
+  /** Creates the checks of a node for which no coordinator has a fault. */
+  public NodeChecks(
+      Observed<ListenerReport> listeners,
+      List<CanaryStatus> canaries,
+      Optional<Observed<HookResult>> hook,
+      Observed<StorageReport> storage,
+      Optional<ShutdownReport> shutdown,
+      Optional<ReplicaLag> lag,
+      Map<Integer, ReplicaLag> followerLag,
+      Observed<Boolean> coordinatorsLoaded) {
+    this(
+        listeners,
+        canaries,
+        hook,
+        storage,
+        shutdown,
+        lag,
+        followerLag,
+        coordinatorsLoaded,
+        CoordinatorReport.EMPTY);
   }
 
   /**

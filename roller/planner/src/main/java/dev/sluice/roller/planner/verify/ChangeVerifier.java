@@ -471,7 +471,7 @@ public final class ChangeVerifier {
       case LEADERSHIP -> replication.leadership();
       case FOLLOWERS -> replication.followers();
       case REPLICATION -> replication.replication();
-      case COORDINATORS -> clients.coordinators();
+      case COORDINATORS -> CoordinatorCheck.check(node);
       case CANARY -> checkCanary(clients);
       case HOOK -> clients.hook();
       case READY_TIME -> checkReadyTime(clients, replication);

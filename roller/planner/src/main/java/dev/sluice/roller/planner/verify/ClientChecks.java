@@ -147,18 +147,6 @@ public final class ClientChecks {
     return value == null || value.isBlank() ? "unset" : value;
   }
 
-  /** Checks that the broker's group and transaction coordinators have loaded their state. */
-  CheckResult coordinators() {
-    Observed<Boolean> loaded = node.checks().coordinatorsLoaded();
-    if (loaded instanceof Missing<Boolean>(String reason)) {
-      return new CheckResult.Unconfirmed("its coordinators cannot be checked: " + reason);
-    }
-    if (!loaded.toOptional().orElseThrow()) {
-      return new CheckResult.Unconfirmed("its group or transaction coordinators are loading");
-    }
-    return CheckResult.passed();
-  }
-
   /**
    * Checks the latest round trip and the error rate of every canary. The caller must consider
    * whether other brokers have caused a failure.

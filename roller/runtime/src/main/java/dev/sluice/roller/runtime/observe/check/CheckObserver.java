@@ -9,6 +9,7 @@ import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.CoordinatorReport;
 import dev.sluice.roller.planner.snapshot.NodeChecks;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
@@ -16,7 +17,6 @@ import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.runtime.ClusterStateSource;
 import dev.sluice.roller.runtime.client.AdminClients;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner;
-import dev.sluice.roller.runtime.client.ParallelProbeRunner.PendingProbe;
 import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.platform.Platform;
@@ -24,17 +24,15 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the evidence that verifies a change, the {@link NodeChecks}, to another source's
@@ -53,6 +51,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   private final ListenerMonitor listeners;
   private final StorageMonitor storage;
   private final ShutdownMonitor shutdowns;
+  private final CoordinatorMonitor coordinators;
   private final ParallelProbeRunner runner;
   private final Optional<Canary> canary;
   private final Optional<VerifyHookMonitor> hook;
@@ -108,6 +107,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     this.storage =
         new StorageMonitor(target.adminClients(), target.platform(), target.timeout(), clock);
     this.shutdowns = new ShutdownMonitor(target.platform());
+    this.coordinators = new CoordinatorMonitor(target.timeout(), clock);
     this.runner = new ParallelProbeRunner(clock, target.timeout());
     this.hook = settings.hook().map(check -> new VerifyHookMonitor(check, clock));
   }
@@ -116,6 +116,9 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   public void prepare(RollDecision.Execute batch, RollHistory history) throws InterruptedException {
     Observation observation = latest.orElseThrow();
     nextBatchIds = batch.targets().keySet();
+    if (nextBatchIds.stream().anyMatch(id -> observation.snapshot().node(id).isBroker())) {
+      coordinators.readBaseline(observation.snapshot(), brokers(), history);
+    }
     for (RollNode node : observation.nodes()) {
       NodeStatus status = observation.snapshot().node(node.id());
       if (!nextBatchIds.contains(node.id()) || !status.servesRequests()) {
@@ -148,19 +151,21 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     long deadlineNanos = runner.newDeadlineNanos();
     var positions =
         runner.submit("replica lag", deadlineNanos, () -> LagProbe.probe(snapshot, brokers));
-    Map<Integer, PendingProbe<Boolean>> coordinatorProbes =
-        probeChangedBrokers(snapshot, brokers, history, deadlineNanos);
+    coordinators.startRefresh(snapshot, brokers, history);
+    Set<Integer> changedBrokerIds = findChangedBrokers(snapshot, history);
+    changedBrokerIds.forEach(id -> reconnectCanary(snapshot.node(id), history));
     storage.refresh(observation, brokers, history, policy, nextBatchIds);
     nextBatchIds = Set.of();
     listeners.refresh(observation, history, policy);
     Set<String> reassigning = snapshot.knownReassignments().byPartition().keySet();
     lag.update(positions.await().toOptional().orElse(List.of()), reassigning, clock.instant());
+    coordinators.awaitRefresh();
 
     SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
     for (RollNode node : observation.nodes()) {
       int id = node.id();
       NodeChecks checks =
-          collectChecks(node, history.forNode(id), snapshot, coordinatorProbes.get(id));
+          collectChecks(node, history.forNode(id), snapshot, changedBrokerIds.contains(id));
       nodes.put(id, snapshot.node(id).withChecks(checks));
     }
     // These probes can be slow. Give the snapshot the current time, so that the planner notices if
@@ -176,43 +181,38 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     return new Observation(checked, observation.nodes(), canary.map(Canary::drainStats));
   }
 
-  /**
-   * Starts probing the coordinators of each broker that serves again after its change and awaits
-   * verification, and makes its canary reconnect. Returns the probes by broker ID.
-   */
-  private Map<Integer, PendingProbe<Boolean>> probeChangedBrokers(
-      ClusterSnapshot snapshot, Brokers brokers, RollHistory history, long deadlineNanos) {
-    Map<Integer, PendingProbe<Boolean>> probes = new HashMap<>();
+  /** Returns the brokers that serve again after their change, and await verification. */
+  private static Set<Integer> findChangedBrokers(ClusterSnapshot snapshot, RollHistory history) {
+    Set<Integer> ids = new HashSet<>();
     for (NodeStatus node : snapshot.nodes().values()) {
-      int id = node.id();
-      Optional<Change> change = history.forNode(id).change().pending();
-      if (change.isEmpty() || !node.isBroker() || !node.servesRequests()) {
+      NodeHistory nodeHistory = history.forNode(node.id());
+      if (nodeHistory.change().pending().isEmpty() || !node.isBroker() || !node.servesRequests()) {
         continue;
       }
       Optional<Instant> startedAt = node.platform().toOptional().map(PlatformStatus::since);
-      if (startedAt.isEmpty() || history.forNode(id).isReplacing(startedAt)) {
-        continue; // This may still be the process from before the restart.
+      boolean mayBeOldProcess = startedAt.isEmpty() || nodeHistory.isReplacing(startedAt);
+      if (!mayBeOldProcess) {
+        ids.add(node.id());
       }
-      if (canary.isPresent()) {
-        canary.get().requireNewConnections(id, change.get().since(), startedAt.get());
-      }
-      Callable<Boolean> hasLoaded = () -> brokers.ask(id, CoordinatorProbe::hasLoaded);
-      probes.put(id, runner.submit("coordinators of " + id, deadlineNanos, hasLoaded));
     }
-    return probes;
+    return ids;
+  }
+
+  private void reconnectCanary(NodeStatus broker, RollHistory history) {
+    if (canary.isPresent()) {
+      Change change = history.forNode(broker.id()).change().pending().orElseThrow();
+      Instant startedAt = broker.platform().toOptional().orElseThrow().since();
+      canary.get().requireNewConnections(broker.id(), change.since(), startedAt);
+    }
   }
 
   /**
    * Gathers the results of all monitors for one node.
    *
-   * @param coordinatorProbe null unless the node is a broker that awaits verification
+   * @param isChangedBroker whether the node is a broker that awaits verification
    */
   private NodeChecks collectChecks(
-      RollNode node,
-      NodeHistory history,
-      ClusterSnapshot snapshot,
-      @Nullable PendingProbe<Boolean> coordinatorProbe)
-      throws InterruptedException {
+      RollNode node, NodeHistory history, ClusterSnapshot snapshot, boolean isChangedBroker) {
     var listenerReport = listeners.report(node.id());
     var canaries = canaries(node);
     var hookResult = pollHook(node, history);
@@ -220,8 +220,10 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     var shutdown = history.pendingRestart().flatMap(restart -> shutdowns.report(node, restart));
 
     Observed<Boolean> coordinatorsLoaded = Observed.known(true, snapshot.now());
-    if (coordinatorProbe != null) {
-      coordinatorsLoaded = coordinatorProbe.await();
+    CoordinatorReport coordinatorReport = coordinators.limits();
+    if (isChangedBroker) {
+      coordinatorsLoaded = coordinators.hasLoaded(node.id());
+      coordinatorReport = coordinators.report();
     }
     return new NodeChecks(
         listenerReport,
@@ -231,7 +233,8 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
         shutdown,
         lag.lagOf(node.id()),
         lag.lagBehind(node.id()),
-        coordinatorsLoaded);
+        coordinatorsLoaded,
+        coordinatorReport);
   }
 
   /** Returns the latest result of the verify hook, or empty if no hook is configured. */
@@ -281,6 +284,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     listeners.close();
     storage.close();
     shutdowns.close();
+    coordinators.close();
     runner.close();
   }
 }
