@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SecurityConfigs {
 
-  /** Stands for a value that Kafka does not report, as for all settings of a plugin. */
+  /** Stands for a value that Kafka does not report, as for all settings of a plugin (KafkaConfig.maybeSensitive). */
   public static final String HIDDEN = "a hidden value";
 
   /** The value lists only the listeners that the node has, as {@code NAME:PROTOCOL,...}. */
@@ -38,7 +38,7 @@ public final class SecurityConfigs {
           "(?:listener\\.name\\.(?<listener>[^.]+)\\.(?:[^.]+\\.(?=sasl\\.))?)?"
               + "(?<setting>(?:authorizer|principal|sasl|ssl)\\..+|super\\.users|early\\.start\\.listeners|allow\\.everyone\\.if\\.no\\.acl\\.found)");
 
-  /** The node's own credentials, and tuning. */
+  /** Tuning, and the credentials and trust stores that operators rotate. */
   private static final Pattern HARMLESS =
       Pattern.compile(
           "ssl\\.(key|keystore|truststore|keymanager|trustmanager|secure)\\..+"
@@ -81,10 +81,28 @@ public final class SecurityConfigs {
     if (!wasInUse(setting, matcher.group("listener"), before)) {
       return false; // A setting cannot weaken a protection that the node did not have.
     }
-    // A listener without a value of its own uses the value of the key without the prefix.
-    String from = before.getOrDefault(key, before.getOrDefault(setting, ""));
-    String to = after.getOrDefault(key, after.getOrDefault(setting, ""));
+    String from = effectiveValue(key, setting, matcher.group("listener"), before);
+    String to = effectiveValue(key, setting, matcher.group("listener"), after);
     return !from.equals(to) && weakens(setting, from, to);
+  }
+
+  /**
+   * A listener without a value of its own uses the value of the key without the prefix
+   * (AbstractConfig.valuesWithPrefixOverride). The exception is {@code ssl.client.auth}, which a
+   * SASL_SSL listener takes only from its own key (ChannelBuilders.create).
+   */
+  private static String effectiveValue(
+      String key, String setting, @Nullable String listener, Map<String, String> configs) {
+    if (configs.containsKey(key)) {
+      return configs.get(key);
+    }
+    if (listener != null && setting.equals(CLIENT_AUTH)) {
+      String protocol = protocols(configs).get(listener.toUpperCase(Locale.ROOT));
+      if ("SASL_SSL".equals(protocol)) {
+        return "";
+      }
+    }
+    return configs.getOrDefault(setting, "");
   }
 
   /** Compares two maps from listener name to security protocol. */
@@ -129,7 +147,8 @@ public final class SecurityConfigs {
     return switch (setting) {
       case AUTHORIZER -> !from.isBlank();
       case CLIENT_AUTH -> clientAuthLevel(to) < clientAuthLevel(from);
-      // By default, Kafka accepts an OAuth token without checking who issued it.
+      // By default, Kafka accepts an OAuth token without checking who issued it
+      // (SaslChannelBuilder.createServerCallbackHandlers).
       case "sasl.enabled.mechanisms" -> to.contains("OAUTHBEARER") && !from.contains("OAUTHBEARER");
       case "super.users", "allow.everyone.if.no.acl.found" -> !to.isEmpty();
       default -> true;

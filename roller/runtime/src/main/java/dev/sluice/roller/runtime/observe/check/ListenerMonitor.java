@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.observe.check;
 
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.config.SecurityConfigs;
 import dev.sluice.roller.planner.journal.NodeHistory;
@@ -338,10 +339,8 @@ final class ListenerMonitor implements AutoCloseable {
   static Map<String, String> securityOf(Collection<ConfigEntry> entries) {
     Map<String, String> security = new HashMap<>();
     for (ConfigEntry entry : entries) {
-      // A default that a new Kafka version changes is not the operator's change.
-      if (SecurityConfigs.isCompared(entry.name())
-          && entry.source() != ConfigEntry.ConfigSource.DEFAULT_CONFIG) {
-        security.put(entry.name(), Objects.toString(entry.value(), SecurityConfigs.HIDDEN));
+      if (SecurityConfigs.isCompared(entry.name())) {
+        valueInFile(entry).ifPresent(value -> security.put(entry.name(), value));
       }
     }
     Map<String, String> config = valuesOf(entries);
@@ -352,6 +351,31 @@ final class ListenerMonitor implements AutoCloseable {
     String interBrokerProtocol = protocols.getOrDefault(interBrokerListener(config), "");
     security.put(SecurityConfigs.INTER_BROKER_LISTENER, interBrokerProtocol);
     return security;
+  }
+
+  /**
+   * Returns a security setting as the node's file has it. Kafka reports a dynamic override in its
+   * place (ConfigHelper.createBrokerConfigEntry), but a listener does not apply such an override
+   * (SslFactory.reconfigurableConfigs), so the override would hide an edit of the file.
+   */
+  private static Optional<String> valueInFile(ConfigEntry entry) {
+    if (entry.source() == ConfigSource.DEFAULT_CONFIG) {
+      // A default that a new Kafka version changes is not the operator's change.
+      return Optional.empty();
+    }
+    boolean isOverridden =
+        entry.source() == ConfigSource.DYNAMIC_BROKER_CONFIG
+            || entry.source() == ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
+    if (!isOverridden) {
+      return Optional.of(Objects.toString(entry.value(), SecurityConfigs.HIDDEN));
+    }
+    for (ConfigEntry.ConfigSynonym synonym : entry.synonyms()) {
+      boolean isInFile = synonym.source() == ConfigSource.STATIC_BROKER_CONFIG;
+      if (isInFile && synonym.name().equals(entry.name())) {
+        return Optional.of(Objects.toString(synonym.value(), SecurityConfigs.HIDDEN));
+      }
+    }
+    return Optional.empty();
   }
 
   /**
@@ -393,7 +417,7 @@ final class ListenerMonitor implements AutoCloseable {
   private static List<ConfigEntry> describeEntries(Admin admin, int nodeId, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
     var resource = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(nodeId));
-    var options = new DescribeConfigsOptions().timeoutMs((int) timeout.toMillis());
+    var options = new DescribeConfigsOptions().includeSynonyms(true).timeoutMs((int) timeout.toMillis());
     var configs =
         AdminClients.get(admin.describeConfigs(List.of(resource), options).all(), timeout);
     return List.copyOf(Objects.requireNonNull(configs.get(resource)).entries());

@@ -39,6 +39,18 @@ class ListenerMonitorTest {
   }
 
   @Test
+  void shouldIgnoreSecuritySettingThatIsOnlyDynamic() {
+    String key = "listener.name.client.ssl.client.auth";
+
+    assertThat(ListenerMonitor.securityOf(List.of(overridden(key, "required"))))
+        .doesNotContainKey(key);
+  }
+
+  private static ConfigEntry overridden(String key, String value) {
+    return new ConfigEntry(key, value, ConfigEntry.ConfigSource.DYNAMIC_BROKER_CONFIG, false, false, List.of(), ConfigEntry.ConfigType.STRING, null);
+  }
+
+  @Test
   void shouldReportProtocolsOfBoundListenersAndOperatorsSecuritySettings() {
     var entries =
         List.of(
