@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.observe.check;
 
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
+import org.apache.kafka.common.utils.Utils;
 import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.ListenerProperty.Kind;
 import dev.sluice.roller.planner.snapshot.ListenerReport.Check;
@@ -117,7 +119,7 @@ final class AdvertisedListenerProbe {
   Result run() {
     recordValue(Kind.PROTOCOL, listener.protocol().name);
     if (isWanted(Kind.CONNECTS)) {
-      Outcome connects = connect();
+      Outcome connects = connect(listener.host(), listener.port());
       record(Kind.CONNECTS, connects);
       if (connects.passed()) {
         checkKafkaProtocol();
@@ -223,7 +225,7 @@ final class AdvertisedListenerProbe {
 
   /**
    * Collects the SASL mechanisms that the listener offers. The handshake names a configured
-   * mechanism, because the broker would count any other as a failed login.
+   * mechanism, because the broker would count any other as a failed login (SaslServerAuthenticator.handleHandshakeRequest).
    */
   private Outcome readMechanisms(NodeConnection connection) throws IOException {
     if (listener.saslMechanism().isPresent()) {
@@ -248,12 +250,33 @@ final class AdvertisedListenerProbe {
     if (!response.clusterId().equals(target.clusterId())) {
       return Outcome.failed("cluster " + response.clusterId() + " answers");
     }
-    return Outcome.PASSED;
+    DescribeClusterBroker registered = response.brokers().find(target.node().id());
+    if (listener.controller() || registered == null) {
+      return Outcome.PASSED;
+    }
+    return checkRegisteredAddress(registered.host(), registered.port());
+  }
+
+  /**
+   * Checks the address that clients are given, which can differ from the one in the config. For an
+   * empty host, a broker registers its canonical host name
+   * (ListenerInfo.withWildcardHostnamesResolved).
+   */
+  private Outcome checkRegisteredAddress(String host, int port) {
+    if (host.equals(listener.host()) && port == listener.port()) {
+      return Outcome.PASSED;
+    }
+    Optional<String> failure = connect(host, port).failure();
+    if (failure.isEmpty()) {
+      return Outcome.PASSED;
+    }
+    String address = Utils.formatAddress(host, port);
+    return Outcome.failed("clients are sent on to " + address + ": " + failure.get());
   }
 
   /**
    * Checks which node answers. No Kafka response names its sender, so this asks for the expected
-   * node's config, which every other node refuses to describe.
+   * node's config, which every other node refuses to describe (ConfigHelper.describeConfigs).
    */
   private Outcome checkNode(NodeConnection connection) throws IOException {
     var resource =
@@ -273,9 +296,9 @@ final class AdvertisedListenerProbe {
     };
   }
 
-  private Outcome connect() {
+  private Outcome connect(String host, int port) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(listener.host(), listener.port()), timeoutMs);
+      socket.connect(new InetSocketAddress(host, port), timeoutMs);
       return Outcome.PASSED;
     } catch (UnknownHostException _) {
       return Outcome.failed("the host name does not resolve");

@@ -173,6 +173,21 @@ class AdvertisedListenerProbeTest {
   }
 
   @Test
+  void shouldConnectToAddressThatClientsAreGiven() throws Exception {
+    try (var stub = new StubListener(ServerSocketFactory.getDefault());
+        var alias = new StubListener(ServerSocketFactory.getDefault());
+        var reserved = new Socket()) {
+      stub.register(alias.port());
+      assertThat(failures(probe(stub.port(), SecurityProtocol.PLAINTEXT))).isEmpty();
+
+      reserved.bind(new InetSocketAddress("localhost", 0));
+      stub.register(reserved.getLocalPort());
+      assertThat(failures(probe(stub.port(), SecurityProtocol.PLAINTEXT)).get(Kind.CLUSTER))
+          .startsWith("clients are sent on to localhost:" + reserved.getLocalPort());
+    }
+  }
+
+  @Test
   void shouldStopAtDeadPort() throws Exception {
     // A bound socket that does not listen keeps other tests from taking the port.
     try (var reserved = new Socket()) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.observe.check;
 
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -38,10 +39,17 @@ import org.apache.kafka.common.utils.Utils;
 final class StubListener implements AutoCloseable {
   private final ServerSocket socket;
   private final List<String> logins = new CopyOnWriteArrayList<>();
+  private volatile int registeredPort;
 
   StubListener(ServerSocketFactory sockets) throws IOException {
     this.socket = sockets.createServerSocket(0, 0, InetAddress.getByName("localhost"));
+    this.registeredPort = socket.getLocalPort();
     Thread.startVirtualThread(this::accept);
+  }
+
+  /** Sets the port that clients are told to use for node 1. */
+  void register(int port) {
+    registeredPort = port;
   }
 
   int port() {
@@ -110,7 +118,12 @@ final class StubListener implements AutoCloseable {
         logins.add(new String(login.authBytes(), StandardCharsets.UTF_8));
         yield new SaslAuthenticateResponseData();
       }
-      case DescribeClusterRequestData _ -> new DescribeClusterResponseData().setClusterId("c");
+      case DescribeClusterRequestData _ -> {
+        var response = new DescribeClusterResponseData().setClusterId("c");
+        var broker = new DescribeClusterBroker().setBrokerId(1).setHost("localhost");
+        response.brokers().add(broker.setPort(registeredPort));
+        yield response;
+      }
       case DescribeConfigsRequestData describe -> {
         Errors error =
             describe.resources().getFirst().resourceName().equals("1")
