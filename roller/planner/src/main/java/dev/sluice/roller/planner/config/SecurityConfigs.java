@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SecurityConfigs {
 
-  /** Stands for a value that Kafka does not report, as for all settings of a plugin (KafkaConfig.maybeSensitive). */
+  /**
+   * Stands for a value that Kafka does not report, as for all settings of a plugin
+   * (KafkaConfig.maybeSensitive).
+   */
   public static final String HIDDEN = "a hidden value";
 
   /** The value lists only the listeners that the node has, as {@code NAME:PROTOCOL,...}. */

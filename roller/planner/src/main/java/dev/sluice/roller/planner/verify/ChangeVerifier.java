@@ -641,8 +641,9 @@ public final class ChangeVerifier {
     }
     Optional<ShutdownReport> report =
         ShutdownReport.combine(change.shutdown(), node.checks().shutdown());
-    // Kafka recovers log segments only after an unclean shutdown. Conclude that the roll's stop was
-    // unclean, unless a newer process has since failed or exited, which could also be the cause.
+    // Kafka recovers log segments only after an unclean shutdown (LogLoader.recoverLog). Conclude
+    // that the roll's stop was unclean, unless a newer process has since failed or exited, which
+    // could also be the cause.
     boolean recoversSegments =
         state instanceof NodeState.Recovering(RecoveryEvidence.Metrics metrics, _)
             && metrics.remainingSegments() > 0;
@@ -750,7 +751,8 @@ public final class ChangeVerifier {
     if (platform.processState() == ProcessState.CANNOT_START && wasStartedByCommand()) {
       return Optional.of("it has exited: " + platform.describeReason());
     }
-    // Kafka unfences a broker only after log recovery, so an unfenced broker should respond.
+    // Kafka unfences a broker only after log recovery (BrokerServer.startup), so an unfenced broker
+    // should respond.
     boolean running = isChangedProcess() && platform.processState() == ProcessState.RUNNING;
     boolean startupComplete = node.isUnfenced() && !(observed instanceof NodeState.Recovering);
     if (running && startupComplete && !node.responds()) {

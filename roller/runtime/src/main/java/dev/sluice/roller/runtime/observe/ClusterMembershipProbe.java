@@ -48,8 +48,7 @@ final class ClusterMembershipProbe {
         throw e;
       }
       // Kafka omits fenced brokers before 4.0 (KIP-1073). Without an entry, a fenced combined node
-      // would be
-      // taken for a dedicated controller and skip the partition checks.
+      // would be taken for a dedicated controller and skip the partition checks.
       brokers = describeBrokers(false);
       for (int id : brokerIds) {
         brokers.putIfAbsent(id, new Node(id, "", -1, null, true));

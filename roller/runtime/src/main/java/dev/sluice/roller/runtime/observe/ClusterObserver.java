@@ -491,8 +491,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     if (hasControllerClient()) {
       // Do not report an authorization error here as a missing Describe ACL, because connecting to
       // controllers also needs Alter (ControllerApis.handleDescribeCluster). The request that lists
-      // reassignments detects a missing
-      // Describe ACL.
+      // reassignments detects a missing Describe ACL.
       return request.call();
     }
     return missingAcls.requiring(DESCRIBE, NodeRole.BROKER, request).call();

@@ -7,11 +7,13 @@ import static dev.sluice.integration.roller.belief.BeliefCluster.DEDICATED_CONTR
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.integration.fixture.BrokerConfigs;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.OldRecords;
 import dev.sluice.integration.fixture.Subprocess;
+import dev.sluice.localcluster.ports.LoopbackAliases;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -102,6 +104,9 @@ abstract class ConfigBeliefs {
     awaitThreads(DEDICATED_CONTROLLER, "data-plane-kafka-network-thread-", 3);
     var address = cluster.kafka().node(DEDICATED_CONTROLLER).controllerAddress().orElseThrow();
     assertLimitsConnections(DEDICATED_CONTROLLER, address);
+    if (cluster.isAtLeast("3.9")) {
+      assertElectsUncleanLeader();
+    }
   }
 
   /** The broker's file has {@code log.retention.hours=720}. */
@@ -126,11 +131,7 @@ abstract class ConfigBeliefs {
   }
 
   /** The active controller, not a broker, reads this log default. */
-  @Test
-  void shouldElectUncleanLeaderAfterUpdateOfControllersFromKafka39() throws Exception {
-    if (!cluster.isAtLeast("3.9")) {
-      return; // Sluice restarts these releases for a log default.
-    }
+  private void assertElectsUncleanLeader() throws Exception {
     String topic = createTopic(List.of(BROKER, 1), 1);
     for (int id : List.of(1, 2, DEDICATED_CONTROLLER)) {
       set(id, Map.of("unclean.leader.election.enable", "true"));
@@ -156,6 +157,7 @@ abstract class ConfigBeliefs {
   }
 
   private void assertLimitsConnections(int nodeId, String address) throws Exception {
+    assumeTrue(LoopbackAliases.exist(), "needs the address 127.0.0.2");
     assertThat(answers(address)).isTrue();
     set(
         nodeId,

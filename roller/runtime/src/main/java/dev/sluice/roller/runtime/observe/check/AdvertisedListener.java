@@ -35,7 +35,8 @@ record AdvertisedListener(
 
   /**
    * Returns the listeners in a node's configuration. Before Kafka 3.9, controller listeners cannot
-   * be advertised, so their address comes from the voter list or from where they are bound (KafkaConfig.effectiveAdvertisedControllerListeners).
+   * be advertised, so their address comes from the voter list or from where they are bound
+   * (KafkaConfig.effectiveAdvertisedControllerListeners).
    *
    * @param config the values that DescribeConfigs reports
    * @param defaultHost replaces a wildcard address
@@ -109,8 +110,8 @@ record AdvertisedListener(
   }
 
   /**
-   * Returns a listener's protocol. Only a controller listener may lack one, and then uses
-   * plaintext (KafkaConfig.effectiveListenerSecurityProtocolMap).
+   * Returns a listener's protocol. Only a controller listener may lack one, and then uses plaintext
+   * (KafkaConfig.effectiveListenerSecurityProtocolMap).
    */
   private static SecurityProtocol protocol(Map<String, String> config, String listener) {
     for (String mapping : split(config, "listener.security.protocol.map")) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.observe.check;
 
-import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
-import org.apache.kafka.common.utils.Utils;
 import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.ListenerProperty.Kind;
 import dev.sluice.roller.planner.snapshot.ListenerReport.Check;
@@ -30,6 +28,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -41,6 +40,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.SaslHandshakeRequest;
 import org.apache.kafka.common.requests.SaslHandshakeResponse;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * Tests one listener in the order in which a client would use it: the TCP connection, the
@@ -225,7 +225,8 @@ final class AdvertisedListenerProbe {
 
   /**
    * Collects the SASL mechanisms that the listener offers. The handshake names a configured
-   * mechanism, because the broker would count any other as a failed login (SaslServerAuthenticator.handleHandshakeRequest).
+   * mechanism, because the broker would count any other as a failed login
+   * (SaslServerAuthenticator.handleHandshakeRequest).
    */
   private Outcome readMechanisms(NodeConnection connection) throws IOException {
     if (listener.saslMechanism().isPresent()) {

@@ -41,7 +41,10 @@ record Brokers(Map<Integer, Node> nodes, Map<String, Object> clientConfig, Durat
     return node;
   }
 
-  /** Returns one broker's view of the topics and of the unfenced brokers. Creates no topic. */
+  /**
+   * Returns one broker's view of the topics and of the unfenced brokers. Creates no topic
+   * (KafkaApis.getTopicMetadata).
+   */
   static MetadataResponseData metadata(NodeConnection connection, Collection<String> topics)
       throws IOException {
     return connection

@@ -149,7 +149,8 @@ final class Canary implements AutoCloseable {
       throws IOException, ExecutionException, InterruptedException, TimeoutException {
     Map<Integer, TopicPartition> partitions = topic.partitions();
     if (topic.offsetsPartitions().isEmpty()) {
-      // Kafka creates the offsets topic when a group first looks for its coordinator.
+      // Kafka creates the offsets topic when a group first looks for its coordinator
+      // (KafkaApis.getCoordinator).
       try (var consumer =
           CanaryWorker.newConsumer(
               withClientId(config, "setup"), topic.group(0, List.of()), timeout)) {

@@ -30,7 +30,6 @@ import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.common.utils.Utils;
 
 /** Provides a partition and a consumer group that each broker leads whenever it is healthy. */
 final class CanaryTopic {
@@ -205,8 +204,7 @@ final class CanaryTopic {
     }
     for (int suffix = 0; suffix < MAX_GROUP_CANDIDATES; suffix++) {
       String group = prefix + suffix;
-      // This is how Kafka maps a group to a partition of __consumer_offsets.
-      int partition = Utils.abs(group.hashCode()) % offsetsPartitions.size();
+      int partition = Coordinator.partitionFor(group, offsetsPartitions.size());
       Node preferredLeader = offsetsPartitions.get(partition).replicas().getFirst();
       if (preferredLeader.id() == brokerId) {
         return group;

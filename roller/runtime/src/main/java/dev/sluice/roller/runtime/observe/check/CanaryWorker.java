@@ -238,7 +238,8 @@ final class CanaryWorker {
 
     /**
      * Produces a record and returns its offset. Like the records of many applications, it has no
-     * key, unless this leader has rejected that because it compacts the topic.
+     * key, unless this leader has rejected that because it compacts the topic
+     * (LogValidator.validateKey).
      */
     private long produce(int leaderId) throws ExecutionException, InterruptedException {
       if (!keyedLeader.equals(Optional.of(leaderId))) {
@@ -388,7 +389,7 @@ final class CanaryWorker {
     return producer;
   }
 
-  /** Without a rack, the consumer fetches from the leader. */
+  /** Without a rack, the consumer fetches from the leader (KIP-392). */
   static Consumer<byte[], byte[]> newConsumer(
       Map<String, Object> config, String group, Duration timeout) {
     Map<String, Object> consumer = new HashMap<>(config);

@@ -52,7 +52,8 @@ final class CoordinatorTracker {
 
   // The latest readings, merged.
   private final SortedMap<Partition, Leader> leaders =
-      new TreeMap<>(Comparator.comparing(Partition::coordinator).thenComparing(Partition::index));
+      new TreeMap<>(
+          Comparator.comparing(Partition::coordinator).thenComparingInt(Partition::index));
   private final Map<Partition, State> states = new HashMap<>();
   private final Set<String> hiddenTopics = new TreeSet<>();
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.observe.check;
 
-import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.config.SecurityConfigs;
 import dev.sluice.roller.planner.journal.NodeHistory;
@@ -47,6 +46,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -417,7 +417,8 @@ final class ListenerMonitor implements AutoCloseable {
   private static List<ConfigEntry> describeEntries(Admin admin, int nodeId, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
     var resource = new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(nodeId));
-    var options = new DescribeConfigsOptions().includeSynonyms(true).timeoutMs((int) timeout.toMillis());
+    var options =
+        new DescribeConfigsOptions().includeSynonyms(true).timeoutMs((int) timeout.toMillis());
     var configs =
         AdminClients.get(admin.describeConfigs(List.of(resource), options).all(), timeout);
     return List.copyOf(Objects.requireNonNull(configs.get(resource)).entries());

@@ -35,10 +35,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds out whether each node that the roll stops has a controlled shutdown.
  *
- * <p>In a controlled shutdown, a broker hands over its leaderships before it closes its
- * connections. After a crash, the other brokers list it as a leader until its session times out.
- * Observations are too far apart to see that difference. A thread therefore holds a connection to
- * the broker, and asks the other brokers as soon as that connection closes.
+ * <p>In a controlled shutdown, a broker hands over its leaderships before it closes its connections
+ * (BrokerServer.shutdown). After a crash, the other brokers list it as a leader until its session
+ * times out. Observations are too far apart to see that difference. A thread therefore holds a
+ * connection to the broker, and asks the other brokers as soon as that connection closes.
  *
  * <p>The broker flushes its logs only afterwards, so only the exit status shows that the shutdown
  * has completed. Use only on the roll thread.
@@ -103,7 +103,8 @@ final class ShutdownMonitor implements AutoCloseable {
 
   /**
    * Returns a partition that the broker leads as its preferred leader. Leader rebalancing does not
-   * move such a partition, so a new leader shows that the broker has handed it over.
+   * move such a partition, so a new leader shows that the broker has handed it over
+   * (ReplicationControlManager.maybeBalancePartitionLeaders).
    */
   private static Optional<TopicPartition> findLedPartition(int brokerId, ClusterSnapshot snapshot) {
     PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
@@ -137,7 +138,8 @@ final class ShutdownMonitor implements AutoCloseable {
     if (exit.get().killed()) {
       return Optional.of(ShutdownReport.uncontrolled(description));
     }
-    // A normal exit alone proves nothing, because a broker also exits so if its handover times out.
+    // A normal exit alone proves nothing, because a broker also exits so if its handover times out
+    // (BrokerServer.shutdown).
     if (broker && watched.isEmpty()) {
       return Optional.empty();
     }
@@ -178,7 +180,8 @@ final class ShutdownMonitor implements AutoCloseable {
             "Cannot watch the shutdown of node {}: {} accepts no connection", brokerId, address);
         return Optional.empty();
       }
-      // Kafka also closes idle connections, so reconnect until the broker refuses.
+      // Kafka also closes idle connections (Selector.maybeCloseOldestConnection), so reconnect
+      // until the broker refuses.
       long closedNanos;
       do {
         closedNanos = System.nanoTime();
@@ -247,7 +250,8 @@ final class ShutdownMonitor implements AutoCloseable {
 
     /**
      * Returns whether the broker is fenced, or its partition has another leader. The new leader is
-     * the earlier sign, because a broker is fenced only at about the time that it exits.
+     * the earlier sign, because a broker is fenced only at about the time that it exits
+     * (BrokerHeartbeatManager.calculateNextBrokerState).
      */
     private boolean hasHandedOver(MetadataResponseData metadata) {
       boolean fenced = metadata.brokers().find(brokerId) == null;

@@ -165,7 +165,7 @@ final class StorageMonitor implements AutoCloseable {
 
   /**
    * Returns the node's metadata log with the directory ID that the quorum's leader reports. Since
-   * Kafka 3.9, the leader knows that ID for brokers and dynamic voters.
+   * Kafka 3.9, the leader knows that ID for brokers and dynamic voters (KIP-853).
    */
   static Optional<Directory> metadataLog(int nodeId, Observed<QuorumStatus> quorum) {
     if (!(quorum instanceof Known<QuorumStatus>(var status, _))) {
@@ -242,8 +242,8 @@ final class StorageMonitor implements AutoCloseable {
   }
 
   /**
-   * Identifies a dedicated controller's only directory. Controllers do not answer DescribeLogDirs,
-   * so the path comes from the config.
+   * Identifies a dedicated controller's only directory. Controllers do not answer DescribeLogDirs
+   * (ControllerApis.handle), so the path comes from the config.
    */
   private StorageReport probeController(RollNode node) throws Exception {
     Optional<String> path = findMetadataPath(describeConfig(node));
@@ -274,7 +274,10 @@ final class StorageMonitor implements AutoCloseable {
     return directories;
   }
 
-  /** Returns the directory of the metadata log, if the config gives it as an absolute path. */
+  /**
+   * Returns the directory of the metadata log, if the config gives it as an absolute path
+   * (KafkaConfig.metadataLogDir).
+   */
   private static Optional<String> findMetadataPath(Map<String, String> config) {
     for (String key : List.of("metadata.log.dir", "log.dirs", "log.dir")) {
       String paths = config.get(key);

@@ -128,7 +128,8 @@ record StorageProbe(Brokers brokers, int brokerId) {
 
   /**
    * Reads the offset up to which the broker must still have each log after a restart. That is at
-   * most the high watermark, because a follower may rightly truncate the records above it.
+   * most the high watermark, because a follower may rightly truncate the records above it
+   * (KIP-101).
    */
   private List<Log> readCommitted(List<TopicPartition> partitions) throws IOException {
     if (partitions.isEmpty()) {
@@ -196,7 +197,8 @@ record StorageProbe(Brokers brokers, int brokerId) {
       boolean visiblyShorter = end != Log.UNKNOWN && end < log.endOffset();
       if (log.onlyCopy() && !visiblyShorter) {
         // If the log was emptied, new writes may already have passed the old end offset. They have
-        // a newer leader epoch, so compare where the old epoch ends instead.
+        // a newer leader epoch, so compare where the old epoch ends instead
+        // (LeaderEpochFileCache.endOffsetFor).
         end = epochEnds.getOrDefault(partitionOf(log), Log.UNKNOWN);
       }
       logs.add(log.withEndOffset(end));
@@ -300,12 +302,18 @@ record StorageProbe(Brokers brokers, int brokerId) {
     return byLeader;
   }
 
-  /** Sends DescribeLogDirs, and returns the directories that are online. */
+  /**
+   * Sends DescribeLogDirs, and returns the directories that are online. An offline directory has an
+   * error code (ReplicaManager.describeLogDirs).
+   */
   private List<DescribeLogDirsResult> describe(DescribeLogDirsRequestData data) throws IOException {
     var request = new DescribeLogDirsRequest.Builder(data);
     var response =
         brokers.ask(
             brokerId, connection -> connection.send(request, DescribeLogDirsResponse.class));
+    if (response.data().errorCode() == Errors.CLUSTER_AUTHORIZATION_FAILED.code()) {
+      throw new IOException("Sluice needs the ACL Describe on Cluster for DescribeLogDirs");
+    }
     List<DescribeLogDirsResult> results = response.data().results();
     if (results.isEmpty()) {
       throw new IOException("DescribeLogDirs listed no directory");

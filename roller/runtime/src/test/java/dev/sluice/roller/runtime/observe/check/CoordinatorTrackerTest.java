@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.snapshot.CoordinatorReport;
 import dev.sluice.roller.planner.snapshot.CoordinatorReport.Fault;
-import dev.sluice.roller.planner.snapshot.CoordinatorReport.Type;
 import dev.sluice.roller.planner.snapshot.VerificationGap;
 import dev.sluice.roller.runtime.observe.check.CoordinatorReading.Denied;
 import dev.sluice.roller.runtime.observe.check.CoordinatorReading.Leader;
@@ -36,7 +35,7 @@ class CoordinatorTrackerTest {
     tracker.setBaseline(ledBy(1, 0, LOADED), BROKERS);
     tracker.update(ledBy(leaderId, 2, FAILED));
 
-    assertFault(leaderId, Type.FAILED_LOAD);
+    assertFault(leaderId, CoordinatorReport.Type.FAILED_LOAD);
   }
 
   @Test
@@ -68,7 +67,7 @@ class CoordinatorTrackerTest {
 
     tracker.setBaseline(ledBy(2, 3, LOADED), BROKERS);
     tracker.update(ledBy(1, 4, FAILED));
-    assertFault(1, Type.FAILED_LOAD);
+    assertFault(1, CoordinatorReport.Type.FAILED_LOAD);
   }
 
   @Test
@@ -76,7 +75,7 @@ class CoordinatorTrackerTest {
     tracker.setBaseline(Map.of(2, reading(1, 0, Map.of())), BROKERS);
     tracker.update(ledBy(1, 2, FAILED));
 
-    assertFault(1, Type.FAILED_LOAD);
+    assertFault(1, CoordinatorReport.Type.FAILED_LOAD);
   }
 
   @Test
@@ -85,7 +84,7 @@ class CoordinatorTrackerTest {
     assertWarning("resumed roll, and __consumer_offsets-0 failed to load");
 
     tracker.onNodeFailed();
-    assertFault(1, Type.FAILED_LOAD);
+    assertFault(1, CoordinatorReport.Type.FAILED_LOAD);
   }
 
   @Test
@@ -93,7 +92,7 @@ class CoordinatorTrackerTest {
     tracker.setBaseline(ledBy(1, 0, groups("idle", "busy")), BROKERS);
     tracker.update(ledBy(1, 2, groups("busy")));
     tracker.update(ledBy(1, 2, groups("idle", "busy")));
-    assertFault(1, Type.LOST_GROUPS);
+    assertFault(1, CoordinatorReport.Type.LOST_GROUPS);
 
     tracker.update(ledBy(2, 3, groups("idle", "busy")));
     assertThat(tracker.report()).isEqualTo(CoordinatorReport.EMPTY);
@@ -118,7 +117,7 @@ class CoordinatorTrackerTest {
     assertThat(tracker.report()).isEqualTo(CoordinatorReport.EMPTY);
 
     tracker.update(ledBy(1, 2, transaction(8, 2)));
-    assertFault(1, Type.LOST_TRANSACTIONS);
+    assertFault(1, CoordinatorReport.Type.LOST_TRANSACTIONS);
   }
 
   @Test
@@ -161,7 +160,7 @@ class CoordinatorTrackerTest {
     return new Serving(Map.of("billing", new Producer(producerId, epoch)));
   }
 
-  private void assertFault(int leaderId, Type type) {
+  private void assertFault(int leaderId, CoordinatorReport.Type type) {
     assertThat(tracker.report().faults())
         .containsExactly(new Fault(partition.name(), leaderId, type));
   }

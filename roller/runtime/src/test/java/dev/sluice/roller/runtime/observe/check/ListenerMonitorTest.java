@@ -47,7 +47,15 @@ class ListenerMonitorTest {
   }
 
   private static ConfigEntry overridden(String key, String value) {
-    return new ConfigEntry(key, value, ConfigEntry.ConfigSource.DYNAMIC_BROKER_CONFIG, false, false, List.of(), ConfigEntry.ConfigType.STRING, null);
+    return new ConfigEntry(
+        key,
+        value,
+        ConfigEntry.ConfigSource.DYNAMIC_BROKER_CONFIG,
+        false,
+        false,
+        List.of(),
+        ConfigEntry.ConfigType.STRING,
+        null);
   }
 
   @Test
