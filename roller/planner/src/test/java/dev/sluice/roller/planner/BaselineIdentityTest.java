@@ -91,6 +91,7 @@ class BaselineIdentityTest {
           listener.name.a.ssl.client.auth       | required                        | false
           listener.name.new.ssl.client.auth     | none                            | false
           ssl.enabled.protocols                 | TLSv1                           | true
+          ssl.enabled.protocols                 | TLSv1.3                         | false
           sasl.enabled.mechanisms               | PLAIN,SCRAM-SHA-512             | false
           sasl.enabled.mechanisms               | PLAIN,OAUTHBEARER               | true
           inter.broker.listener.name            | PLAINTEXT                       | true

@@ -153,6 +153,7 @@ public final class SecurityConfigs {
       // By default, Kafka accepts an OAuth token without checking who issued it
       // (SaslChannelBuilder.createServerCallbackHandlers).
       case "sasl.enabled.mechanisms" -> to.contains("OAUTHBEARER") && !from.contains("OAUTHBEARER");
+      case "ssl.enabled.protocols" -> !tlsVersions(from).containsAll(tlsVersions(to));
       case "super.users", "allow.everyone.if.no.acl.found" -> !to.isEmpty();
       default -> true;
     };
@@ -174,6 +175,12 @@ public final class SecurityConfigs {
 
   private static int clientAuthLevel(String value) {
     return Math.max(0, CLIENT_AUTH_LEVELS.indexOf(value.strip().toLowerCase(Locale.ROOT)));
+  }
+
+  /** Kafka's default is in SslConfigs.DEFAULT_SSL_ENABLED_PROTOCOLS. */
+  private static List<String> tlsVersions(String value) {
+    String versions = value.isBlank() ? "TLSv1.2,TLSv1.3" : value;
+    return Stream.of(versions.split(",", -1)).map(String::strip).toList();
   }
 
   private static boolean dropsSaslOrTls(String from, String to) {
