@@ -232,8 +232,7 @@ class BadChangeIT {
     if (scenario.mode() != Mode.WITHOUT_CANARY) {
       options.add(cluster.canaryOption());
     }
-    if (scenario.mode() == Mode.DYNAMIC) {
-      // The probe always opens a new connection, so it would hide a canary that does not.
+    if (scenario.mode() == Mode.WITHOUT_LISTENER_CHECK) {
       options.add("--ignore-listener=CLIENT");
     }
     if (scenario.mode() == Mode.UPGRADE) {
@@ -244,7 +243,7 @@ class BadChangeIT {
             ? cluster.clientServers()
             : cluster.adminServers();
     var yaml = cluster.platform() + RollTestHarness.POLICY;
-    if (scenario.mode() == Mode.DYNAMIC || scenario.mode() == Mode.DYNAMIC_WITH_CRASH) {
+    if (scenario.mode() == Mode.DYNAMIC_WITH_CRASH) {
       // With a revision command, the edited file would also restart its node.
       yaml = yaml.replaceAll(" +revision:.*\n", "") + cluster.configurationSection();
     }

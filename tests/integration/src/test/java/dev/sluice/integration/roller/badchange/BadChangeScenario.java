@@ -31,11 +31,11 @@ enum BadChangeScenario {
       "Wrong-host certificate",
       BadChange.WRONG_HOST_CERTIFICATE,
       "No subject alternative names matching"),
-  FOREIGN_CERTIFICATE_DYNAMIC(
-      "Certificate from another CA, set dynamically",
+  FOREIGN_CERTIFICATE(
+      "Certificate from another CA, seen only by the canary",
       BadChange.FOREIGN_CERTIFICATE,
       "SSL handshake failed",
-      Mode.DYNAMIC),
+      Mode.WITHOUT_LISTENER_CHECK),
   REMOVED_MECHANISM(
       "Removed SASL mechanism",
       BadChange.REMOVED_MECHANISM,
@@ -61,8 +61,8 @@ enum BadChangeScenario {
     WITHOUT_CANARY,
     /** Sluice shares the listener that the change breaks. */
     THROUGH_CLIENT_LISTENER,
-    /** Sluice updates the running brokers, which keep their open connections. */
-    DYNAMIC,
+    /** Only the canary can notice the change. */
+    WITHOUT_LISTENER_CHECK,
     /** Sluice updates the running brokers, and is killed during the rollback. */
     DYNAMIC_WITH_CRASH,
     UPGRADE
