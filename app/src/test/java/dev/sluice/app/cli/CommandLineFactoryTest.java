@@ -93,6 +93,21 @@ class CommandLineFactoryTest {
   }
 
   @Test
+  void shouldWarnThatServeIgnoresOnlyApprovalsWithoutValue() throws IOException {
+    run(
+        "roll",
+        "serve",
+        "--token-file=" + directory.resolve("missing"),
+        "--allow-destructive-config=log.dirs,log.retention.ms=1000",
+        "-c",
+        writeRollConfig("invalid"));
+
+    assertThat(err.toString())
+        .contains("ignoring --allow-destructive-config log.dirs,")
+        .doesNotContain("log.retention.ms");
+  }
+
+  @Test
   void shouldReportPositionOfRollConfigError() throws IOException {
     var file =
         writeConfig("platform: { command: {} }\nkafka: { bootstrapServers: 'localhost:1' }\n");

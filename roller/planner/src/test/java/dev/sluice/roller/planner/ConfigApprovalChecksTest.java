@@ -119,7 +119,7 @@ class ConfigApprovalChecksTest {
   void shouldPrintApprovalThatWorksAndHidesSecrets() {
     file.putAll(Map.of(HOURS, "1", "log.cleanup.policy", "compact, delete"));
     String argument = "log.cleanup.policy=compact, delete,log.retention.ms=3600000";
-    assertThat(decide().message()).endsWith("--allow-destructive-config '" + argument + "'");
+    assertThat(decide().message()).endsWith("--allow-destructive-config '" + argument + "' to Sluice");
     policy = policy.withConfigApprovals(ConfigApprovals.parse(Set.of(), List.of(argument)));
     assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
     file.put("rsm.config.secret", "hunter2");
@@ -145,7 +145,7 @@ class ConfigApprovalChecksTest {
     assertThat(approvals.findUnapproved(before, Map.of(HOURS, "24"))).isEmpty();
     assertThat(approvals.findUnapproved(before, Map.of(HOURS, "168"))).isEmpty();
     assertThat(approvals.findUnapproved(before, Map.of(HOURS, "1")).orElseThrow())
-        .endsWith("--allow-destructive-config log.retention.ms=3600000");
+        .endsWith("--allow-destructive-config log.retention.ms=3600000 to Sluice");
   }
 
   @Test

@@ -37,7 +37,7 @@ class CoordinatorLoadIT {
       logs.initTransactions(ID);
       logs.consumeAsShareGroup(ID + "-share");
       var topics = List.of(OFFSETS, TRANSACTION_STATE, SHARE_STATE);
-      damage(logs, topics);
+      damageAfterHealthyRoll(harness, logs, topics);
 
       assertThat(halt(harness))
           .contains(
@@ -66,10 +66,9 @@ class CoordinatorLoadIT {
         var logs = new CoordinatorLogs(harness.kafka())) {
       logs.commitOffset(ID);
       logs.initTransactions(ID);
-      logs.moveToNode1(List.of(OFFSETS, TRANSACTION_STATE), 0);
-      assertThat(harness.roll(RESTART)).doesNotContain("coordinators check");
+      logs.moveToNode1(List.of(TRANSACTION_STATE), 0);
 
-      damage(logs, List.of(OFFSETS));
+      damageAfterHealthyRoll(harness, logs, List.of(OFFSETS));
       assertThat(halt(harness))
           .contains("node 1 failed verification", "lost the offsets in __consumer_offsets-0");
 
@@ -89,8 +88,10 @@ class CoordinatorLoadIT {
     return RollTestHarness.start(config, directory).withoutLock();
   }
 
-  private static void damage(CoordinatorLogs logs, List<String> topics) throws Exception {
+  /** The roll also waits until node 1 has loaded the logs, so only its next start sees the damage. */
+  private static void damageAfterHealthyRoll(RollTestHarness harness, CoordinatorLogs logs, List<String> topics) throws Exception {
     logs.moveToNode1(topics, 0);
+    assertThat(harness.roll(RESTART)).doesNotContain("coordinators check");
     for (String topic : topics) {
       logs.damageKey(1, topic, 0, ID);
     }

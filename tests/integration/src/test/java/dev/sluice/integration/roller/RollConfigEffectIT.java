@@ -131,7 +131,8 @@ class RollConfigEffectIT {
               LISTENER + "ssl.enabled.protocols", "TLSv1.3"));
       // A controller reads this key too, although it concerns groups.
       harness.kafka().node(CONTROLLER).updateProperties(Map.of("group.share.max.size", "100"));
-      roll(0, "run");
+      // The listener check would fail a broker that newly demands a certificate.
+      roll(0, "run", "--ignore-listener", "SECURE");
       assertRefused(anonymous);
       assertRefused(oldTls);
       connect(certified);
@@ -157,8 +158,7 @@ class RollConfigEffectIT {
               "SCRAM-SHA-512",
               LISTENER + "scram-sha-512.sasl.jaas.config",
               "org.apache.kafka.common.security.scram.ScramLoginModule required;"));
-      // The listener check fails a broker that has lost a mechanism.
-      roll(0, "run", "--ignore-listener", "SECURE");
+      roll(0, "run", "--ignore-listener", "SECURE", "--reason", "new keystore");
       assertThatThrownBy(() -> connect(certified)).hasMessageContaining("SCRAM-SHA-512");
     }
   }

@@ -15,7 +15,7 @@ public record DestructiveValue(String key, String value, boolean secret) {
 
   private static final Pattern SHELL_SAFE = Pattern.compile("[\\w.,:=/@+-]*");
 
-  /** Returns the option that approves exactly these values, ready to be pasted into a shell. */
+  /** Completes "pass ..." with the option that approves exactly these values, quoted for a shell. */
   public static String option(Collection<DestructiveValue> values) {
     String argument =
         values.stream().map(DestructiveValue::toString).distinct().collect(Collectors.joining(","));
@@ -23,8 +23,13 @@ public record DestructiveValue(String key, String value, boolean secret) {
       argument = "'" + argument.replace("'", "'\\''") + "'";
     }
     boolean hasSecret = values.stream().anyMatch(DestructiveValue::secret);
-    String hint = hasSecret ? " (replace VALUE with the value in the file)" : "";
-    return "--allow-destructive-config " + argument + hint;
+    // Words follow the argument, so that nobody copies the sentence's full stop into a value.
+    String option = "--allow-destructive-config " + argument + " to Sluice";
+    if (hasSecret) {
+      return option
+          + ". Replace VALUE with the value in the file or, except with roll serve, omit =VALUE";
+    }
+    return option;
   }
 
   @Override

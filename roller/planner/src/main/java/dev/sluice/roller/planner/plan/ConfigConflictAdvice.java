@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.plan;
 
+import dev.sluice.roller.planner.model.Remedy;
+import java.util.TreeSet;
+import java.util.Set;
 import dev.sluice.roller.planner.config.ConfigConflict;
 import dev.sluice.roller.planner.config.ConfigConflict.Kind;
 import dev.sluice.roller.planner.config.ConfigDiff;
@@ -45,14 +48,23 @@ final class ConfigConflictAdvice {
       return Optional.empty();
     }
     List<String> paragraphs = new ArrayList<>();
+    Set<Integer> restartIds = new TreeSet<>();
     for (var group : groups.entrySet()) {
+      if (direction.isForward() && group.getKey().kind() == Kind.REMOVABLE) {
+        group.getValue().forEach(node -> restartIds.add(node.nodeId()));
+      }
       String keys = String.join(",", group.getKey().keys());
       paragraphs.add(
           direction.isForward()
               ? advise(group.getKey().kind(), keys, group.getValue())
               : describeUnrestorable(keys, group.getValue()));
     }
-    return Optional.of(new HaltReason.ConfigRejected(String.join("\n", paragraphs)));
+    Remedy remedy =
+        restartIds.isEmpty()
+            ? new Remedy.EndCause()
+            : new Remedy.RequestRestart(List.copyOf(restartIds));
+    return Optional.of(
+        new HaltReason.ConfigRejected(String.join("\n", paragraphs), List.of(remedy)));
   }
 
   private static String advise(Kind kind, String keys, List<NodeAssessment> nodes) {
@@ -61,11 +73,12 @@ final class ConfigConflictAdvice {
             .formatted(describe(nodes), keys);
     return switch (kind) {
       case NEEDS_APPROVAL ->
-          problem + "To apply the value in the file, pass --overwrite-dynamic-config " + keys;
+          problem + "To apply the value in the file, pass --overwrite-dynamic-config " + keys + " to Sluice.";
       case REMOVABLE ->
           problem
-              + "Remove the dynamic config, and then roll with --reason. Until its restart, the node falls back to the file that it started with, so any keystore or truststore named there must still be valid:"
-              + removalCommands(keys, nodes);
+              + "Remove the dynamic config. A node then falls back to the file that it started with, so any keystore or truststore named there must still be valid:"
+              + removalCommands(keys, nodes)
+              + "\nThose nodes then need a restart, even if the plan shows no change.";
       case DESTRUCTIVE_REMOVAL ->
           problem
               + "Do not remove the dynamic config yet: the node would fall back to the value that it started with, which can delete data, cut off clients or weaken security. First put the dynamic value into the file, and roll. Then make your edit again.";
