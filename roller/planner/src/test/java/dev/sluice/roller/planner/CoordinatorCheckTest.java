@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -60,7 +61,8 @@ class CoordinatorCheckTest {
 
   @Test
   void shouldPassNodeAndReportGap() {
-    var report = new CoordinatorReport(List.of(), Optional.of(VerificationGap.warning("no ACL")));
+    var report =
+        new CoordinatorReport(List.of(), Set.of(), Optional.of(VerificationGap.warning("no ACL")));
 
     RollDecision done = run(report, LONG);
 
@@ -75,7 +77,7 @@ class CoordinatorCheckTest {
 
   private static CoordinatorReport failedLoadOn(int leaderId) {
     var fault = new Fault("__consumer_offsets-0", leaderId, CoordinatorReport.Type.FAILED_LOAD);
-    return new CoordinatorReport(List.of(fault), Optional.empty());
+    return new CoordinatorReport(List.of(fault), Set.of(), Optional.empty());
   }
 
   /** Returns the first decision that is not a wait, or the last one within the duration. */

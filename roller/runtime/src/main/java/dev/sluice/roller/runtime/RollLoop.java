@@ -380,7 +380,8 @@ public final class RollLoop {
     int preferredId = partition.replica(0);
     if (partition.isOffline()) {
       // Kafka leaves a partition with one replica offline if the ID of its directory changes, as it
-      // does when a missing volume comes back. An election brings the partition online.
+      // does when a missing volume comes back (ReplicationControlManager.LeaderAcceptor). An
+      // election brings the partition online.
       return partition.replicaCount() == 1 && awaitingLogs.contains(preferredId);
     }
     return partition.awaitsPreferredLeader(preferredId) && awaitingLeadership.contains(preferredId);

@@ -71,6 +71,7 @@ class CoordinatorLoadIT {
       damageAfterHealthyRoll(harness, logs, List.of(OFFSETS));
       assertThat(halt(harness))
           .contains("node 1 failed verification", "lost the offsets in __consumer_offsets-0");
+      assertThat(halt(harness)).contains("has not been repaired");
 
       logs.replaceCopies(1, List.of(OFFSETS), 0);
       harness.roll(RESTART);
@@ -88,8 +89,11 @@ class CoordinatorLoadIT {
     return RollTestHarness.start(config, directory).withoutLock();
   }
 
-  /** The roll also waits until node 1 has loaded the logs, so only its next start sees the damage. */
-  private static void damageAfterHealthyRoll(RollTestHarness harness, CoordinatorLogs logs, List<String> topics) throws Exception {
+  /**
+   * The roll also waits until node 1 has loaded the logs, so only its next start sees the damage.
+   */
+  private static void damageAfterHealthyRoll(
+      RollTestHarness harness, CoordinatorLogs logs, List<String> topics) throws Exception {
     logs.moveToNode1(topics, 0);
     assertThat(harness.roll(RESTART)).doesNotContain("coordinators check");
     for (String topic : topics) {

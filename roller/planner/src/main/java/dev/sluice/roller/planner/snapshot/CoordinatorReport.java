@@ -3,20 +3,26 @@ package dev.sluice.roller.planner.snapshot;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * How the cluster's group, transaction and share coordinators compare with their state before a
  * change. It covers all brokers, because a restart also moves partitions to other brokers.
  *
  * @param faults the partitions that the change has broken
+ * @param unrepairedIds the brokers that failed this check in an earlier run, and may still serve a
+ *     partition without its state
  * @param gap what could not be compared, or was broken before the change
  */
-public record CoordinatorReport(List<Fault> faults, Optional<VerificationGap> gap) {
+public record CoordinatorReport(
+    List<Fault> faults, Set<Integer> unrepairedIds, Optional<VerificationGap> gap) {
 
-  public static final CoordinatorReport EMPTY = new CoordinatorReport(List.of(), Optional.empty());
+  public static final CoordinatorReport EMPTY =
+      new CoordinatorReport(List.of(), Set.of(), Optional.empty());
 
   public CoordinatorReport {
     faults = List.copyOf(faults);
+    unrepairedIds = Set.copyOf(unrepairedIds);
   }
 
   /**

@@ -33,6 +33,11 @@ final class CoordinatorCheck {
       // failed load.
       return new CheckResult.Failing(describe("it", node.id(), ownFaults));
     }
+    if (report.unrepairedIds().contains(node.id())) {
+      return new CheckResult.Failing(
+          "its coordinators lost state in an earlier run, and it has not been repaired since. "
+              + repairAdvice(node.id()));
+    }
     if (!report.faults().isEmpty()) {
       int otherId = report.faults().getFirst().leaderId();
       String condition = describe("node " + otherId, otherId, faultsOf(otherId, report));
@@ -61,7 +66,11 @@ final class CoordinatorCheck {
     }
     String list =
         PlannerMessageFormat.firstOf(problems, ", ", MAX_FAULTS_IN_MESSAGE, problems.size());
-    return "%s has %s. If its log shows a damaged record and another replica is in sync, stop node %d, move the directory of each such partition out of log.dirs, start the node, and let it rejoin the ISR"
-        .formatted(subject, list, leaderId);
+    return "%s has %s. %s".formatted(subject, list, repairAdvice(leaderId));
+  }
+
+  private static String repairAdvice(int nodeId) {
+    return "If its log shows a partition with a damaged record, and another replica is in sync, stop node %d, move that partition's directory out of log.dirs, start the node, and let it rejoin the ISR"
+        .formatted(nodeId);
   }
 }

@@ -9,15 +9,18 @@ import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.CoordinatorReport;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.runtime.client.NodeConnection.Exchange;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner.PendingProbe;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,7 +77,11 @@ final class CoordinatorMonitor implements AutoCloseable {
     for (int id : snapshot.nodes().keySet()) {
       Optional<Failure> failure = history.forNode(id).change().pending().flatMap(Change::failure);
       if (failure.isPresent() && failure.get().check() == Check.COORDINATORS) {
-        tracker.onNodeFailed();
+        Optional<Instant> startedAt =
+            snapshot.node(id).platform().toOptional().map(PlatformStatus::since);
+        boolean restarted =
+            startedAt.isPresent() && !startedAt.get().equals(failure.get().process());
+        tracker.onNodeFailed(id, restarted);
       }
     }
     var ids = tracker.sampledIds();
@@ -133,7 +140,7 @@ final class CoordinatorMonitor implements AutoCloseable {
 
   /** Returns the report for a node that awaits no verdict, which has only the limits. */
   CoordinatorReport limits() {
-    return new CoordinatorReport(List.of(), tracker.findLimit());
+    return new CoordinatorReport(List.of(), Set.of(), tracker.findLimit());
   }
 
   @Override

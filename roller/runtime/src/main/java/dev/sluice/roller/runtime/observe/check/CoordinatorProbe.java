@@ -63,7 +63,7 @@ final class CoordinatorProbe {
   private static final List<String> TOPICS =
       Stream.of(Coordinator.values()).map(Coordinator::topic).toList();
 
-  /** The state of a group that does not exist. */
+  /** The state of a group that does not exist (GroupCoordinator.handleDescribeGroup). */
   private static final String DEAD = "Dead";
 
   private final NodeConnection connection;
@@ -174,7 +174,7 @@ final class CoordinatorProbe {
     for (var group : connection.send(request, DescribeGroupsResponse.class).data().groups()) {
       Errors error = Errors.forCode(group.errorCode());
       if (error == Errors.GROUP_ID_NOT_FOUND) {
-        // Only Kafka 4 gives this answer (KIP-1043), and it never serves half a partition.
+        // Only Kafka 4 gives this answer (KIP-1043), and never after a failed load.
         return Optional.of(new Loaded());
       }
       if (error != Errors.NONE) {
@@ -206,8 +206,8 @@ final class CoordinatorProbe {
   }
 
   /**
-   * The key names a partition that exists, because the broker logs an error for any other
-   * (ShareCoordinatorShard.readStateSummary).
+   * Asks for an unused group's state on partition 0 of the state topic itself, because the broker
+   * logs an error for a topic that does not exist (ShareCoordinatorShard.readStateSummary).
    */
   private Optional<State> readShareState(Partition partition, MetadataResponseTopic topic)
       throws IOException {

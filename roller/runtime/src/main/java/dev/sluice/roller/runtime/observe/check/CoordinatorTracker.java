@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,8 +48,20 @@ final class CoordinatorTracker {
   /** For each partition that has lost its sample, the leader that lacks it. */
   private final Map<Partition, Leader> losses = new HashMap<>();
 
+  /**
+   * The faults of the previous readings, and those since the baseline that were seen twice in a
+   * row.
+   */
+  private List<Fault> previousFaults = List.of();
+
+  private final Set<Fault> lastingFaults = new LinkedHashSet<>();
+
+  /**
+   * For each node that failed this check in an earlier run, whether it restarted before this run.
+   */
+  private final Map<Integer, Boolean> restartedAfterFailure = new HashMap<>();
+
   private boolean hasBaseline;
-  private boolean failedInEarlierRun;
 
   // The latest readings, merged.
   private final SortedMap<Partition, Leader> leaders =
@@ -68,7 +81,9 @@ final class CoordinatorTracker {
   void setBaseline(Map<Integer, CoordinatorReading> readings, Set<Integer> servingIds) {
     merge(readings);
     hasBaseline = !readings.isEmpty() || hasBaseline;
-    failedInEarlierRun = false;
+    restartedAfterFailure.clear();
+    previousFaults = List.of();
+    lastingFaults.clear();
     losses.clear();
     offlineBefore.clear();
     for (var entry : leaders.entrySet()) {
@@ -105,9 +120,14 @@ final class CoordinatorTracker {
   /**
    * Notes that a node has failed this check. If an earlier run found that, its baseline is gone,
    * and running the command again must not turn the failure into a warning.
+   *
+   * @param restarted whether the process that failed is gone. Only the first call for a node
+   *     counts, because a later restart is the roll's own, and repairs no damaged log.
    */
-  void onNodeFailed() {
-    failedInEarlierRun = !hasBaseline;
+  void onNodeFailed(int nodeId, boolean restarted) {
+    if (!hasBaseline) {
+      restartedAfterFailure.putIfAbsent(nodeId, restarted);
+    }
   }
 
   /** Returns the IDs that the next readings must look for. */
@@ -124,6 +144,10 @@ final class CoordinatorTracker {
         compareSample(entry.getKey(), entry.getValue(), ids);
       }
     }
+    // A single reading can catch a new leader just before it begins to load.
+    List<Fault> faults = findFaults();
+    faults.stream().filter(previousFaults::contains).forEach(lastingFaults::add);
+    previousFaults = faults;
   }
 
   private void compareSample(Partition partition, Leader leader, Map<String, Producer> ids) {
@@ -132,7 +156,8 @@ final class CoordinatorTracker {
     if (before == null || leader.equals(losses.get(partition))) {
       return;
     }
-    // Without a new leader epoch there was no load, so a missing ID was deleted or has expired.
+    // Without a new leader epoch there was no load (BrokerMetadataPublisher.onMetadataUpdate), so a
+    // missing ID was deleted or has expired.
     boolean mayHaveLoaded = !leader.equals(before.leader());
     if (mayHaveLoaded && isLost(before.ids(), ids)) {
       losses.put(partition, leader);
@@ -196,27 +221,41 @@ final class CoordinatorTracker {
   }
 
   CoordinatorReport report() {
+    return new CoordinatorReport(findFaults(), findUnrepaired(), findGap());
+  }
+
+  private List<Fault> findFaults() {
     List<Fault> faults = new ArrayList<>();
-    List<String> excused = new ArrayList<>();
     for (var entry : leaders.entrySet()) {
       Partition partition = entry.getKey();
       Leader leader = entry.getValue();
       if (states.get(partition) instanceof NotCoordinator) {
-        if (isExcused(partition)) {
-          excused.add(partition.name());
-        } else {
+        if (!isExcused(partition)) {
           faults.add(new Fault(partition.name(), leader.id(), CoordinatorReport.Type.FAILED_LOAD));
         }
       } else if (leader.equals(losses.get(partition))) {
         faults.add(new Fault(partition.name(), leader.id(), lossType(partition)));
       }
     }
-    return new CoordinatorReport(faults, findGap(excused));
+    return faults;
+  }
+
+  /** Without the earlier run's sample, a partition that has lost its state looks healthy. */
+  private Set<Integer> findUnrepaired() {
+    Set<Integer> ids = new HashSet<>();
+    for (var entry : leaders.entrySet()) {
+      int leaderId = entry.getValue().id();
+      boolean mayBeRepaired = restartedAfterFailure.getOrDefault(leaderId, true);
+      if (!mayBeRepaired && states.get(entry.getKey()) instanceof Serving) {
+        ids.add(leaderId);
+      }
+    }
+    return ids;
   }
 
   private boolean isExcused(Partition partition) {
     if (!hasBaseline) {
-      return !failedInEarlierRun;
+      return restartedAfterFailure.isEmpty();
     }
     return failedBefore.contains(partition) || offlineBefore.contains(partition);
   }
@@ -228,7 +267,13 @@ final class CoordinatorTracker {
     return CoordinatorReport.Type.LOST_TRANSACTIONS;
   }
 
-  private Optional<VerificationGap> findGap(List<String> excused) {
+  private Optional<VerificationGap> findGap() {
+    List<String> excused = new ArrayList<>();
+    for (Partition partition : leaders.keySet()) {
+      if (states.get(partition) instanceof NotCoordinator && isExcused(partition)) {
+        excused.add(partition.name());
+      }
+    }
     List<String> reasons = new ArrayList<>();
     if (!hasBaseline && !leaders.isEmpty()) {
       reasons.add("the coordinators' earlier state is unknown, as in any resumed roll");
@@ -238,6 +283,17 @@ final class CoordinatorTracker {
           PlannerMessageFormat.firstOf(excused, ", ", MAX_PARTITIONS_IN_MESSAGE, excused.size());
       String remark = hasBaseline ? " did not work before the roll changed the node, and" : "";
       reasons.add(names + remark + " failed to load");
+    }
+    // A broker that led a partition only during the restart keeps its damaged copy.
+    List<String> failedLoads = new ArrayList<>();
+    for (Fault fault : lastingFaults) {
+      failedLoads.add("node " + fault.leaderId() + " did not load all of " + fault.partition());
+    }
+    if (!failedLoads.isEmpty()) {
+      String list =
+          PlannerMessageFormat.firstOf(
+              failedLoads, ", ", MAX_PARTITIONS_IN_MESSAGE, failedLoads.size());
+      reasons.add("during the change, " + list);
     }
     List<String> resources = deniedResources();
     if (!resources.isEmpty()) {

@@ -83,8 +83,31 @@ class CoordinatorTrackerTest {
     tracker.update(ledBy(1, 2, FAILED));
     assertWarning("resumed roll, and __consumer_offsets-0 failed to load");
 
-    tracker.onNodeFailed();
+    tracker.onNodeFailed(1, true);
     assertFault(1, CoordinatorReport.Type.FAILED_LOAD);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldKeepLossOfEarlierRunUnlessOperatorHasRestartedNode(boolean restarted) {
+    tracker.onNodeFailed(1, restarted);
+    tracker.onNodeFailed(1, true);
+    tracker.update(ledBy(1, 2, groups()));
+
+    assertThat(tracker.report().unrepairedIds().isEmpty()).isEqualTo(restarted);
+  }
+
+  @Test
+  void shouldNameInterimLeaderThatFailedToLoadInTwoReadings() {
+    tracker.setBaseline(ledBy(1, 0, LOADED), BROKERS);
+    tracker.update(ledBy(2, 1, FAILED));
+    tracker.update(ledBy(1, 2, LOADED));
+    assertThat(tracker.report()).isEqualTo(CoordinatorReport.EMPTY);
+
+    tracker.update(ledBy(2, 3, FAILED));
+    tracker.update(ledBy(2, 3, FAILED));
+    tracker.update(ledBy(1, 4, LOADED));
+    assertWarning("node 2 did not load all of __consumer_offsets-0");
   }
 
   @Test
@@ -95,7 +118,7 @@ class CoordinatorTrackerTest {
     assertFault(1, CoordinatorReport.Type.LOST_GROUPS);
 
     tracker.update(ledBy(2, 3, groups("idle", "busy")));
-    assertThat(tracker.report()).isEqualTo(CoordinatorReport.EMPTY);
+    assertWarning("node 1 did not load all of __consumer_offsets-0");
   }
 
   @Test
