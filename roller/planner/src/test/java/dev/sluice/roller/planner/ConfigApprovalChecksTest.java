@@ -119,7 +119,8 @@ class ConfigApprovalChecksTest {
   void shouldPrintApprovalThatWorksAndHidesSecrets() {
     file.putAll(Map.of(HOURS, "1", "log.cleanup.policy", "compact, delete"));
     String argument = "log.cleanup.policy=compact, delete,log.retention.ms=3600000";
-    assertThat(decide().message()).endsWith("--allow-destructive-config '" + argument + "' to Sluice");
+    assertThat(decide().message())
+        .endsWith("--allow-destructive-config '" + argument + "' to Sluice");
     policy = policy.withConfigApprovals(ConfigApprovals.parse(Set.of(), List.of(argument)));
     assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
     file.put("rsm.config.secret", "hunter2");

@@ -169,7 +169,7 @@ class ConfigOverridesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "listener.name.a.ssl.keystore.location, /a, /b, /c, DYNAMIC_BROKER, true",
+    "listener.name.a.ssl.keystore.location, /b, /b, /c, DYNAMIC_BROKER, true",
     "listener.name.a.ssl.client.auth, requested, none, required, DYNAMIC_BROKER, true",
     "listener.name.a.ssl.client.auth, none, required, requested, DYNAMIC_BROKER, false",
     "listener.name.a.ssl.client.auth, required, required, none, DYNAMIC_BROKER, true",
@@ -193,7 +193,7 @@ class ConfigOverridesTest {
     override(KEYSTORE, DYNAMIC_BROKER, "/b");
     assertThat(decide().message()).startsWith("done").contains("drift");
     file.put("ssl.keystore.location", "/c");
-    assertThat(halt()).contains(REMOVAL + KEYSTORE);
+    assertThat(halt()).contains("overrides " + KEYSTORE);
   }
 
   @Test
@@ -214,18 +214,27 @@ class ConfigOverridesTest {
   })
   void shouldHaltWhenPasswordOfOverriddenKeystoreIsEdited(String key, boolean halts) {
     override(KEYSTORE, DYNAMIC_BROKER, "/b");
+    unedited(KEYSTORE, "/b");
     loaded.put(key, "old");
     file.put(key, "new");
     assertThat(decide().message().contains(REMOVAL + KEYSTORE)).isEqualTo(halts);
   }
 
   @Test
-  void shouldAdviseRemovingKeystoreTogetherWithItsPassword() {
+  void shouldNotAdviseRemovalThatBringsBackEarlierStore() {
     override(KEYSTORE, DYNAMIC_BROKER, "/b");
+    loaded.put(KEYSTORE, "/a");
+    file.put(KEYSTORE, "/c");
+    assertThat(halt()).contains("put the dynamic value into the file").doesNotContain(REMOVAL);
+  }
+
+  @Test
+  void shouldNotAdviseRemovingKeystoreWithoutItsUnreadablePassword() {
+    override(KEYSTORE, DYNAMIC_BROKER, "/a");
     override(PASSWORD, DYNAMIC_BROKER, "");
     loaded.put(KEYSTORE, "/a");
     file.put(KEYSTORE, "/c");
-    assertThat(halt()).contains(REMOVAL + KEYSTORE + "," + PASSWORD);
+    assertThat(halt()).contains(KEYSTORE + "," + PASSWORD).doesNotContain(REMOVAL);
   }
 
   @Test

@@ -138,22 +138,27 @@ class RollConfigEffectIT {
       connect(certified);
       assertThat(harness.startCounts()).isEqualTo(Map.of(BROKER, 2, CONTROLLER, 2));
 
+      // An earlier Sluice has applied a new keystore dynamically.
+      String second = keystore("second", PASSWORD);
       try (var admin = new JavaClients(harness.kafka().bootstrapServers()).admin()) {
-        BrokerConfigs.set(admin, BROKER, Map.of(KEYSTORE, keystore("second", PASSWORD)));
+        BrokerConfigs.set(admin, BROKER, Map.of(KEYSTORE, second));
       }
-      keystore("first", "next-password");
-      broker.updateProperties(Map.of(KEYSTORE_PASSWORD, "next-password"));
-      var halt = roll(HALTED, "run");
+      var third =
+          Map.of(KEYSTORE, keystore("third", "next-password"), KEYSTORE_PASSWORD, "next-password");
+      broker.updateProperties(third);
+      assertThat(roll(HALTED, "run"))
+          .contains("put the dynamic value into the file")
+          .doesNotContain("kafka-configs", PASSWORD, "next-password");
       assertThat(broker.status().startCount()).isEqualTo(2);
-      assertThat(halt).doesNotContain(PASSWORD, "next-password");
 
-      // Kafka opens the file's keystore with the old password when the override is removed.
-      keystore("first", PASSWORD);
-      runPrinted(halt, "kafka-configs.sh", "kafka.admin.ConfigCommand", harness);
+      broker.updateProperties(Map.of(KEYSTORE, second, KEYSTORE_PASSWORD, PASSWORD));
+      roll(0, "run");
+      broker.updateProperties(third);
+      var halt = roll(HALTED, "run");
+      assertThat(broker.status().startCount()).isEqualTo(3);
+      runPrinted(halt, "kafka-configs.sh", "org.apache.kafka.tools.ConfigCommand", harness);
       broker.updateProperties(
           Map.of(
-              KEYSTORE,
-              keystore("third", "next-password"),
               LISTENER + "sasl.enabled.mechanisms",
               "SCRAM-SHA-512",
               LISTENER + "scram-sha-512.sasl.jaas.config",

@@ -8,7 +8,10 @@ package dev.sluice.roller.planner.config;
  */
 public record ConfigConflict(String key, Kind kind) {
 
-  /** Decides what the operator can safely do about a conflict. */
+  /**
+   * Decides what the operator can safely do about a conflict. Each kind allows less than the one
+   * before.
+   */
   public enum Kind {
     /** Sluice can apply the desired value itself, once the operator allows that. */
     NEEDS_APPROVAL,

@@ -5,6 +5,8 @@ import dev.sluice.roller.planner.config.ConfigChange.Action;
 import dev.sluice.roller.planner.config.ConfigConflict.Kind;
 import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -226,7 +228,8 @@ final class ConfigDiffCalculator {
 
   /**
    * Compares a setting that only a restart is known to apply. The file that the node started with
-   * decides, because Kafka also reports an override that it has never applied.
+   * decides, because Kafka also reports an override that it has never applied
+   * (ConfigHelper.createBrokerConfigEntry).
    */
   private void compareRestartOnly(SettingValues setting) {
     String key = setting.key();
@@ -282,24 +285,42 @@ final class ConfigDiffCalculator {
         && !approvals.allowsOverwrite(setting.key());
   }
 
-  /** Finds out whether the operator may be told to remove an override that Sluice leaves alone. */
+  /**
+   * Finds out whether the operator may be told to remove an override that Sluice leaves alone. The
+   * overrides of one keystore can only be removed together, so they share the most cautious answer.
+   */
   private Kind conflictKind(String key) {
+    Set<Kind> kinds = EnumSet.of(removalKind(key));
+    for (String setting : KeyStoreOverrides.settingsOfSameStore(values, key)) {
+      if (values.hasOverride(setting)) {
+        kinds.add(removalKind(setting));
+      }
+    }
+    return Collections.max(kinds);
+  }
+
+  private Kind removalKind(String key) {
     if (actual.support().forbidsChange(key)) {
       return Kind.OLD_KAFKA_LOG_DEFAULT;
     }
-    if (values.stored(key, Source.DYNAMIC_CLUSTER) != null) {
+    if (values.stored(key, Source.DYNAMIC_CLUSTER) != null || values.isHidden(key)) {
       return Kind.UNKNOWN_REMOVAL;
     }
     String baseKey = catalog.baseKey(key);
-    if (values.isHidden(key)) {
-      boolean harmful = DestructiveConfigs.isHiddenFromComparison(baseKey);
-      return harmful ? Kind.UNKNOWN_REMOVAL : Kind.REMOVABLE;
-    }
     SettingValues setting = SettingValues.of(key, values);
-    String after = hasListenerPrefix(key) ? setting.staticValue() : setting.startupValue();
+    // A listener that loses its own ssl.client.auth may not inherit one; see isEdited.
+    boolean mayNotInherit = hasListenerPrefix(key) && baseKey.equals(SecurityConfigs.CLIENT_AUTH);
+    String after = mayNotInherit ? setting.staticValue() : setting.startupValue();
+    if (setting.isEquivalent(setting.override(), after)) {
+      return Kind.REMOVABLE;
+    }
+    // An earlier store may lack a CA that clients now use, or hold an expired certificate.
+    boolean restoresUnwantedStore =
+        !KeyStoreOverrides.settingsOfSameStore(values, key).isEmpty()
+            && !setting.isEquivalent(after, setting.target());
     boolean harmful =
-        !setting.isEquivalent(setting.override(), after)
-            && DestructiveConfigs.isHarmfulRemoval(baseKey, setting.override(), after);
+        restoresUnwantedStore
+            || DestructiveConfigs.isHarmfulRemoval(baseKey, setting.override(), after);
     return harmful ? Kind.DESTRUCTIVE_REMOVAL : Kind.REMOVABLE;
   }
 

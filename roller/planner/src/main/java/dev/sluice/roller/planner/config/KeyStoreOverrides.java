@@ -36,7 +36,8 @@ final class KeyStoreOverrides {
 
   /**
    * Returns all overrides of each store that has a conflict or an edited setting. Kafka accepts
-   * their removal only together, because it opens the store to validate each change.
+   * their removal only together, because it opens the store to validate each change
+   * (SslFactory.validateReconfiguration).
    *
    * @param restartKeys the keys of the file that may have been edited
    * @param conflictKeys the overrides that are already known to hide an edit
@@ -62,7 +63,7 @@ final class KeyStoreOverrides {
   /**
    * Returns the settings with the key's listener prefix, or none if the key belongs to no store.
    */
-  private static List<String> settingsOfSameStore(ConfigSources values, String key) {
+  static List<String> settingsOfSameStore(ConfigSources values, String key) {
     String setting = values.catalog().baseKey(key);
     String listenerPrefix = key.substring(0, key.length() - setting.length());
     List<String> keys = new ArrayList<>();

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.plan;
 
-import dev.sluice.roller.planner.model.Remedy;
-import java.util.TreeSet;
-import java.util.Set;
 import dev.sluice.roller.planner.config.ConfigConflict;
 import dev.sluice.roller.planner.config.ConfigConflict.Kind;
 import dev.sluice.roller.planner.config.ConfigDiff;
 import dev.sluice.roller.planner.journal.RollDirection;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.Remedy;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Tells the operator how to get past the dynamic configs that stand in the way of a roll. */
@@ -73,21 +73,24 @@ final class ConfigConflictAdvice {
             .formatted(describe(nodes), keys);
     return switch (kind) {
       case NEEDS_APPROVAL ->
-          problem + "To apply the value in the file, pass --overwrite-dynamic-config " + keys + " to Sluice.";
+          problem
+              + "To apply the value in the file, pass --overwrite-dynamic-config "
+              + keys
+              + " to Sluice.";
       case REMOVABLE ->
           problem
-              + "Remove the dynamic config. A node then falls back to the file that it started with, so any keystore or truststore named there must still be valid:"
+              + "Remove the dynamic config:"
               + removalCommands(keys, nodes)
               + "\nThose nodes then need a restart, even if the plan shows no change.";
       case DESTRUCTIVE_REMOVAL ->
           problem
-              + "Do not remove the dynamic config yet: the node would fall back to the value that it started with, which can delete data, cut off clients or weaken security. First put the dynamic value into the file, and roll. Then make your edit again.";
+              + "Do not remove the dynamic config yet: the node would fall back to the value that it started with, which can delete data, cut off clients or weaken security. First undo your edit, put the dynamic value into the file, and roll. Then make your edit again.";
       case UNKNOWN_REMOVAL ->
           problem
-              + "Sluice cannot tell whether removing the dynamic config is safe. Undo the edit, or add the key to configuration.ignored and manage the dynamic config yourself.";
+              + "Sluice cannot tell whether removing the dynamic config is safe. Undo the edit, or manage the dynamic config yourself and add its key to configuration.ignored. If you want the file to decide, also restart the nodes before you remove the dynamic config, because a node falls back to the file that it started with.";
       case OLD_KAFKA_LOG_DEFAULT ->
           problem
-              + "Before Kafka 3.9, changing or removing that dynamic config can delete records (KAFKA-17584). Until the node runs Kafka 3.9 or later, put the dynamic value into the file, or add the key to configuration.ignored.";
+              + "Before Kafka 3.9, changing or removing that dynamic config can delete records (KAFKA-17584). Until the node runs Kafka 3.9 or later, keep the dynamic value in the file.";
       case IGNORED_RETENTION ->
           "Before Kafka 3.9, a broker with a dynamic log default may ignore retention in hours or minutes, and delete records after 7 days (KAFKA-17584). In the file of %s, give the retention as log.retention.ms."
               .formatted(describe(nodes));
