@@ -81,7 +81,8 @@ final class BrokerStateAgent {
 
   private static String brokerStateJson() throws JMException {
     MBeanServer mbeanServer = ManagementFactory.getPlatformMBeanServer();
-    int state = readGauge(mbeanServer, new ObjectName(BROKER_STATE)).intValue();
+    int state =
+        ((Number) mbeanServer.getAttribute(new ObjectName(BROKER_STATE), "Value")).intValue();
     return state <= RECOVERY_STATE
         ? "{\"brokerState\":%d,\"recoveryState\":{\"remainingLogsToRecover\":%d,\"remainingSegmentsToRecover\":%d}}"
             .formatted(
@@ -95,12 +96,11 @@ final class BrokerStateAgent {
     long sum = 0;
     for (ObjectName name :
         mbeanServer.queryNames(new ObjectName(LOG_MANAGER_PREFIX + metricName + ",*"), null)) {
-      sum += readGauge(mbeanServer, name).longValue();
+      // The gauge of an idle recovery thread is null on Kafka 4.4.
+      if (mbeanServer.getAttribute(name, "Value") instanceof Number value) {
+        sum += value.longValue();
+      }
     }
     return sum;
-  }
-
-  private static Number readGauge(MBeanServer mbeanServer, ObjectName name) throws JMException {
-    return (Number) mbeanServer.getAttribute(name, "Value");
   }
 }

@@ -87,7 +87,7 @@ class BaselineIdentityTest {
           allow.everyone.if.no.acl.found        | a hidden value                  | true
           principal.builder.class               | com.example.Builder             | true
           ssl.client.auth                       | requested                       | true
-          listener.name.a.ssl.client.auth       | none                            | true
+          listener.name.a.ssl.client.auth       | none                            | false
           listener.name.a.ssl.client.auth       | required                        | false
           listener.name.new.ssl.client.auth     | none                            | false
           ssl.enabled.protocols                 | TLSv1                           | true

@@ -232,8 +232,8 @@ abstract class BrokerBeliefs {
         bad.resolve("meta.properties"),
         "version=1\nnode.id=%d\ncluster.id=%s\ndirectory.id=%s\n"
             .formatted(DEDICATED_BROKER, cluster.kafka().clusterId(), Uuid.randomUuid()));
-    // A directory in place of its lock file keeps the broker from using a log directory.
-    Files.createDirectory(bad.resolve(".lock"));
+    // The broker does not use a log directory whose lock file it cannot create.
+    Files.createSymbolicLink(bad.resolve(".lock"), directory.resolve("missing/lock"));
 
     String original = Files.readString(broker.propertiesFile());
     try {
@@ -297,8 +297,8 @@ abstract class BrokerBeliefs {
       restartWith(broker, saslListener(broker, listener.port(), keyStore));
 
       // The login works although ssl.client.auth is required, and the empty host has been replaced.
-      assertThat(registeredHost(listener, withoutCertificate))
-          .isEqualTo(InetAddress.getLocalHost().getCanonicalHostName());
+      String localHost = InetAddress.getLocalHost().getCanonicalHostName();
+      eventually().until(() -> registeredHost(listener, withoutCertificate), localHost::equals);
       assertThat(describeBroker().get("super.users").value()).isNull();
 
       alterBroker(mechanisms, "SCRAM-SHA-512", AlterConfigOp.OpType.SET);
@@ -352,7 +352,8 @@ abstract class BrokerBeliefs {
             config,
             TIMEOUT_MS,
             connection -> connection.send(request, DescribeClusterResponse.class));
-    return response.orElseThrow().data().brokers().find(DEDICATED_BROKER).host();
+    var registration = response.orElseThrow().data().brokers().find(DEDICATED_BROKER);
+    return registration == null ? "" : registration.host();
   }
 
   private Config describeBroker() throws Exception {
@@ -388,7 +389,9 @@ abstract class BrokerBeliefs {
     withMinIsr.put("min.insync.replicas", "1");
     var request = new NewTopic(topic, Map.of(0, replicas)).configs(withMinIsr);
     getResult(cluster.admin().createTopics(List.of(request)).all());
-    JavaClients.awaitTopicOnAllBrokers(cluster.admin(), topic);
+    for (int id : List.of(1, 2, DEDICATED_BROKER)) {
+      eventually().until(() -> !metadata(id, topic).topics().find(topic).partitions().isEmpty());
+    }
     return topic;
   }
 

@@ -25,13 +25,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.BrokerIdNotRegisteredException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -81,6 +84,24 @@ abstract class ConfigBeliefs {
         .hasCauseInstanceOf(InvalidRequestException.class);
   }
 
+  /** Sluice halts instead of restarting a node in this state. */
+  @Test
+  void shouldDropAllOverridesIfThreadCountIsRejectedAtStartup() throws Exception {
+    set(BROKER, Map.of("num.io.threads", "7", "log.cleaner.threads", "2"));
+    var broker = cluster.kafka().node(BROKER);
+    try {
+      broker.updateProperties(Map.of("num.io.threads", "3"));
+      broker.restart();
+      cluster.recover();
+      awaitThreads(BROKER, "data-plane-kafka-request-handler-", 3);
+      awaitThreads(BROKER, "kafka-log-cleaner-thread-", 1);
+    } finally {
+      broker.updateProperties(Map.of("num.io.threads", "4"));
+      broker.restart();
+      cluster.recover();
+    }
+  }
+
   @Test
   void shouldRestartLogCleanerWithNewSettings() throws Exception {
     set(BROKER, Map.of("log.cleaner.threads", "2"));
@@ -92,14 +113,20 @@ abstract class ConfigBeliefs {
     assertLimitsConnections(BROKER, cluster.kafka().node(BROKER).brokerAddress().orElseThrow());
   }
 
+  /**
+   * Kafka 3.6 has no requests for a dedicated controller, and Kafka 3.9 knows only the IDs of a
+   * static quorum (QuorumController.ConfigResourceExistenceChecker). Sluice then restarts the node.
+   */
   @Test
-  void shouldUpdateDedicatedControllerFromKafka37() throws Exception {
-    if (!cluster.isAtLeast("3.7")) {
-      assertThatThrownBy(() -> set(DEDICATED_CONTROLLER, Map.of("num.io.threads", "7")))
-          .hasMessageContaining("UnsupportedVersion");
+  void shouldUpdateDedicatedControllerOrRejectUpdate() throws Exception {
+    try {
+      set(DEDICATED_CONTROLLER, Map.of("num.io.threads", "7", "num.network.threads", "3"));
+    } catch (ExecutionException e) {
+      assertThat(cluster.isAtLeast("4.3")).as("%s", e).isFalse();
+      assertThat(e.getCause())
+          .isInstanceOfAny(UnsupportedVersionException.class, BrokerIdNotRegisteredException.class);
       return;
     }
-    set(DEDICATED_CONTROLLER, Map.of("num.io.threads", "7", "num.network.threads", "3"));
     awaitThreads(DEDICATED_CONTROLLER, "data-plane-kafka-request-handler-", 7);
     awaitThreads(DEDICATED_CONTROLLER, "data-plane-kafka-network-thread-", 3);
     var address = cluster.kafka().node(DEDICATED_CONTROLLER).controllerAddress().orElseThrow();

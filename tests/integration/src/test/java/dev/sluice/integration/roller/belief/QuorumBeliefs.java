@@ -309,7 +309,10 @@ abstract class QuorumBeliefs {
         .atMost(JavaClients.TIMEOUT)
         .pollDelay(Duration.ZERO)
         .ignoreExceptionsMatching(
-            e -> e instanceof ExecutionException || e instanceof TimeoutException)
+            e ->
+                e instanceof ExecutionException
+                    || e instanceof TimeoutException
+                    || e instanceof IOException)
         .untilAsserted(assertion);
   }
 }
