@@ -336,7 +336,7 @@ public final class NodeClassifier {
     boolean probeRulesOutRecovery = node.recovery() instanceof Known<LogRecoveryStatus>;
     // Never restart a node that may be in log recovery. If the roll itself has broken the node, it
     // is enough that the node serves requests, because Kafka unfences a broker only after log
-    // recovery.
+    // recovery (BrokerServer.startup).
     if (probeRulesOutRecovery || (mayBeRepaired(node) && node.servesRequests())) {
       return new NodeState.NotReady(reason, since);
     }

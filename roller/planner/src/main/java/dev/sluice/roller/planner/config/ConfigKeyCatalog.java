@@ -17,11 +17,17 @@ import java.util.TreeMap;
  */
 public record ConfigKeyCatalog(SortedMap<String, ConfigKeyInfo> keys, Set<String> bundledNames) {
 
-  /** Kafka's own authorizer reads these, but the broker does not define them. */
+  /**
+   * Kafka's own authorizer reads these (StandardAuthorizer.configure), but the broker does not
+   * define them.
+   */
   private static final Set<String> AUTHORIZER_KEYS =
       Set.of("super.users", "allow.everyone.if.no.acl.found");
 
-  /** Kafka passes the keys with these prefixes to config providers and tiered storage plugins. */
+  /**
+   * Kafka passes the keys with these prefixes to config providers and tiered storage plugins
+   * (KIP-421, KIP-405).
+   */
   private static final List<String> PLUGIN_PREFIXES =
       List.of("config.providers.", "rsm.config.", "rlmm.config.");
 

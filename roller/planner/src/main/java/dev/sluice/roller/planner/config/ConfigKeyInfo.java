@@ -51,7 +51,10 @@ public record ConfigKeyInfo(ValueType valueType, @Nullable String defaultValue) 
       };
     }
 
-    /** Returns what Kafka expects instead of the value, or empty if Kafka can parse the value. */
+    /**
+     * Returns what Kafka expects instead of the value, or empty if Kafka can parse the value
+     * (ConfigDef.parseType).
+     */
     Optional<String> findUnmetExpectation(String value) {
       return switch (this) {
         case BOOLEAN -> findBooleanError(value);

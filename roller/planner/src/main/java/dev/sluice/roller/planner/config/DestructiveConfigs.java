@@ -41,7 +41,8 @@ public final class DestructiveConfigs {
     return switch (key) {
       case "min.insync.replicas", "default.replication.factor" -> !isAtLeast(to, from);
       case "unclean.leader.election.enable" -> !"false".equalsIgnoreCase(to);
-      // Placeholders are common here, and Kafka does not start with another node's data.
+      // Placeholders are common here, and Kafka does not start with another node's data
+      // (MetaPropertiesEnsemble.verify).
       case "node.id", "broker.id" -> to != null;
       case "process.roles" -> to != null && (from == null || !elements(to).equals(elements(from)));
       case "log.dirs" -> from == null || to == null || !elements(to).containsAll(elements(from));
@@ -111,7 +112,7 @@ public final class DestructiveConfigs {
     return isUnlimited(from) || !isAtLeast(to, from);
   }
 
-  /** A negative retention sets no limit. */
+  /** A negative retention sets no limit (UnifiedLog.deleteRetentionMsBreachedSegments). */
   private static boolean isUnlimited(@Nullable String retention) {
     return isAtLeast("-1", retention);
   }

@@ -15,7 +15,9 @@ public record DestructiveValue(String key, String value, boolean secret) {
 
   private static final Pattern SHELL_SAFE = Pattern.compile("[\\w.,:=/@+-]*");
 
-  /** Completes "pass ..." with the option that approves exactly these values, quoted for a shell. */
+  /**
+   * Completes "pass ..." with the option that approves exactly these values, quoted for a shell.
+   */
   public static String option(Collection<DestructiveValue> values) {
     String argument =
         values.stream().map(DestructiveValue::toString).distinct().collect(Collectors.joining(","));

@@ -67,7 +67,10 @@ public enum DynamicConfigSupport {
           "log.message.format.version",
           "log.message.timestamp.difference.max.ms");
 
-  /** Omits the log recovery threads, which a broker uses only while it starts and stops. */
+  /**
+   * Omits the log recovery threads, which a broker uses only while it starts and stops
+   * (LogManager.loadLogs).
+   */
   private static final Set<String> THREAD_POOLS =
       Set.of("background.threads", "num.io.threads", "num.network.threads", "num.replica.fetchers");
 

@@ -35,7 +35,8 @@ public record RecentTrouble(
    * without fetching from that leader.
    *
    * @param partitions the partitions that the leader shared with the follower when the stall began.
-   *     A later partition proves nothing, because Kafka creates it with every replica in the ISR.
+   *     A later partition proves nothing, because Kafka creates it with every unfenced replica in
+   *     the ISR (ReplicationControlManager.createTopic).
    */
   public record FollowerStall(
       int leaderId, int followerId, Instant since, PartitionSet partitions) {}

@@ -489,8 +489,8 @@ public record RollHistory(
   }
 
   /**
-   * A broker hands over its partitions through the quorum, so a controller on the same host keeps
-   * running until the broker is down.
+   * A broker hands over its partitions through the quorum (BrokerServer.shutdown), so a controller
+   * on the same host keeps running until the broker is down.
    */
   private static boolean stopsAfterBrokers(NodeAssessment node, RollDecision.Execute batch) {
     Optional<RestartReason.Reboot> reboot = batch.actionFor(node.nodeId()).reboot();

@@ -61,8 +61,8 @@ final class ConfigApprovalChecks {
 
   /**
    * A restart would load the edit without applying it. The conflict would then look like drift, and
-   * the roll would succeed. Only a conflict that Sluice could resolve by an update waits for the
-   * end.
+   * the roll would succeed. A conflict waits for the end of the roll only if its node needs no
+   * restart, and an approval would resolve it.
    */
   private Optional<HaltReason> findConflictThatBlocksRestart() {
     if (!direction.isForward()) {

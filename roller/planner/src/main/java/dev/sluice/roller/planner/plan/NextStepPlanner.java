@@ -650,7 +650,8 @@ public final class NextStepPlanner {
 
   /**
    * Returns whether access errors may come from a node that the roll has broken, rather than from
-   * the roller's credentials. The Admin client sends its requests to any broker.
+   * the roller's credentials. The Admin client sends its requests to any broker
+   * (KafkaAdminClient.LeastLoadedNodeProvider).
    */
   private boolean brokenNodeMayCauseAccessErrors() {
     // A node fails once a check has kept failing for checkTimeout. Allow twice that time, so that

@@ -81,8 +81,8 @@ public record RollTimeouts(
   /**
    * Returns how long a broker must lead if no writes prove that its followers can fetch. Kafka
    * takes up to 1.5 times {@code replica.lag.time.max.ms} to remove a follower that cannot fetch
-   * from the ISR, and the roller gets five more seconds to see that. The default is thus 50
-   * seconds.
+   * from the ISR (ReplicaManager.maybeShrinkIsr), and the roller gets five more seconds to see
+   * that. The default is thus 50 seconds.
    *
    * @param replicaLagTime the broker's {@code replica.lag.time.max.ms}; empty to assume the default
    */

@@ -80,7 +80,8 @@ public record QuorumStatus(
    */
   public boolean hasReplacedDirectory(Replica voter) {
     if (voter.directoryId().equals(NO_DIRECTORY_ID)) {
-      return false; // A static voter is identified by its node ID (ReplicaState.matchesKey).
+      // A static voter is identified by its node ID (LeaderState.ReplicaState.matchesKey).
+      return false;
     }
     for (Replica observer : observers) {
       if (observer.id() == voter.id() && !observer.directoryId().equals(voter.directoryId())) {
@@ -128,7 +129,8 @@ public record QuorumStatus(
 
   /**
    * Returns whether the leader lists a node that has fallen behind. A new leader has no caught-up
-   * time for a replica until that replica catches up (ReplicaState.updateFollowerState).
+   * time for a replica until that replica catches up
+   * (LeaderState.ReplicaState.updateFollowerState).
    */
   public boolean isLagging(int nodeId) {
     boolean listed = leader.isPresent() && replicas(nodeId).findAny().isPresent();

@@ -580,8 +580,8 @@ public final class ChangeVerifier {
       return countdown("healthy, and watched for another ", secondsLeft);
     }
     // A leader that gets no writes is watched for longer, because followers that cannot fetch stay
-    // in its ISR for a while. Writes often arrive within minReadyTime, so report this wait only
-    // afterward.
+    // in its ISR for a while (Replica.resetReplicaState). Writes often arrive within minReadyTime,
+    // so report this wait only afterward.
     Optional<Duration> lagTime =
         node.checks().listeners().toOptional().flatMap(ListenerReport::replicaLagTime);
     long idleSecondsLeft =

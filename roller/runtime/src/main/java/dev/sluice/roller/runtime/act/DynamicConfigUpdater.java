@@ -85,7 +85,8 @@ final class DynamicConfigUpdater {
       return operation instanceof ConfigOperation.Delete;
     }
     return switch (operation) {
-      // Kafka does not report the value of a secret, only where the value comes from.
+      // Kafka does not report the value of a secret, only where the value comes from
+      // (ConfigHelper.createBrokerConfigEntry).
       case ConfigOperation.Set(_, _, _, boolean secret) when secret ->
           entry.source() != CurrentConfigEntry.Source.DEFAULT;
       case ConfigOperation.Set(String key, _, String value, _) ->

@@ -33,7 +33,10 @@ public final class EndOffsets {
     return fetch(connection, anyReplica, partitions);
   }
 
-  /** Returns the high watermarks of partitions that the broker leads, or {@link #WITHHELD}. */
+  /**
+   * Returns the high watermarks of partitions that the broker leads, or {@link #WITHHELD}
+   * (Partition.fetchOffsetForTimestamp).
+   */
   public static Map<TopicPartition, Long> highWatermarks(
       NodeConnection connection, Collection<TopicPartition> partitions) throws IOException {
     return fetch(

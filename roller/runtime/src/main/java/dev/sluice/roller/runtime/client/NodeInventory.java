@@ -42,7 +42,10 @@ public record NodeInventory(
     return new NodeInventory(clusterId, addresses, nodes);
   }
 
-  /** Keeps the earlier addresses of the same listener while Kafka omits a broker that is down. */
+  /**
+   * Keeps the earlier addresses of the same listener while Kafka omits a broker that is down
+   * (KIP-1073).
+   */
   public NodeInventory withAddressesOf(NodeInventory earlier) {
     boolean lacksBrokerAddress =
         nodes.stream().anyMatch(node -> node.isBroker() && node.address().isEmpty());

@@ -66,7 +66,7 @@ public final class PermanentErrorDetector {
     }
     boolean restartInProgress = !restartingKeys.isEmpty();
     // During a restart, tolerate the errors of every probe for longer, because the Admin client may
-    // send any request to the restarting node.
+    // send any request to the restarting node (KafkaAdminClient.LeastLoadedNodeProvider).
     Instant cutoff = now.minus(restartInProgress ? RESTART_GRACE_PERIOD : GRACE_PERIOD);
 
     Map<String, List<String>> probesByError = new TreeMap<>();

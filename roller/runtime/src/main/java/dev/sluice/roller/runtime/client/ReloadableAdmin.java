@@ -223,7 +223,8 @@ final class ReloadableAdmin {
 
   private Client createClient(Credentials credentials) throws IOException {
     Map<String, Object> config = new HashMap<>(credentials.settings().properties());
-    // A shared properties file may name bootstrap servers, and the client rejects having both keys.
+    // A shared properties file may name bootstrap servers, and the client rejects having both keys
+    // (AdminBootstrapAddresses.fromConfig).
     config.remove(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG);
     config.remove(AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG);
     config.put(bootstrapKey, addresses);
@@ -247,7 +248,8 @@ final class ReloadableAdmin {
       String kafkaError = ClientSettings.describeFailure(e);
       String message =
           "Cannot create the Kafka Admin client for %s: %s".formatted(target(), kafkaError);
-      // Kafka has no exception type for bootstrap servers that do not resolve.
+      // Kafka has no exception type for bootstrap servers that do not resolve
+      // (ClientUtils.parseAndValidateAddresses).
       if (kafkaError.contains("No resolvable bootstrap")) {
         throw new UnknownHostException(message);
       }

@@ -68,7 +68,8 @@ public final class KafkaRollLockInspector {
     for (long i = 0; i < WATCH_TIME.dividedBy(KafkaRollLock.RENEW_INTERVAL); i++) {
       sleeper.sleep(KafkaRollLock.RENEW_INTERVAL);
       // This call fails without a leader. A live roller could not renew then, and would look dead.
-      // On Kafka 3.6, a leader without a majority still answers, but cannot commit the removal.
+      // On Kafka 3.6, a leader without a majority still answers (it lacks
+      // LeaderState.timeUntilCheckQuorumExpires), but cannot commit the removal.
       long _ = entries.now();
       for (var entry : entries.read().entrySet()) {
         if (!entry.getValue().equals(initial.get(entry.getKey()))) {

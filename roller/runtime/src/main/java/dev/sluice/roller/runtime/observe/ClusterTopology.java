@@ -12,7 +12,7 @@ import org.apache.kafka.common.Node;
  *
  * @param brokers the registered brokers by ID
  * @param includesFenced whether {@code brokers} includes those that are down, as it does since
- *     Kafka 4.0
+ *     Kafka 4.0 (KIP-1073)
  * @param replicaIds the brokers in replica assignments; read only if {@code brokers} may omit one
  * @param brokerListError why a broker that hosts replicas may be missing from both collections
  * @param voterIds empty if the voters are unknown

@@ -141,7 +141,7 @@ public final class MetadataVersionProbe {
     return admin.describeFeatures(options).featureMetadata();
   }
 
-  /** Uses level 0 for an absent feature, as Kafka does. */
+  /** Uses level 0 for an absent feature, as Kafka does (QuorumFeatures.DISABLED). */
   private static NodeLevels awaitLevels(KafkaFuture<FeatureMetadata> response, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
     FeatureMetadata features = AdminClients.get(response, timeout);

@@ -77,8 +77,8 @@ final class CanaryTopic {
         addMissingPartitions(brokers, existing, partitions);
         return partitions;
       } catch (ExecutionException e) {
-        // Kafka rejects an assignment to a cordoned broker. Finding those brokers is expensive,
-        // so it is done only after this first attempt has failed.
+        // Kafka 4.4 rejects an assignment to a cordoned broker (KIP-1066). Finding those brokers is
+        // expensive, so it is done only after this first attempt has failed.
         if (!(e.getCause() instanceof InvalidReplicaAssignmentException)) {
           throw e;
         }
@@ -108,7 +108,8 @@ final class CanaryTopic {
           uncordoned.removeIf(broker -> broker.id() == description.getKey());
         }
       } catch (ExecutionException | TimeoutException _) {
-        // A broker that is down can still be assigned replicas.
+        // A broker that is down can still be assigned replicas
+        // (ReplicationControlManager.validateManualPartitionAssignment).
       }
     }
     return uncordoned;

@@ -355,8 +355,10 @@ final class ListenerMonitor implements AutoCloseable {
 
   /**
    * Returns a security setting as the node's file has it. Kafka reports a dynamic override in its
-   * place (ConfigHelper.createBrokerConfigEntry), but a listener does not apply such an override
-   * (SslFactory.reconfigurableConfigs), so the override would hide an edit of the file.
+   * place (ConfigHelper.createBrokerConfigEntry), but an open listener does not apply such an
+   * override (SslFactory.reconfigurableConfigs), so the override would hide an edit of the file.
+   * The operator's override can still take effect later, in new network threads
+   * (Acceptor.addProcessors).
    */
   private static Optional<String> valueInFile(ConfigEntry entry) {
     if (entry.source() == ConfigSource.DEFAULT_CONFIG) {

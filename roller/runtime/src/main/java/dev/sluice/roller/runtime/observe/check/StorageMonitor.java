@@ -178,7 +178,8 @@ final class StorageMonitor implements AutoCloseable {
     if (replicas.isEmpty()) {
       return Optional.empty();
     }
-    // After a disk was replaced, the leader lists the node under both its old and its new ID.
+    // After a disk was replaced, the leader lists the node under both its old and its new ID
+    // (LeaderState.observerStates).
     QuorumStatus.Replica latest =
         Collections.max(
             replicas, Comparator.comparingLong(QuorumStatus.Replica::lastCaughtUpTimeMs));

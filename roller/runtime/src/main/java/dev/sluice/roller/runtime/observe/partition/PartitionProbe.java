@@ -48,7 +48,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class PartitionProbe {
 
-  /** A larger topic is a chunk of its own, because the Admin client returns whole topics. */
+  /**
+   * A larger topic is a chunk of its own, because the Admin client returns whole topics
+   * (KafkaAdminClient.describeTopics).
+   */
   static final int TARGET_CHUNK_PARTITIONS = 2_000;
 
   static final int MAX_CHUNK_TOPICS = 250;

@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  * Finds out whether Kafka may elect an out-of-sync replica of a topic.
  *
  * <p>A broker describes a topic with the broker's own default, but the default that counts is the
- * active controller's (ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic).
+ * active controller's (ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic). Kafka 3.6
+ * ignores the setting, so the answer is needlessly cautious there.
  *
  * <p>Not thread-safe; use one instance per observation.
  */
