@@ -118,7 +118,7 @@ class ConfigApprovalChecksTest {
   @Test
   void shouldPrintApprovalThatWorksAndHidesSecrets() {
     file.putAll(Map.of(HOURS, "1", "log.cleanup.policy", "compact, delete"));
-    String argument = "log.cleanup.policy=compact, delete,log.retention.ms=3600000";
+    String argument = "log.cleanup.policy=compact, delete,log.retention.hours=1";
     assertThat(decide().message())
         .endsWith("--allow-destructive-config '" + argument + "' to Sluice");
     policy = policy.withConfigApprovals(ConfigApprovals.parse(Set.of(), List.of(argument)));

@@ -134,7 +134,9 @@ class ConfigOverridesTest {
     assertThat(ConfigDiff.notCompared(Set.of(), Optional.of(current()), KEYS).warning())
         .isEqualTo(compare().warning());
     file.put(RETENTION, "2592000000");
-    assertThat(compare().warning()).isPresent();
+    assertThat(compare().warning().orElseThrow())
+        .contains("only after a restart")
+        .doesNotContain("Add ");
     unedited(RETENTION, "2592000000");
     assertThat(compare().warning()).isEmpty();
   }
@@ -157,6 +159,13 @@ class ConfigOverridesTest {
     file.put(CLIENT_AUTH, "required");
     assertThat(compare().restartKeys()).containsExactly(CLIENT_AUTH);
     assertThat(decide()).isInstanceOf(RollDecision.Execute.class);
+  }
+
+  @Test
+  void shouldAskToApproveKeyAsFileSpellsIt() {
+    loaded.put(HOURS, "720");
+    file.put(HOURS, "48");
+    assertThat(halt()).contains("--allow-destructive-config " + HOURS + "=48");
   }
 
   @Test

@@ -543,8 +543,7 @@ final class ConfigDiffCalculator {
     String key = setting.key();
     Optional<DestructiveValue> destructive = Optional.empty();
     if (!setting.isEquivalent(current, resulting) && isDestructive(key, current, resulting)) {
-      String value = Objects.toString(setting.fileValue(), "");
-      destructive = Optional.of(new DestructiveValue(key, value, /* secret= */ false));
+      destructive = Optional.of(valueInFile(key));
     }
     changes.put(
         key,

@@ -25,13 +25,21 @@ final class RetentionFallback {
     if (!affected || !hasDynamicLogDefault(values)) {
       return Optional.empty();
     }
+    String problem =
+        "A broker older than Kafka 3.9 has a dynamic log default, so it may ignore log.retention.hours and log.retention.minutes, and delete records after 7 days (KAFKA-17584). ";
+    if (values.inDesiredFile(RETENTION_MS) != null) {
+      return Optional.of(
+          problem
+              + "The log.retention.ms in its file takes effect only after a restart, so roll with --reason.");
+    }
     String retentionMs = values.desiredSetting(RETENTION_MS);
     if (retentionMs == null || DesiredConfig.isPlaceholder(retentionMs)) {
       retentionMs = "MILLISECONDS";
     }
     return Optional.of(
-        "A broker older than Kafka 3.9 has a dynamic log default, so it may ignore log.retention.hours and log.retention.minutes, and delete records after 7 days (KAFKA-17584). Add log.retention.ms=%s to its file, and then roll with --reason."
-            .formatted(retentionMs));
+        problem
+            + "Add log.retention.ms=%s to its file, and then roll with --reason."
+                .formatted(retentionMs));
   }
 
   /** Returns whether retention was edited into a form that the broker may ignore. */

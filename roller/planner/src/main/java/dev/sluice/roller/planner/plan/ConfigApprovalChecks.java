@@ -119,7 +119,11 @@ final class ConfigApprovalChecks {
       for (ConfigChange change : changesOf(node)) {
         if (lacksApproval(change, node)) {
           String example = change.key() + " " + describeValues(change);
-          examplesByKey.putIfAbsent(change.key(), example + " on node " + node.nodeId());
+          example += " on node " + node.nodeId();
+          if (node.configDiff().isEmpty()) {
+            example += " (which cannot be asked, so the old value is that of the running nodes)";
+          }
+          examplesByKey.putIfAbsent(change.key(), example);
           unapproved.add(change.destructiveValue().orElseThrow());
         }
       }

@@ -87,7 +87,7 @@ final class ConfigConflictAdvice {
               + "Do not remove the dynamic config yet: the node would fall back to the value that it started with, which can delete data, cut off clients or weaken security. First undo your edit, put the dynamic value into the file, and roll. Then make your edit again.";
       case UNKNOWN_REMOVAL ->
           problem
-              + "Sluice cannot tell whether removing the dynamic config is safe. Undo the edit, or manage the dynamic config yourself and add its key to configuration.ignored. If you want the file to decide, also restart the nodes before you remove the dynamic config, because a node falls back to the file that it started with.";
+              + "Sluice cannot tell whether removing the dynamic config is safe. To keep the dynamic config, undo the edit. To let the file decide, add the keys to configuration.ignored and roll with --reason, because a node falls back to the file that it started with. Then remove the dynamic config, take the keys out of configuration.ignored, and roll with --reason again.";
       case OLD_KAFKA_LOG_DEFAULT ->
           problem
               + "Before Kafka 3.9, changing or removing that dynamic config can delete records (KAFKA-17584). Until the node runs Kafka 3.9 or later, keep the dynamic value in the file.";
