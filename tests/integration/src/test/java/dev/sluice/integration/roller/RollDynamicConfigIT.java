@@ -113,7 +113,8 @@ class RollDynamicConfigIT {
       "scope": "dynamic_broker", "source": "dynamic_cluster", "current": "2592000000",
       "desired": "604800000", "resulting": "604800000", "destructive": true}
      """));
-    assertThat(roll(HALTED, "run", OVERWRITE, RETENTION)).contains(DESTRUCTIVE + " " + RETENTION);
+    assertThat(roll(HALTED, "run", OVERWRITE, RETENTION))
+        .contains(DESTRUCTIVE + " log.retention.hours=168");
     assertThat(cluster.dynamicConfigs()).isEqualTo(before);
     assertThat(logStartOffset(cluster)).isZero();
 
