@@ -74,7 +74,7 @@ final class BadChangeCluster implements AutoCloseable {
     var dir = Files.createTempDirectory(parent, "cluster");
     var cluster = SecuredCluster.start(dir, _ -> version, BadChangeCluster::customize);
     try {
-      new SecuredRoller(cluster, dir, ROLLER).grantRunAcls();
+      new SecuredRoller(cluster, dir, ROLLER).grantTopicAndClusterAcls();
       cluster.allow(ROLLER, SecuredCluster.topic("sluice-canary"), AclOperation.CREATE);
       // Groups have no ACLs, so the clients depend on the authorizer's default.
       cluster.allow(APP, SecuredCluster.topic("*"), AclOperation.READ, AclOperation.WRITE);

@@ -297,7 +297,12 @@ final class CoordinatorTracker {
     }
     List<String> resources = deniedResources();
     if (!resources.isEmpty()) {
-      reasons.add("Sluice lacks the ACL Describe on " + String.join(", ", resources));
+      // Kafka allows everyone only while a resource has no ACL at all
+      // (StandardAuthorizerData.findAclRule).
+      reasons.add(
+          "Sluice lacks the ACL Describe on "
+              + String.join(", ", resources)
+              + " (do not add it while clients rely on allow.everyone.if.no.acl.found)");
     }
     if (reasons.isEmpty()) {
       return findLimit();
