@@ -523,7 +523,8 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     Observed<Boolean> responsive =
         responsiveness(results, roles, quorum, policy.timeouts().startupTimeout());
     Observed<Boolean> fenced =
-        brokers.map(byId -> roles.contains(NodeRole.BROKER) && isFenced(byId, node.id()));
+        brokers.map(
+            byId -> roles.contains(NodeRole.BROKER) && ReplicaHolders.isFenced(byId, node.id()));
     Observed<PlatformStatus> process =
         discardIfContradicted(results.platform(), responsive)
             .map(status -> withNodeIdHint(node, status, brokers))
@@ -670,7 +671,7 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
    */
   static Optional<String> describeUnknownBrokerOnHost(
       RollNode node, Map<Integer, Node> brokers, List<RollNode> nodes) {
-    if (!node.isBroker() || !isFenced(brokers, node.id())) {
+    if (!node.isBroker() || !ReplicaHolders.isFenced(brokers, node.id())) {
       return Optional.empty();
     }
     Set<String> hosts = new HashSet<>();
@@ -688,15 +689,6 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
       }
     }
     return Optional.empty();
-  }
-
-  /**
-   * Treats an unlisted broker as fenced. {@link ReplicaHolders} corrects that if an ISR disproves
-   * it.
-   */
-  static boolean isFenced(Map<Integer, Node> brokers, int nodeId) {
-    Node broker = brokers.get(nodeId);
-    return broker == null || broker.isFenced();
   }
 
   /**

@@ -61,7 +61,7 @@ final class ReplicaHolders {
       if (hiddenIds.contains(node.id())) {
         nodes.put(node.id(), asHiddenBroker(node, history));
       } else if (holderIds.contains(node.id()) && !node.isBroker()) {
-        Observed<Boolean> fenced = brokers.map(byId -> ClusterObserver.isFenced(byId, node.id()));
+        Observed<Boolean> fenced = brokers.map(byId -> isFenced(byId, node.id()));
         nodes.put(node.id(), node.asBroker(node.responsive(), fenced));
       } else {
         nodes.put(node.id(), node);
@@ -105,6 +105,12 @@ final class ReplicaHolders {
           }
         });
     return hiddenIds;
+  }
+
+  /** Treats an unlisted broker as fenced. {@link #track} corrects that if an ISR disproves it. */
+  static boolean isFenced(Map<Integer, Node> brokers, int nodeId) {
+    Node broker = brokers.get(nodeId);
+    return broker == null || broker.isFenced();
   }
 
   /** Before Kafka 4.0, {@link ClusterMembershipProbe} adds an empty entry for an omitted broker. */
