@@ -44,7 +44,7 @@ class PackageStructureTest {
 
       roller.kubernetes: . > restart > observe coordination > client > model
 
-      app: . > cli > cli.proxy cli.roller cli.users > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > config http console > logging
+      app: . > cli > cli.proxy cli.roller cli.users > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > console > config http > logging
 
       audit: . > report client.jvm client.external > client > config > ledger
 

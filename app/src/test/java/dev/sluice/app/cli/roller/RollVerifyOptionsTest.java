@@ -104,8 +104,8 @@ class RollVerifyOptionsTest {
           --canary-topic=probe        | requires a canary; set verify.canaries or pass --canary
           --canary-topic=a/b          | must be a topic name
           --soak=10                   | is not a duration such as 90s
-          --soak=-1s                  | verify.soak: must be a duration
-          --min-ready-time=-1s        | policy.minReadyTime: must be a duration
+          --soak=-1s                  | is not a duration such as 90s
+          --min-ready-time=-1s        | is not a duration such as 90s
           --rollback-command=undo     | --rollback-command requires --ssh or platform.command
           """)
   void shouldExplainInvalidOption(String option, String message) {
