@@ -45,6 +45,7 @@
 
     <!-- Runtime dependencies -->
     <bouncycastle.version>1.87</bouncycastle.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <fabric8.version>8.0.0</fabric8.version>
     <jackson.version>2.23.1</jackson.version>
     <javalin.version>7.3.0</javalin.version>
@@ -341,6 +342,11 @@
             <artifactId>itu</artifactId>
           </exclusion>
         </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>
