@@ -72,30 +72,21 @@ public final class ConfigMapJournal implements RollJournal {
     this.lastPause = pauseOf(configMap);
     Map<String, String> data =
         configMap == null || configMap.getData() == null ? Map.of() : configMap.getData();
+    JournalReader.read(
+        data.getOrDefault(JOURNAL_KEY, "").lines(),
+        entries::add,
+        "remove the key %s from ConfigMap %s/%s".formatted(JOURNAL_KEY, api.namespace(), name));
+    entries.forEach(replay);
     String configs = data.get(JournalCodec.MANAGED_CONFIGS_FILE);
     this.managedConfigs =
         configs == null ? ManagedConfigs.NONE : JournalCodec.decodeManagedConfigs(configs);
-    String text = data.getOrDefault(JOURNAL_KEY, "");
-    var reader = new JournalReader(entries::add);
-    try {
-      for (String line : text.lines().toList()) {
-        reader.read(line);
-      }
-    } catch (IOException e) {
-      throw new IOException(
-          "Corrupt roll journal in ConfigMap %s/%s (%s). Delete the ConfigMap to start a new roll."
-              .formatted(api.namespace(), name, e.getMessage()),
-          e);
-    }
-    reader.finish(
-        "remove the key %s from ConfigMap %s/%s".formatted(JOURNAL_KEY, api.namespace(), name));
-    entries.forEach(replay);
   }
 
   /**
    * Reads a cluster's journal for writing. The caller must hold the Lease.
    *
-   * @throws IOException if the API server fails or refuses the request, or the journal is corrupt
+   * @throws IOException if the API server fails or refuses the request, or the unfinished roll is
+   *     damaged or newer
    */
   public static ConfigMapJournal open(NamespacedApi api, String clusterId) throws IOException {
     return new ConfigMapJournal(api, clusterId);

@@ -6,7 +6,9 @@ import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.runtime.RollJournal;
 import dev.sluice.roller.runtime.lock.RollFileLock;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.function.Consumer;
+import org.apache.commons.io.input.BoundedInputStream;
 
 /**
  * Stores the journal in a JSON Lines file. A partial last line left by a crash is truncated on
@@ -36,22 +39,19 @@ public final class FileJournal implements RollJournal {
 
   private FileJournal(Path file) throws IOException {
     this.file = file;
+    // Read first, so that a journal that this build cannot use stays as it is.
+    readEntries(file, replay);
     managedConfigs = readManagedConfigs(file);
     channel = openChannel();
-    channel.truncate(endOfLastCompleteLine());
+    channel.truncate(endOfLastCompleteLine(file));
     channel.position(channel.size());
-    try {
-      readEntries(file, replay, true);
-    } catch (IOException e) {
-      channel.close();
-      throw e;
-    }
   }
 
   /**
    * Opens a journal, creating the file and its directory if necessary.
    *
-   * @throws IOException if the file cannot be read or written, is corrupt or has another version
+   * @throws IOException if the file cannot be read or written, or its unfinished roll is damaged or
+   *     newer
    */
   public static FileJournal open(Path file) throws IOException {
     Path dir = file.toAbsolutePath().getParent();
@@ -64,34 +64,17 @@ public final class FileJournal implements RollJournal {
   /**
    * Reads all entries, oldest first, skipping a partial last line that may still be being written.
    *
-   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   * @throws IOException if the journal cannot be read, or its unfinished roll is damaged or newer
    */
   public static void readEntries(Path file, Consumer<JournalEntry> consumer) throws IOException {
-    readEntries(file, consumer, false);
-  }
-
-  private static void readEntries(Path file, Consumer<JournalEntry> consumer, boolean strict)
-      throws IOException {
     if (!Files.exists(file)) {
       return;
     }
-    var entries = new JournalReader(consumer);
-    try (var reader = Files.newBufferedReader(file)) {
-      for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-        try {
-          entries.read(line);
-        } catch (IOException e) {
-          // A reader without the lock tolerates a bad last line, which may be half written.
-          if (strict || reader.readLine() != null) {
-            throw new IOException(
-                "Invalid entry in journal %s (%s); move the file away to start a new roll"
-                    .formatted(file, e.getMessage()),
-                e);
-          }
-        }
-      }
+    var source = BoundedInputStream.builder().setPath(file);
+    try (var in = source.setMaxCount(endOfLastCompleteLine(file)).get()) {
+      var lines = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).lines();
+      JournalReader.read(lines, consumer, "move " + file + " away");
     }
-    entries.finish("move " + file + " away");
   }
 
   @Override
@@ -177,17 +160,15 @@ public final class FileJournal implements RollJournal {
     return FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
   }
 
-  private long endOfLastCompleteLine() throws IOException {
+  private static long endOfLastCompleteLine(Path file) throws IOException {
     try (RandomAccessFile input = new RandomAccessFile(file.toFile(), "r")) {
-      long end = input.length();
-      while (end > 0) {
+      for (long end = input.length(); end > 0; end--) {
         input.seek(end - 1);
         if (input.read() == '\n') {
-          break;
+          return end;
         }
-        end--;
       }
-      return end;
+      return 0;
     }
   }
 }

@@ -32,7 +32,11 @@ public final class JournalCodec {
   /** The name of the file or ConfigMap entry that holds the managed configs. */
   public static final String MANAGED_CONFIGS_FILE = "managed-configs.json";
 
-  /** Raise this when the JSON of any entry differs from that of the latest release. */
+  /**
+   * Raise this with every change to the JSON of an entry, and extend {@link JournalMigration}.
+   * Version 1 is written only with a roll's request. A later version must be written with every
+   * entry, because a later build may resume a roll of version 1.
+   */
   static final int VERSION = 1;
 
   static final String VERSION_FIELD = "version";

@@ -35,21 +35,21 @@ public interface RollStore {
   /**
    * Opens the journal for writing. The caller must hold the lock.
    *
-   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   * @throws IOException if the journal cannot be read, or its unfinished roll is damaged or newer
    */
   RollJournal openJournal() throws IOException;
 
   /**
    * Passes all journal entries to the consumer, oldest first. Does not require the lock.
    *
-   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   * @throws IOException if the journal cannot be read, or its unfinished roll is damaged or newer
    */
   void readJournal(Consumer<JournalEntry> consumer) throws IOException;
 
   /**
    * Replays the journal. Does not require the lock.
    *
-   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   * @throws IOException if the journal cannot be read, or its unfinished roll is damaged or newer
    */
   default JournalReplay readReplay() throws IOException {
     var replay = new JournalReplay();
@@ -60,7 +60,7 @@ public interface RollStore {
   /**
    * Returns the latest roll unless it finished. Does not require the lock.
    *
-   * @throws IOException if the journal cannot be read, is corrupt or has another version
+   * @throws IOException if the journal cannot be read, or its unfinished roll is damaged or newer
    */
   default Optional<UnfinishedRoll> readUnfinishedRoll() throws IOException {
     return readReplay().unfinishedRoll();

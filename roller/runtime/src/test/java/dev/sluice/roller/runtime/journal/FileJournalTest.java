@@ -45,6 +45,7 @@ import dev.sluice.roller.runtime.FakeRollCluster;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.RollLoop;
 import dev.sluice.roller.runtime.RollLoopConfig;
+import dev.sluice.roller.runtime.StoredFormats;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +61,6 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FileJournalTest {
@@ -255,54 +255,16 @@ class FileJournalTest {
     }
   }
 
-  /**
-   * Fails if the format changes while {@link JournalCodec#VERSION} does not.
-   *
-   * <p>After a change to a journaled record, give each new field a value in this class, and raise
-   * the version. If the current version was never released, delete its stored journal instead. Then
-   * run this test with {@code -Dgenerate=true}, which writes the missing file and never overwrites
-   * one. Keep the files of released versions.
-   */
+  /** See tests/stored-formats/README.md for what to do if this fails. */
   @Test
-  void shouldReadAndWriteStoredJournal() throws IOException {
+  void shouldWriteEveryKindOfEntryAsNewestFormatHasIt() throws IOException {
     try (var journal = FileJournal.open(file())) {
       everyKindOfEntry().forEach(journal::append);
     }
-    Path stored = storedJournal(JournalCodec.VERSION);
-    if (Boolean.getBoolean("generate") && !Files.exists(stored)) {
-      Files.copy(file(), stored);
-    }
 
-    var entries = new ArrayList<JournalEntry>();
-    FileJournal.readEntries(stored, entries::add);
-    assertThat(entries).isEqualTo(everyKindOfEntry());
-    assertThat(file()).hasSameTextualContentAs(stored).content().doesNotContain("progress");
-
-    for (int version = 1; version <= JournalCodec.VERSION; version++) {
-      Files.writeString(file(), Files.readString(storedJournal(version)));
-      try (var journal = FileJournal.open(file())) {
-        assertThat(journal.unfinishedRoll()).as("version " + version).isEmpty();
-      }
-    }
-  }
-
-  private static Path storedJournal(int version) {
-    return Path.of("src/test/resources/journal-v" + version + ".jsonl");
-  }
-
-  /** The managed configs outlast rolls and upgrades, so every release must read this text. */
-  @Test
-  void shouldReadStoredManagedConfigs() throws IOException {
-    var configs =
-        JournalCodec.decodeManagedConfigs(
-            """
-    {"byNode":{"3":[{"key":"num.io.threads","value":"16"}]},
-     "fingerprints":{"3":{"processStartedAt":"1970-01-01T00:00:00Z","digests":{"a":"b"}}}}
-    """);
-
-    assertThat(configs.forNode(3)).containsExactly(new ManagedConfig("num.io.threads", "16"));
-    assertThat(configs.fingerprints())
-        .containsEntry(3, new NodeConfigFingerprint(Instant.EPOCH, Map.of("a", "b")));
+    assertThat(file())
+        .as(StoredFormats.DEMAND)
+        .hasSameTextualContentAs(StoredFormats.newest().resolve("every-entry.jsonl"));
   }
 
   private static List<JournalEntry> everyKindOfEntry() {
@@ -366,7 +328,6 @@ class FileJournalTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "",
         "null",
         "{'type':",
         "{'type':'unknown','time':'2026-01-01T00:00:00Z'}",
@@ -380,17 +341,35 @@ class FileJournalTest {
     Files.writeString(file(), valid + line.replace('\'', '"') + "\n");
     assertThatThrownBy(() -> FileJournal.open(file()).close())
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("move the file away");
+        .hasMessageContainingAll("damaged entry", "move " + file());
+    assertThatThrownBy(this::readEntries).hasMessageContaining("damaged entry");
 
-    Files.writeString(file(), valid, StandardOpenOption.APPEND);
-    assertThatThrownBy(this::readEntries).hasMessageContaining("move the file away");
+    var finished = new JournalEntry.Outcome(NOW, JournalEntry.Outcome.FINISHED, "");
+    Files.writeString(file(), JournalCodec.encode(finished) + "\n", StandardOpenOption.APPEND);
+    assertThat(readEntries()).endsWith(finished);
+
+    // The line may have been the request of an unfinished roll.
+    Files.writeString(file(), line + "\n", StandardOpenOption.APPEND);
+    assertThatThrownBy(this::readEntries).hasMessageContaining("damaged entry");
+  }
+
+  @Test
+  void shouldFollowRollThatNewerBuildHasResumed() throws IOException {
+    String resumed = "{\"type\":\"event\",\"version\":999}\n";
+    Files.writeString(file(), JournalCodec.encode(inheriting(NODE)) + "\n" + resumed);
+    assertThatThrownBy(this::readEntries).hasMessageContaining("journal version 999");
+
+    var finished = new JournalEntry.Outcome(NOW, JournalEntry.Outcome.FINISHED, "");
+    Files.writeString(file(), JournalCodec.encode(finished) + "\n", StandardOpenOption.APPEND);
+    try (var journal = FileJournal.open(file())) {
+      assertThat(journal.replay().historyFor(false, Resolution.RETRY, Set.of()).nodes()).isEmpty();
+    }
   }
 
   @ParameterizedTest
-  @CsvSource({"0, finished", "0, rolled_back", "999, finished"})
-  void shouldShowEndedRollOfAnotherVersionAndBeginNewRoll(int version, String result)
-      throws IOException {
-    Files.writeString(file(), rollOfVersion(version, "halted") + rollOfVersion(version, result));
+  @ValueSource(strings = {"finished", "rolled_back"})
+  void shouldShowEndedRollOfNewerVersionAndBeginNewRoll(String result) throws IOException {
+    Files.writeString(file(), newerRoll("halted") + newerRoll(result));
     assertThat(readEntries()).last().isEqualTo(new JournalEntry.Outcome(NOW, result, "the end"));
 
     try (var journal = FileJournal.open(file())) {
@@ -403,27 +382,27 @@ class FileJournalTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, halted", "999, stopped"})
-  void shouldSayWhatToDoAboutUnfinishedRollOfAnotherVersion(int version, String result)
-      throws IOException {
-    String text = rollOfVersion(version, "finished") + rollOfVersion(version, result);
+  @ValueSource(strings = {"halted", "stopped"})
+  void shouldChangeNothingForUnfinishedRollOfNewerVersion(String result) throws IOException {
+    String text = newerRoll("finished") + newerRoll(result) + "{\"half a line";
+    Files.writeString(dir.resolve(JournalCodec.MANAGED_CONFIGS_FILE), "{\"newer\":1}");
     Files.writeString(file(), text);
 
     assertThatThrownBy(() -> FileJournal.open(file()).close())
-        .hasMessageContainingAll("journal version " + version, "Finish it with", "move " + file());
+        .hasMessageContainingAll("journal version 999", "Finish it with", "move " + file());
     assertThatThrownBy(this::readEntries).hasMessageContaining("Finish it with");
     assertThat(file()).hasContent(text);
   }
 
-  /** Has fields and entries that this version lacks. Version 0 had no version field. */
-  private static String rollOfVersion(int version, String result) {
+  /** Has fields and entries that this version lacks. */
+  private static String newerRoll(String result) {
     return """
-    {"type":"request",%2$s"time":"%1$s","reason":"patch","nodeIds":[],"inherited":{}}
+    {"type":"request","version":999,"time":"%1$s","reason":"patch","nodeIds":[],"inherited":{}}
     {"type":"failure","time":"%1$s","nodeId":1,"message":"rejected"}
-    {"type":"outcome","time":"%1$s","result":"%3$s","message":"the end"}
+    {"type":"outcome","time":"%1$s","result":"%2$s","message":"the end"}
     {"type":"halt","time":"%1$s","snapshot":{}}
     """
-        .formatted(NOW, version == 0 ? "" : "\"version\":" + version + ",", result);
+        .formatted(NOW, result);
   }
 
   private static JournalEntry inheriting(NodeHistory node) {
