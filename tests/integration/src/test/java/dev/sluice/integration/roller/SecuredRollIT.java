@@ -118,6 +118,8 @@ class SecuredRollIT {
         1,
         "Cannot discover the controllers: Authentication failed",
         "Check the credentials");
+    config.put("sasl.mechanism", "plain");
+    assertExit(check(config, "--node=1", "--wait"), 1, "does not offer the sasl.mechanism 'plain'");
     config.put("security.protocol", "SSL");
     assertExit(check(config, "--node=1", "--wait"), 1, "requires SASL. Use SASL_SSL");
     assertExit(

@@ -89,8 +89,8 @@ public final class ApiVersionsProbe {
     }
   }
 
-  /** Returns whether the listener offers SASL mechanisms. The client config must not use SASL. */
-  static boolean requiresSasl(Node node, Map<String, Object> clientConfig, int timeoutMs)
+  /** Returns the listener's SASL mechanisms, if it has any. The client config must not use SASL. */
+  static List<String> saslMechanisms(Node node, Map<String, Object> clientConfig, int timeoutMs)
       throws IOException {
     var request = new SaslHandshakeRequest.Builder(new SaslHandshakeRequestData());
     Optional<SaslHandshakeResponse> response =
@@ -99,7 +99,7 @@ public final class ApiVersionsProbe {
             clientConfig,
             timeoutMs,
             connection -> connection.send(request, SaslHandshakeResponse.class));
-    return response.isPresent() && !response.get().enabledMechanisms().isEmpty();
+    return response.map(SaslHandshakeResponse::enabledMechanisms).orElse(List.of());
   }
 
   private static Result describe(NodeConnection connection, EndpointType endpointType) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -14,12 +15,16 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.utils.Utils;
 
-/** Detects a wrong {@code security.protocol}, which Kafka clients report only as a timeout. */
+/**
+ * Detects a wrong {@code security.protocol} or {@code sasl.mechanism}, which Kafka clients report
+ * only as a timeout.
+ */
 final class SecurityProtocolProbe {
 
   private static final int TIMEOUT_MS = 2_000;
@@ -70,9 +75,16 @@ final class SecurityProtocolProbe {
               ? "requires TLS. Use SSL or SASL_SSL"
               : "does not use TLS. Use PLAINTEXT or SASL_PLAINTEXT");
     }
-    boolean clientUsesSasl = protocol.startsWith("SASL");
-    if (!clientUsesSasl && ApiVersionsProbe.requiresSasl(node, clientConfig, TIMEOUT_MS)) {
+    var withoutSasl = new HashMap<>(clientConfig);
+    withoutSasl.put(AdminClientConfig.SECURITY_PROTOCOL_CONFIG, tls ? "SSL" : "PLAINTEXT");
+    List<String> offered = ApiVersionsProbe.saslMechanisms(node, withoutSasl, TIMEOUT_MS);
+    if (!offered.isEmpty() && !protocol.startsWith("SASL")) {
       return Optional.of("requires SASL. Use SASL_" + protocol);
+    }
+    String mechanism = new AdminClientConfig(clientConfig).getString(SaslConfigs.SASL_MECHANISM);
+    if (!offered.isEmpty() && !offered.contains(mechanism)) {
+      String choices = String.join(" or ", offered);
+      return Optional.of("does not offer the sasl.mechanism '" + mechanism + "'. Use " + choices);
     }
     return Optional.empty();
   }
