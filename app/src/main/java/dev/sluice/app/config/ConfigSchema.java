@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * The published JSON Schema that defines the keys of a configuration, and their defaults.
@@ -135,13 +136,8 @@ public final class ConfigSchema {
         var type =
             error.getKeyword().equals("type") && node.value().isTextual() ? "the string " : "";
         var expected = node.schema().path("title").asText(error.getMessage());
-        node.error(
-            "must be "
-                + expected
-                + ", but is "
-                + type
-                + node.displayValue()
-                + emptyValueHint(node));
+        var hint = emptyValueHint(node) + quotingHint(node);
+        node.error("must be " + expected + ", but is " + type + node.displayValue() + hint);
       }
     }
   }
@@ -165,6 +161,15 @@ public final class ConfigSchema {
       return "; write {} if you want the defaults";
     }
     return "";
+  }
+
+  /** YAML reads unquoted digits as a number, also if they come from an environment variable. */
+  private static String quotingHint(ConfigNode node) {
+    var pattern = Pattern.compile(node.schema().path("pattern").asText());
+    boolean takesText = node.schema().path("type").toString().contains("string");
+    boolean looksTyped = node.value().isNumber() || node.value().isBoolean();
+    boolean fits = takesText && looksTyped && pattern.matcher(node.value().asText()).find();
+    return fits ? "; quote it" : "";
   }
 
   private static String presentAlternatives(ConfigNode node) {

@@ -77,7 +77,14 @@ public final class YamlDocument {
       String text, Function<String, Optional<String>> environment, boolean variablesAllowed) {
     this.environment = environment;
     this.variablesAllowed = variablesAllowed;
-    this.root = parse(text);
+    // SnakeYAML merges without a limit, and forever if a mapping is merged into itself
+    // (MergeUtils.flatten). So a document must pass the limits before it is merged.
+    var tree = parse(text, /* merge= */ false);
+    if (text.contains("<<")) {
+      valueCount = 0;
+      tree = issues.hasErrors() ? NODES.missingNode() : parse(text, /* merge= */ true);
+    }
+    this.root = tree;
   }
 
   /** Parses a document. Errors are collected in {@link #issues()} instead of thrown. */
@@ -128,9 +135,11 @@ public final class YamlDocument {
     return Optional.ofNullable(unexpandedValues.get(path));
   }
 
-  private JsonNode parse(String text) {
+  private JsonNode parse(String text, boolean merge) {
     var options = new LoaderOptions();
     options.setNestingDepthLimit(MAX_DEPTH);
+    options.setMaxAliasesForCollections(MAX_VALUES);
+    options.setMergeOnCompose(merge);
     try {
       var node = new Yaml(new SafeConstructor(options)).compose(new StringReader(text));
       return node == null ? NODES.nullNode() : convert("", node, 0);
