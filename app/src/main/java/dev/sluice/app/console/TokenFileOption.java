@@ -2,11 +2,10 @@
 package dev.sluice.app.console;
 
 import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -55,18 +54,15 @@ public final class TokenFileOption {
   }
 
   private static String readToken(Path file) {
-    try (var lines = Files.lines(file)) {
-      return lines
-          .findFirst()
-          .map(String::strip)
-          .filter(token -> !token.isEmpty())
-          .orElseThrow(
-              () ->
-                  new CommandFailedException(
-                      "The first line of token file " + file + " is empty."));
-    } catch (IOException | UncheckedIOException _) {
-      throw new CommandFailedException(
-          "Cannot read token file " + FileReference.describeSecretFile(file) + ".");
+    try {
+      var token = TextFile.readFirstLine(file).strip();
+      if (token.isEmpty()) {
+        throw new CommandFailedException("The first line of token file " + file + " is empty.");
+      }
+      return token;
+    } catch (IOException e) {
+      var name = FileReference.describeSecretFile(file);
+      throw new CommandFailedException("Token file " + name + " " + e.getMessage() + ".");
     }
   }
 }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.http;
 
+import dev.sluice.proxy.runtime.tls.TextFile;
 import io.javalin.http.Context;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.Locale;
@@ -142,9 +141,9 @@ public final class ManagementAuthorizer {
   }
 
   private static Optional<String> firstLine(Path file) {
-    try (var lines = Files.lines(file)) {
-      return lines.findFirst().map(String::strip);
-    } catch (IOException | UncheckedIOException _) {
+    try {
+      return Optional.of(TextFile.readFirstLine(file).strip());
+    } catch (IOException _) {
       return Optional.empty();
     }
   }

@@ -5,6 +5,7 @@ import dev.sluice.app.roller.config.KafkaClientConfig;
 import dev.sluice.proxy.runtime.tls.OAuthAllowLists;
 import dev.sluice.proxy.runtime.tls.TlsMaterialException;
 import dev.sluice.roller.runtime.client.ClientSettings;
+import dev.sluice.roller.runtime.client.PropertiesFile;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Optional;
@@ -26,7 +27,10 @@ final class ClientSettingsLoader implements ClientSettings.Source {
 
   @Override
   public ClientSettings load() throws IOException {
-    var properties = new TreeMap<>(config.readProperties());
+    var properties = new TreeMap<String, String>();
+    if (config.propertiesFile().isPresent()) {
+      properties.putAll(PropertiesFile.read(config.propertiesFile().get()));
+    }
     if (config.sasl().isPresent()) {
       properties.put("sasl.mechanism", config.sasl().get().mechanism());
       properties.put("sasl.jaas.config", jaasConfig(config.sasl().get()));

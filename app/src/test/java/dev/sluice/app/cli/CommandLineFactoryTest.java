@@ -162,7 +162,7 @@ class CommandLineFactoryTest {
   @Test
   void shouldNotRepeatTokenGivenInPlaceOfFile() {
     assertThat(run("status", "--token-file", "s3cret")).isNotEqualTo(ExitStatus.SUCCESS);
-    assertThat(err.toString()).contains("token file").doesNotContain("s3cret");
+    assertThat(err.toString()).contains("Token file").doesNotContain("s3cret");
   }
 
   @Test

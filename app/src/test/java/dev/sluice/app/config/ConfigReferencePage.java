@@ -76,6 +76,10 @@ final class ConfigReferencePage {
     In the tables, `[]` marks a list element and `*` a name that you choose. `${env:NAME}` in a value is replaced with
     the environment variable `NAME`, which must not be empty; `${env:NAME:-DEFAULT}` has a default. `sluice schema` and `sluice schema roll` print the JSON Schemas for use in an editor.
 
+    YAML anchors and merge keys (`<<`) work. In a configuration, properties, password, token or users file, a byte order mark selects UTF-8 or
+    UTF-16. Without one, a properties file is ISO 8859-1, as it is for Kafka, and the others are UTF-8. A users file may have up to 16 MiB, and
+    the others 4 MiB.
+
     ## Proxy configuration
 
     A key without a value is an error, except for `filterDefinitions` and `clusterDefinitions`.

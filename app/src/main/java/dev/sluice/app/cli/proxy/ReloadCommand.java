@@ -12,8 +12,8 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
 import dev.sluice.proxy.lifecycle.DurationFormat;
 import dev.sluice.proxy.lifecycle.quiesce.DrainCounts;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -116,7 +116,7 @@ public final class ReloadCommand implements Callable<Integer> {
 
   private static String readFile(Path file) {
     try {
-      var text = Files.readString(file);
+      var text = TextFile.read(file, TextFile.MAX_BYTES);
       if (text.isEmpty()) {
         // The proxy treats an empty body as a request to reload its own file.
         throw new CommandFailedException(
@@ -125,8 +125,7 @@ public final class ReloadCommand implements Callable<Integer> {
       return text;
     } catch (IOException e) {
       throw new CommandFailedException(
-          "Cannot read configuration file " + file + ". Check that it exists and is valid UTF-8.",
-          e);
+          "Configuration file " + file + " " + e.getMessage() + ".", e);
     }
   }
 

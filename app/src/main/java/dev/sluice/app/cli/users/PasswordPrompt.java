@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ConfirmationPrompt;
 import dev.sluice.proxy.runtime.login.UsersFile;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import java.io.Console;
 import java.io.IOException;
 import java.util.Arrays;
@@ -47,7 +48,12 @@ final class PasswordPrompt {
   }
 
   private static String readStandardInput() throws IOException {
-    return new String(System.in.readNBytes(2 * UsersFile.MAX_PASSWORD_BYTES), UTF_8)
-        .replaceFirst("\\r?\\n\\z", "");
+    // Read twice what the longest password takes in UTF-16, so that a longer one is noticed.
+    var input = System.in.readNBytes(4 * UsersFile.MAX_PASSWORD_BYTES);
+    try {
+      return TextFile.decode(input, UTF_8).replaceFirst("\\r?\\n\\z", "");
+    } catch (IOException e) {
+      throw new CommandFailedException("The password " + e.getMessage() + ".", e);
+    }
   }
 }

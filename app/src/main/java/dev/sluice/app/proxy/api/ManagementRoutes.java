@@ -18,6 +18,7 @@ import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.proxy.lifecycle.Readiness;
 import dev.sluice.proxy.runtime.Proxy;
 import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.ContentType;
 import io.javalin.http.Context;
@@ -105,7 +106,7 @@ final class ManagementRoutes {
   /** Rejects chunked and oversized bodies. Only a configuration may be large. */
   private static void checkBody(Context ctx) {
     boolean large = ctx.path().equals(ReloadRoutes.RELOAD_PATH);
-    int maxBytes = large ? ReloadRoutes.MAX_BODY_BYTES : MAX_BODY_BYTES;
+    int maxBytes = large ? TextFile.MAX_BYTES : MAX_BODY_BYTES;
     if (ctx.header("Transfer-Encoding") != null) {
       discardBody(ctx);
       throw new ProblemException(

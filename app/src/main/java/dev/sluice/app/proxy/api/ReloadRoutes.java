@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.proxy.api;
 
-import dev.sluice.app.config.FileReadResult;
 import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
@@ -9,6 +8,7 @@ import dev.sluice.app.http.QueryFlags;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadResult;
 import dev.sluice.proxy.runtime.reload.ReloadReport;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -31,8 +31,6 @@ final class ReloadRoutes {
 
   static final String RELOAD_PATH = "/api/v1/reload";
   private static final String RELOADS_PATH = "/api/v1/reloads/";
-
-  static final int MAX_BODY_BYTES = FileReadResult.MAX_BYTES;
 
   /** A slower reload gets a 202 response with a location to poll. */
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
@@ -147,7 +145,7 @@ final class ReloadRoutes {
 
   private static String readBody(Context ctx) {
     try {
-      var bytes = ctx.bodyInputStream().readNBytes(MAX_BODY_BYTES);
+      var bytes = ctx.bodyInputStream().readNBytes(TextFile.MAX_BYTES);
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     } catch (CharacterCodingException _) {
       throw new ProblemException(400, "Bad Request", "The request body is not valid UTF-8.");

@@ -3,13 +3,8 @@ package dev.sluice.app.roller.config;
 
 import dev.sluice.proxy.runtime.tls.PasswordSource;
 import dev.sluice.proxy.runtime.tls.TlsConfig;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
-import java.util.TreeMap;
 
 /**
  * The settings of a Kafka client. Files are read when they are used.
@@ -26,20 +21,5 @@ public record KafkaClientConfig(
   /** Returns the settings of a client that has at most a properties file. */
   public static KafkaClientConfig of(Optional<Path> propertiesFile) {
     return new KafkaClientConfig(propertiesFile, Optional.empty(), Optional.empty());
-  }
-
-  /** Returns the current content of the properties file, or an empty map if there is none. */
-  public Map<String, String> readProperties() throws IOException {
-    var properties = new TreeMap<String, String>();
-    if (propertiesFile.isPresent()) {
-      var loaded = new Properties();
-      try (var reader = Files.newBufferedReader(propertiesFile.get())) {
-        loaded.load(reader);
-      } catch (IOException | IllegalArgumentException e) {
-        throw new IOException("Cannot read properties file " + propertiesFile.get() + ".", e);
-      }
-      loaded.forEach((key, value) -> properties.put(key.toString(), value.toString()));
-    }
-    return properties;
   }
 }

@@ -14,10 +14,10 @@ import dev.sluice.proxy.runtime.tls.TlsConfig;
 import dev.sluice.roller.planner.policy.RollTimeouts;
 import dev.sluice.roller.planner.policy.VerifyPolicy;
 import dev.sluice.roller.planner.snapshot.NodeRole;
+import dev.sluice.roller.runtime.client.PropertiesFile;
 import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.platform.CommandPlatform;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -91,13 +91,8 @@ record RollFile(
     }
 
     private Optional<Path> readableFile(String key) {
-      var setting = node.child(key);
-      var file = setting.bind(Path.class);
-      try {
-        var _ = KafkaClientConfig.of(file).readProperties();
-      } catch (IOException _) {
-        setting.error("cannot read properties file " + setting.displayValue());
-      }
+      var file = node.child(key).bind(Path.class);
+      file.ifPresent(path -> checkProperties(node.child(key), path));
       return file;
     }
 
@@ -164,13 +159,19 @@ record RollFile(
       boolean ephemeralStorage) {
 
     VerifyConfig toConfig() {
-      canaries.stream()
-          .filter(file -> !Files.isReadable(file) || Files.isDirectory(file))
-          .forEach(file -> node.error("canaries", "cannot read properties file " + file));
+      canaries.forEach(file -> checkProperties(node.child("canaries"), file));
       if (canaryTopic.isPresent() && canaries.isEmpty()) {
         node.error("canaryTopic", "requires a canary; set verify.canaries or pass --canary");
       }
       return new VerifyConfig(canaries, canaryTopic, hook.map(PlatformSection.Hook::toConfig));
+    }
+  }
+
+  private static void checkProperties(ConfigNode setting, Path file) {
+    try {
+      var _ = PropertiesFile.read(file);
+    } catch (IOException e) {
+      setting.error("cannot read properties file " + e.getMessage());
     }
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.roller.runtime.client.PropertiesFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -69,8 +70,9 @@ class RollRequestOptionsTest {
     assertThat(config.kafka().bootstrapServers()).isEqualTo("new:1");
     assertThat(config.kafka().bootstrapControllers()).contains("new:2");
     assertThat(config.kafka().brokers().tls()).isEmpty();
-    assertThat(config.kafka().brokers().readProperties()).isEqualTo(Map.of("client.id", "broker"));
-    assertThat(config.kafka().controllers().readProperties())
+    assertThat(PropertiesFile.read(config.kafka().brokers().propertiesFile().orElseThrow()))
+        .isEqualTo(Map.of("client.id", "broker"));
+    assertThat(PropertiesFile.read(config.kafka().controllers().propertiesFile().orElseThrow()))
         .isEqualTo(Map.of("client.id", "controller"));
     assertThat(config.stateDir()).isEqualTo(Path.of("state").toAbsolutePath());
     assertThat(config.policy().maxParallel()).isEqualTo(7);

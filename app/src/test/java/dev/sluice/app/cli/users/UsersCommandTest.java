@@ -14,6 +14,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -66,6 +67,15 @@ class UsersCommandTest {
     assertThat(run("remove", "Alice")).contains("exit 1", "is not in");
     assertThat(run("remove", "alice")).contains("exit 0", "Removed user alice");
     assertThat(UsersFile.read(file).users()).isEmpty();
+  }
+
+  @Test
+  void shouldReadPasswordInEncodingOfItsByteOrderMark() throws Exception {
+    for (var charset : List.of(UTF_8, StandardCharsets.UTF_16LE)) {
+      String name = charset.name();
+      assertThat(add("\ufeffhunter2\r\n".getBytes(charset), name)).contains("exit 0");
+      assertPassword(name, "hunter2");
+    }
   }
 
   @Test
@@ -266,8 +276,12 @@ class UsersCommandTest {
   }
 
   private String add(String password, String... args) {
+    return add(password.getBytes(UTF_8), args);
+  }
+
+  private String add(byte[] input, String... args) {
     var original = System.in;
-    System.setIn(new ByteArrayInputStream(password.getBytes(UTF_8)));
+    System.setIn(new ByteArrayInputStream(input));
     try {
       return run("add", args);
     } finally {

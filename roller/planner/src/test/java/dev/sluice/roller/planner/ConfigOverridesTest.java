@@ -254,6 +254,12 @@ class ConfigOverridesTest {
     assertThat(halt()).contains("--overwrite-dynamic-config num.io.threads");
   }
 
+  @Test
+  void shouldNotRestartForByteOrderMarkThatKafkaHasReadAsKey() {
+    loaded.put("\u00ef\u00bb\u00bf#", "Licensed to the Apache Software Foundation");
+    assertThat(compare().restartKeys()).isEmpty();
+  }
+
   private void unedited(String key, String value) {
     loaded.put(key, value);
     file.put(key, value);

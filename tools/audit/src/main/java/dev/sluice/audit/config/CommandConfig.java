@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.audit.config;
 
+import static org.apache.commons.io.ByteOrderMark.UTF_16BE;
+import static org.apache.commons.io.ByteOrderMark.UTF_16LE;
+import static org.apache.commons.io.ByteOrderMark.UTF_8;
+
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.InputStreamReader;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -11,6 +17,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
+import org.apache.commons.io.input.BOMInputStream;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
@@ -62,8 +69,16 @@ public final class CommandConfig {
    */
   public static CommandConfig read(Path file) {
     var properties = new Properties();
-    try (var in = Files.newInputStream(file)) {
-      properties.load(in);
+    if (file.toFile().length() > 4 << 20) {
+      throw new IllegalArgumentException(
+          "The --command-config file " + file + " exceeds the limit of 4 MiB");
+    }
+    var source = BOMInputStream.builder().setPath(file);
+    try (var in = source.setByteOrderMarks(UTF_8, UTF_16LE, UTF_16BE).get()) {
+      properties.load(
+          new InputStreamReader(
+              in,
+              in.hasBOM() ? Charset.forName(in.getBOMCharsetName()) : StandardCharsets.ISO_8859_1));
     } catch (IOException e) {
       throw new IllegalArgumentException("Cannot read the --command-config file " + file, e);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -23,6 +24,17 @@ class CommandConfigTest {
       """;
 
   @TempDir private Path directory;
+
+  @Test
+  void shouldReadFileInEncodingOfItsByteOrderMark() throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("marked"), "\ufeff" + SASL_SSL, StandardCharsets.UTF_16LE);
+
+    assertThat(
+            AuditConfig.of("proxy:1").withCommandConfig(CommandConfig.read(file)).clientConfigs())
+        .containsEntry("security.protocol", "SASL_SSL");
+  }
 
   @Test
   void shouldGiveOnlySecuritySettingsToAllClientsAndBothAddresses() throws IOException {

@@ -4,9 +4,9 @@ package dev.sluice.proxy.runtime.config;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -41,9 +41,9 @@ public record LoginConfig(
    * Reads a properties file. If it is unusable, only its virtual cluster fails, later. Blocking.
    */
   public static LoginConfig read(List<ClientPrincipal> clients, Path propertiesFile) {
-    try (var in = Files.newInputStream(propertiesFile)) {
-      var content = in.readNBytes(FileReference.MAX_BYTES);
-      var text = new String(content, ISO_8859_1); // As Kafka's tools read it.
+    try {
+      var content = TextFile.readBytes(propertiesFile, TextFile.MAX_BYTES);
+      var text = TextFile.decode(content, ISO_8859_1); // As in Kafka's Utils.loadProps.
       return new LoginConfig(
           clients,
           new FileReference(propertiesFile, FileReference.digestOf(content)),

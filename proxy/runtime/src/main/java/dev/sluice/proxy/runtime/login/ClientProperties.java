@@ -3,7 +3,7 @@ package dev.sluice.proxy.runtime.login;
 
 import dev.sluice.proxy.runtime.config.InitializationException;
 import dev.sluice.proxy.runtime.config.LoginConfig;
-import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -83,6 +83,9 @@ public final class ClientProperties {
       throws InitializationException {
     var file = new Origin(config.propertiesFile().path(), "targetCluster.logins", "login_unusable");
     if (config.properties().isEmpty()) {
+      if (Files.isRegularFile(file.path())) {
+        var _ = read(file); // This names the cause, unless the file has been corrected since.
+      }
       throw invalid(file, "was missing or unreadable when the configuration was loaded.");
     }
     var properties = parse(file, config.properties().get().value());
@@ -138,11 +141,11 @@ public final class ClientProperties {
   }
 
   private static Map<String, Object> read(Origin file) throws InitializationException {
-    try (var in = Files.newInputStream(file.path())) {
-      return parse(
-          file, new String(in.readNBytes(FileReference.MAX_BYTES), StandardCharsets.ISO_8859_1));
+    try {
+      var content = TextFile.readBytes(file.path(), TextFile.MAX_BYTES);
+      return parse(file, TextFile.decode(content, StandardCharsets.ISO_8859_1));
     } catch (IOException e) {
-      throw invalid(file, e instanceof NoSuchFileException ? "does not exist." : "cannot be read.");
+      throw invalid(file, e.getMessage() + ".");
     }
   }
 

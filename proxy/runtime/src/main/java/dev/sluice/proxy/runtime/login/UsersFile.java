@@ -4,9 +4,9 @@ package dev.sluice.proxy.runtime.login;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.sluice.proxy.runtime.tls.FileReference;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -98,12 +98,11 @@ public final class UsersFile {
    * @throws IOException with a sentence that names the file, and quotes nothing from it
    */
   public static UsersFile read(Path file) throws IOException {
-    try (var in = Files.newInputStream(file)) {
-      return parse(new String(in.readNBytes(FileReference.MAX_BYTES), UTF_8));
-    } catch (NoSuchFileException _) {
-      throw new IOException(file + " does not exist. Create it with 'sluice users add'.");
+    try {
+      return parse(TextFile.read(file, FileReference.MAX_BYTES));
     } catch (IOException e) {
-      throw new IOException(file + " cannot be read.", e);
+      var remedy = Files.exists(file) ? "." : ". Create it with 'sluice users add'.";
+      throw new IOException(file + " " + e.getMessage() + remedy, e);
     } catch (IllegalArgumentException e) {
       throw new IOException(
           "%s is not a complete file from 'sluice users': %s.".formatted(file, e.getMessage()));

@@ -2,8 +2,6 @@
 package dev.sluice.proxy.runtime.tls;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.util.function.UnaryOperator;
 
 /** The source of a password. Its string representation never contains the password. */
@@ -36,11 +34,12 @@ public sealed interface PasswordSource {
 
   private static char[] readFirstLine(FileReference file, String configKey)
       throws TlsMaterialException {
-    try (var lines = Files.lines(file.path(), StandardCharsets.UTF_8)) {
-      return lines.findFirst().orElse("").toCharArray();
-    } catch (IOException | RuntimeException _) {
-      throw TlsMaterialException.unreadable(
-          configKey + ".passwordFile", file.path(), FileReference.describeSecretFile(file.path()));
+    try {
+      return TextFile.readFirstLine(file.path()).toCharArray();
+    } catch (IOException e) {
+      var name = FileReference.describeSecretFile(file.path());
+      throw TlsMaterialException.of(
+          configKey + ".passwordFile", "File " + name + " " + e.getMessage() + ".");
     }
   }
 

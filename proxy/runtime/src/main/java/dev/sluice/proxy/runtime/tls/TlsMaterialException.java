@@ -39,15 +39,11 @@ public final class TlsMaterialException extends Exception {
   }
 
   static TlsMaterialException unreadable(String configKey, Path file) {
-    return unreadable(configKey, file, file.toString());
-  }
-
-  static TlsMaterialException unreadable(String configKey, Path file, String displayName) {
     var reason =
         Files.isDirectory(file)
             ? "is a directory"
             : Files.exists(file) ? "permission denied" : "no such file";
-    return of(configKey, "Cannot read " + displayName + " (" + reason + ").");
+    return of(configKey, "Cannot read " + file + " (" + reason + ").");
   }
 
   static TlsMaterialException of(String configKey, String problem) {

@@ -12,6 +12,7 @@ import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
 import dev.sluice.roller.kubernetes.model.TextExcerpts;
 import dev.sluice.roller.planner.config.DesiredConfig;
 import dev.sluice.roller.planner.snapshot.NodeRole;
+import dev.sluice.roller.runtime.client.PropertiesFile;
 import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.observe.DesiredConfigSource;
 import dev.sluice.roller.runtime.platform.Placeholders;
@@ -20,7 +21,6 @@ import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.Secret;
 import java.io.IOException;
-import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -29,7 +29,6 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -67,7 +66,7 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
   private record CacheKey(boolean secret, String name) {}
 
   private record CacheEntry(
-      Map<String, String> data, Optional<Instant> modifiedAt, long fetchedAtNanos) {}
+      Map<String, byte[]> data, Optional<Instant> modifiedAt, long fetchedAtNanos) {}
 
   @Override
   public Optional<DesiredConfig> load(RollNode node) throws IOException {
@@ -162,25 +161,17 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
 
   private DesiredConfig read(ConfigLocation source) throws IOException {
     CacheEntry resource = fetch(new CacheKey(source.secret(), source.name()));
-    Map<String, String> data = resource.data();
-    String text = data.get(source.key());
+    Map<String, byte[]> data = resource.data();
+    byte[] content = data.get(source.key());
     String location =
         "%s %s/%s"
             .formatted(source.secret() ? "Secret" : "ConfigMap", api.namespace(), source.name());
-    if (text == null) {
+    if (content == null) {
       throw new IOException(
           "Key %s not found in %s; available keys: %s"
               .formatted(source.key(), location, data.keySet()));
     }
-    Properties properties = new Properties();
-    try {
-      properties.load(new StringReader(text));
-    } catch (IllegalArgumentException e) {
-      throw new IOException(
-          "Key " + source.key() + " in " + location + " is not a valid properties file", e);
-    }
-    TreeMap<String, String> values = new TreeMap<>();
-    properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
+    var values = PropertiesFile.parse(content, "Key " + source.key() + " in " + location);
     return new DesiredConfig(values, ignoredKeys, resource.modifiedAt());
   }
 
@@ -198,9 +189,14 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
   }
 
   /**
-   * Kubernetes records modification times only in the managed fields, which a client can remove.
+   * Holds the bytes that a pod finds in a volume of the resource. Kubernetes records modification
+   * times only in the managed fields, which a client can remove.
    */
-  private static CacheEntry toEntry(Map<String, String> data, ObjectMeta metadata) {
+  private static CacheEntry toEntry(
+      Map<String, String> texts, Map<String, String> base64, ObjectMeta metadata) {
+    Map<String, byte[]> data = new TreeMap<>();
+    texts.forEach((key, text) -> data.put(key, text.getBytes(StandardCharsets.UTF_8)));
+    base64.forEach((key, encoded) -> data.put(key, Base64.getDecoder().decode(encoded)));
     Optional<Instant> modifiedAt =
         metadata.getManagedFields().stream()
             .map(ManagedFieldsEntry::getTime)
@@ -213,18 +209,15 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
   private CacheEntry readConfigMap(String name) throws IOException {
     ConfigMap configMap =
         api.get(ConfigMap.class, name).orElseThrow(() -> notFound("ConfigMap", name));
-    return toEntry(requireNonNullElse(configMap.getData(), Map.of()), configMap.getMetadata());
+    return toEntry(
+        requireNonNullElse(configMap.getData(), Map.of()),
+        requireNonNullElse(configMap.getBinaryData(), Map.of()),
+        configMap.getMetadata());
   }
 
   private CacheEntry readSecret(String name) throws IOException {
     Secret secret = api.get(Secret.class, name).orElseThrow(() -> notFound("Secret", name));
-    Map<String, String> encoded = requireNonNullElse(secret.getData(), Map.of());
-    Map<String, String> decoded = new TreeMap<>();
-    encoded.forEach(
-        (key, value) ->
-            decoded.put(
-                key, new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8)));
-    return toEntry(decoded, secret.getMetadata());
+    return toEntry(Map.of(), requireNonNullElse(secret.getData(), Map.of()), secret.getMetadata());
   }
 
   private IOException notFound(String kind, String name) {

@@ -114,9 +114,25 @@ class KubernetesDesiredConfigSourceTest {
             "Key other not found in Secret kafka/kafka-broker; available keys: [server.properties]");
     assertThatThrownBy(() -> values(location(true, "broken", "server.properties"), COMBINED))
         .hasMessageContaining(
-            "Key server.properties in Secret kafka/broken is not a valid properties file")
-        .hasStackTraceContaining("Malformed")
+            "Key server.properties in Secret kafka/broken (malformed Unicode escape")
         .satisfies(e -> assertThat(e.toString()).doesNotContain(PASSWORD));
+  }
+
+  @Test
+  void shouldReadBytesOfMountedFileLikeAnyOtherPropertiesFile() throws Exception {
+    createConfigMap("text", "a", "broker.rack=ü");
+    createSecret("marked", "a", "\ufeffbroker.rack=ü");
+    String latin1 =
+        Base64.getEncoder().encodeToString("broker.rack=ü".getBytes(StandardCharsets.ISO_8859_1));
+    var binary = new ConfigMapBuilder().withNewMetadata().withName("binary").endMetadata();
+    admin
+        .resource(binary.addToBinaryData("a", latin1).build())
+        .inNamespace(SimKubelet.NAMESPACE)
+        .create();
+
+    assertThat(values(location(false, "text", "a"), COMBINED)).containsEntry("broker.rack", "Ã¼");
+    assertThat(values(location(true, "marked", "a"), COMBINED)).containsEntry("broker.rack", "ü");
+    assertThat(values(location(false, "binary", "a"), COMBINED)).containsEntry("broker.rack", "ü");
   }
 
   @Test

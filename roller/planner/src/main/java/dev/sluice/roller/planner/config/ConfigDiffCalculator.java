@@ -97,6 +97,10 @@ final class ConfigDiffCalculator {
         keys.add(ConfigSynonyms.primary(entry.getKey()));
       }
     }
+    // Kafka reads the byte order mark of a UTF-8 file as the start of a key (Utils.loadProps), and
+    // so takes a
+    // comment in the first line for a setting. That setting has no effect.
+    keys.removeIf(key -> key.matches("\u00ef\u00bb\u00bf([#!].*)?"));
     return keys;
   }
 

@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.session;
 
 import dev.sluice.roller.planner.config.DesiredConfig;
+import dev.sluice.roller.runtime.client.PropertiesFile;
 import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.observe.DesiredConfigSource;
 import java.io.IOException;
@@ -13,10 +14,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /** Reads desired node configs from properties files. */
 public record FileDesiredConfigSource(FileLocator desiredFile, Set<String> ignoredKeys)
@@ -32,18 +30,8 @@ public record FileDesiredConfigSource(FileLocator desiredFile, Set<String> ignor
   public Optional<DesiredConfig> load(RollNode node) throws IOException {
     var file = desiredFile.locate(node);
     // Read the time last, so that it covers a concurrent edit.
-    var values = read(file);
+    var values = PropertiesFile.read(file);
     return Optional.of(new DesiredConfig(values, ignoredKeys, Optional.of(changedAt(file))));
-  }
-
-  private static SortedMap<String, String> read(Path file) throws IOException {
-    var properties = new Properties();
-    try (var reader = Files.newBufferedReader(file)) {
-      properties.load(reader);
-    }
-    var values = new TreeMap<String, String>();
-    properties.forEach((key, value) -> values.put(key.toString(), value.toString()));
-    return values;
   }
 
   /**
