@@ -5,6 +5,7 @@ import dev.sluice.app.console.Terminal;
 import dev.sluice.roller.planner.change.Baseline;
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.Check;
+import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Restart;
@@ -162,14 +163,16 @@ public final class RollProgressPrinter implements RollListener {
   }
 
   /**
-   * Prints "OK", "FAILED" or "did not restart" once a node's change has ended, and stops timing it.
+   * Prints the result, such as "OK" or "FAILED", once a node's change has ended, and stops timing
+   * it.
    */
   private void printResultIfEnded(NodeAssessment node, Timing timing, RollDecision decision) {
     boolean causedHalt = causedHalt(node, decision);
     String prefix = prefix(node.nodeId());
     String elapsed = PlannerMessageFormat.duration(Duration.between(timing.startedAt(), now));
     if (causedHalt || node.change() instanceof NodeChange.Failed) {
-      println(prefix + "FAILED after " + elapsed + formatPhases(timing));
+      String result = isKnownToHaveFailed(node, decision) ? "FAILED" : "UNCONFIRMED";
+      println(prefix + result + " after " + elapsed + formatPhases(timing));
     } else if (node.change() instanceof NodeChange.Accepted verdict) {
       String result = timing.change().isUpdate() ? "reconfigured, OK" : "OK";
       println(prefix + result + " in " + elapsed + formatPhases(timing));
@@ -180,6 +183,23 @@ public final class RollProgressPrinter implements RollListener {
     if (causedHalt || !isUnderway(node)) {
       timings.remove(node.nodeId());
     }
+  }
+
+  /** A halt for an incident, such as an outage, does not show that the node itself is broken. */
+  private static boolean isKnownToHaveFailed(NodeAssessment node, RollDecision decision) {
+    if (node.change() instanceof NodeChange.Failed failed) {
+      Failure.Type type = failed.failure().type();
+      return type != Failure.Type.UNCONFIRMED && type != Failure.Type.CHECK_MISSING;
+    }
+    if (decision instanceof RollDecision.Halt halt
+        && halt.reason().condition() instanceof HaltReason.Incidents(var incidents)) {
+      return incidents.stream()
+          .anyMatch(
+              incident ->
+                  incident.type() == Incident.Type.UNCLEAN_SHUTDOWN
+                      && incident.nodeIds().contains(node.nodeId()));
+    }
+    return true;
   }
 
   private static boolean causedHalt(NodeAssessment node, RollDecision decision) {

@@ -154,7 +154,7 @@ public record RollJson(
     var decision = status.decision();
     var forecast = status.forecast();
     var blocked =
-        decision instanceof RollDecision.Halt(_, _, HaltReason.BlockedTimeout timeout)
+        decision instanceof RollDecision.Halt(_, _, HaltReason.BlockedTimeout timeout, _)
             ? timeout.blocked()
             : blockedNodes(decision);
     Integer currentBatch = null;

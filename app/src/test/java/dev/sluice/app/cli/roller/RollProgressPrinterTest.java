@@ -17,6 +17,7 @@ import dev.sluice.roller.planner.config.ConfigOperation;
 import dev.sluice.roller.planner.config.ConfigUpdateMode;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.FollowerStatus;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
@@ -73,6 +74,7 @@ class RollProgressPrinterTest {
     NONE,
     IN_PROGRESS,
     FAILED,
+    UNCONFIRMED,
     NEEDS_REPAIR,
     COMPLETED
   }
@@ -121,6 +123,14 @@ class RollProgressPrinterTest {
         .containsExactly(
             "00:00:30 [1/3] node 1  catching up: not yet in the ISR of 70 partitions",
             "00:01:00 [1/3] node 1  FAILED after 1m (stop 1s, start 0s)");
+  }
+
+  @Test
+  void shouldNotCallUnconfirmedNodeFailed() {
+    startBatch(0, 1);
+    observe(5, 1, catchingUp(Check.ISR, 1), Status.UNCONFIRMED);
+
+    assertThat(err.toString()).contains("node 1  UNCONFIRMED after 5s").doesNotContain("FAILED");
   }
 
   @Test
@@ -305,27 +315,29 @@ class RollProgressPrinterTest {
         Optional.of(Instant.ofEpochSecond(outdated ? 0 : 1)),
         0,
         false,
+        false,
         switch (status) {
           case NONE -> new NodeChange.Untouched();
           case IN_PROGRESS ->
               new NodeChange.Verifying(
                   change, Progress.NONE.after(state.milestone(), List.of(), Instant.EPOCH));
-          case FAILED ->
+          case FAILED, UNCONFIRMED ->
               new NodeChange.Failed(
                   change.withFailure(
                       new Failure(
-                          Failure.Type.DEFECT,
+                          status == Status.FAILED ? Failure.Type.DEFECT : Failure.Type.UNCONFIRMED,
                           Check.STORAGE,
                           "failed",
                           Instant.EPOCH,
-                          Optional.empty())));
+                          Optional.empty(),
+                          List.of())));
           case NEEDS_REPAIR -> new NodeChange.AwaitingRepair(change, Steps.NONE, Progress.NONE);
           case COMPLETED -> new NodeChange.Accepted(new TreeMap<>(), new TreeMap<>());
         },
         ServerInfo.UNKNOWN,
         NodeChecks.NONE,
         Optional.empty(),
-        false);
+        FollowerStatus.IN_SYNC);
   }
 
   private RollProgressPrinter newPrinter(boolean interactive) {

@@ -12,6 +12,7 @@ import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.FollowerStatus;
 import dev.sluice.roller.planner.model.Incident;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
@@ -123,11 +124,12 @@ class RollTableTest {
             Optional.empty(),
             0,
             false,
+            false,
             new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
             Optional.empty(),
-            false);
+            FollowerStatus.IN_SYNC);
     var output = new StringWriter();
     var printer =
         new RollProgressPrinter(
@@ -314,10 +316,11 @@ class RollTableTest {
         Optional.empty(),
         0,
         false,
+        false,
         new NodeChange.Untouched(),
         new ServerInfo(Optional.of("4.4").filter(_ -> id == 1), Observed.missing("not observed")),
         NodeChecks.NONE,
         Optional.empty(),
-        false);
+        FollowerStatus.IN_SYNC);
   }
 }

@@ -2,6 +2,7 @@
 package dev.sluice.roller.kubernetes;
 
 import dev.sluice.roller.kubernetes.model.Annotations;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.runtime.RemedyFormat;
 import java.util.List;
@@ -38,6 +39,16 @@ record KubectlRemedies(String namespace, String journal, IntFunction<String> pod
                   namespace,
                   Annotations.RESTART);
       case Remedy.NewRoll _ -> ""; // Only a roll on hosts has a rollback.
+      case Remedy.RepairLeaders(List<Integer> ids) ->
+          "If followers cannot fetch from %s because of the change, undo the change, and run 'kubectl delete pod -n %s POD' for %s. %s"
+              .formatted(
+                  PlannerMessageFormat.nodes(ids),
+                  namespace,
+                  ids.stream().map(podNames::apply).collect(Collectors.joining(", ")),
+                  MANUAL_RESTART_RISK);
+      case Remedy.Exempt(int id, String outage) ->
+          "Restarting node %1$d now would %2$s. To accept that, add '{ node: %1$d, rule: min-isr }' to policy.exemptions in the configuration, and remove it afterward."
+              .formatted(id, outage);
       case Remedy.Waive(List<String> ids) ->
           "To accept what happened and go on, find the cause, and then run "
               + annotateJournal(Annotations.WAIVE + "=" + String.join(",", ids));

@@ -121,7 +121,7 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
             .toArray();
     var builder = PartitionTable.builder();
     // Without writes, a roll would watch each leader for 50 seconds.
-    statuses.keySet().forEach(id -> builder.replication(id, ReplicationStatus.ADVANCING));
+    statuses.keySet().forEach(id -> builder.replication(id, new ReplicationStatus(true, Set.of())));
     return builder
         .topic("t", replicas.length - 1)
         .partition(0, isr.length == 0 ? -1 : isr[0], replicas, isr, new int[0])

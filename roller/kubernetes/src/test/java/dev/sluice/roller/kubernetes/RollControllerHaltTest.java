@@ -400,7 +400,7 @@ class RollControllerHaltTest {
         Observed.known(false, now),
         Observed.known(configDiff(id), now),
         new ServerInfo(Optional.empty(), offlineLogDirs),
-        new StartupConfig(Optional.empty(), List.of(), List.of(), desiredLimit));
+        new StartupConfig(Optional.empty(), List.of(), List.of(), Optional.of(desiredLimit)));
   }
 
   private final class SimRoller implements Reconciler.Roller, RollActionExecutor, StepExecutor {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner;
 
-import dev.sluice.roller.planner.classify.NodeClassifier;
+import dev.sluice.roller.planner.classify.ClusterAssessment;
+import dev.sluice.roller.planner.health.HealthTracker;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -12,6 +13,7 @@ import dev.sluice.roller.planner.model.StopCheckResult;
 import dev.sluice.roller.planner.plan.DecisionExplainer;
 import dev.sluice.roller.planner.plan.NextStepPlanner;
 import dev.sluice.roller.planner.plan.RollPlanBuilder;
+import dev.sluice.roller.planner.plan.StopChecker;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.steps.StepScheduler;
@@ -55,7 +57,7 @@ import java.util.TreeSet;
  *   <li>A serving node is changed only while the roller holds the cluster's lock.
  * </ul>
  *
- * <p>{@link NodeClassifier} gives each node its state, and {@link NextStepPlanner} chooses the
+ * <p>{@link ClusterAssessment} gives each node its state, and {@link NextStepPlanner} chooses the
  * step.
  *
  * <p>No state of the cluster makes a method throw. What could not be observed leads to a wait or a
@@ -71,7 +73,8 @@ public final class Planner {
    */
   public static RollHistory track(
       ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
-    return history.withHealth(new NextStepPlanner(snapshot, history, policy).health().track());
+    return history.withHealth(
+        new HealthTracker(ClusterAssessment.of(snapshot, history, policy)).track());
   }
 
   /**
@@ -108,8 +111,8 @@ public final class Planner {
    */
   public static SortedMap<Integer, String> explain(
       RollDecision decision, ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
-    var planner = new NextStepPlanner(snapshot, history, policy);
-    return new DecisionExplainer(planner, decision, history.direction()).explain();
+    return new DecisionExplainer(new NextStepPlanner(snapshot, history, policy), decision)
+        .explain();
   }
 
   /**
@@ -150,13 +153,13 @@ public final class Planner {
           "Cannot check nodes %s. Known nodes: %s."
               .formatted(new TreeSet<>(nodeIds), snapshot.nodes().keySet()));
     }
-    return new NextStepPlanner(snapshot, RollHistory.EMPTY, policy).checkStop(nodeIds);
+    return StopChecker.of(ClusterAssessment.of(snapshot, RollHistory.EMPTY, policy)).check(nodeIds);
   }
 
   /** Returns the state and required action of each node. */
   public static List<NodeAssessment> assess(
       ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
-    return new NextStepPlanner(snapshot, history, policy).nodes();
+    return ClusterAssessment.of(snapshot, history, policy).nodes();
   }
 
   /** Plans all remaining steps, assuming that nothing else changes in the cluster. */

@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Incident;
+import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.policy.RollTimeouts;
@@ -15,6 +16,7 @@ import dev.sluice.roller.planner.snapshot.NodeChecks.HookResult;
 import dev.sluice.roller.planner.snapshot.ReplicationStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -80,13 +82,13 @@ class BlameTest {
   }
 
   @Test
-  void shouldLiftNoRuleToRestartUnconfirmedNode() {
+  void shouldLetAnyRepairStopOutOfSyncReplicas() {
     var roll = begin(cluster.topic("a", 2, replicas(2, 1, 3), 1, 2, 3));
+    roll.step();
     cluster.isr("a", 2);
-    var retry = roll.finish().resumeWithWaivers().runFor(Duration.ofMinutes(5));
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "leaders of 1 partition (a-0) on node 2");
 
-    assertThat(retry.blockingRules()).containsExactly(SafetyRule.MIN_ISR);
-    assertThat(retry.restartOrder()).isEmpty();
+    assertThat(roll.resumeWithWaivers().finish().restartOrder()).containsExactly(1);
   }
 
   @Test
@@ -99,12 +101,147 @@ class BlameTest {
   }
 
   @Test
-  void shouldPassLeaderWhoseFollowerStaysInIsrOfIdlePartition() {
-    cluster.topic("stuck", 1, replicas(1, 2), 1, 2).topic("idle", 1, replicas(1, 2), 1, 2);
+  void shouldFailCutOffLeaderAlthoughItsFollowersStayInIsrOfIdlePartition() {
+    cluster
+        .topic("busy", 2, replicas(1, 2, 3), 1, 2, 3)
+        .topic("idle", 2, replicas(1, 2, 3), 1, 2, 3);
     var roll = begin(cluster);
-    cluster.isr("stuck", 1);
+    cluster.isr("busy", 1);
 
+    assertFailure(
+        roll, Failure.Type.DEFECT, "nodes 2, 3 have left the ISR of 1 partition (busy-0)");
+  }
+
+  @Test
+  void shouldNotPassLeaderWhoseDownFollowerLeavesOnlyIdlePartitionInSync() {
+    cluster.topic("busy", 1, replicas(1, 2), 1, 2).topic("idle", 1, replicas(1, 3), 1, 3);
+    var roll = begin(cluster);
+    cluster.unresponsive(2).fenced(true, 2).isr("busy", 1).agentUnavailable(2);
+    cluster.replication(1, ReplicationStatus.IDLE);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "(busy-0)");
+  }
+
+  @Test
+  void shouldPassLeaderWhoseFollowerAdvancesOnPartitionThatIsNotShort() {
+    var roll = begin(cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3).outdated(4));
+    cluster.isr("a", 1, 2).fetches(true, 3);
+
+    assertThat(roll.finish().isDone()).as(roll.lastMessage()).isTrue();
+  }
+
+  @Test
+  void shouldHaltAtLeaderWhoseFollowersFallEverFurtherBehind() {
+    var roll = begin(cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3));
+    cluster.isr("a", 1).fallsBehind(2).fallsBehind(3);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "this node or nodes 2, 3");
+    var retry = roll.resumeWithWaivers().finish();
+    assertThat(retry.restartOrder()).isEmpty();
+    assertThat(retry.remedies()).contains(new Remedy.Exempt(1, "take 1 partition (a-0) offline"));
+  }
+
+  @Test
+  void shouldChangeNoOtherNodeWhilePassedLeaderLacksFollowerThatIsUp() {
+    var roll = begin(cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3));
+    roll.finish();
+    cluster.isr("a", 1, 2).outdated(4);
+
+    assertThat(roll.finish().lastMessage())
+        .contains("node 4 is blocked because node 1 was already changed");
+    assertThat(roll.remedies()).contains(new Remedy.RepairLeaders(List.of(1)));
+    assertThat(roll.restartOrder()).containsExactly(1);
+  }
+
+  @Test
+  void shouldNamePassedLeaderIfNextNodeCannotRejoinIt() {
+    var roll = begin(cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3).outdated(2));
+    while (roll.batches.size() < 2) {
+      roll.step();
+    }
+    cluster.isr("a", 1, 3);
+
+    assertFailure(roll, Failure.Type.DEFECT, "leaders of 1 partition (a-0) on node 1");
+    assertThat(roll.remedies()).contains(new Remedy.RepairLeaders(List.of(1)));
+  }
+
+  @Test
+  void shouldHaltForShortOutageBehindChangedLeader() {
+    var roll = begin(cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3));
+    cluster.isr("a", 1);
+    roll.runFor(Duration.ofSeconds(18));
+    cluster.isr("a", 1, 2, 3);
+
+    assertThat(roll.finish().lastMessage())
+        .contains("(a-0) dropped below", "out of sync: nodes 2, 3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {900, 1_100})
+  void shouldHaltForOwnOutageAmongManyUnrelatedOnes(int unrelatedCount) {
+    for (int i = 0; i < unrelatedCount; i++) {
+      cluster.topic("gone" + i, 1, replicas(4), 4).leader("gone" + i, -1);
+    }
+    var roll = begin(cluster.topic("own", 1, replicas(2, 1), 1, 2));
+    cluster.leader("own", -1).leader("gone0", 4);
+    roll.step();
+    cluster.leader("own", 2);
+
+    assertThat(roll.finish().lastMessage()).contains("1 partition (own-0) went offline");
+  }
+
+  @Test
+  void shouldNotFailNodeForCanaryThatFailsOnEveryBroker() {
+    var roll = begin(cluster.withCanary().advanceTime(Duration.ofMinutes(1)));
+    List.of(1, 2, 3, 4).forEach(id -> cluster.canaryFails(true, id));
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "this node or nodes 2, 3, 4");
+  }
+
+  @Test
+  void shouldNameBrokerThatStopsFetchingInsteadOfFailingNodeByCanary() {
+    cluster
+        .topic("a", 2, replicas(1, 2, 3), 1, 2, 3)
+        .withCanary()
+        .advanceTime(Duration.ofMinutes(1));
+    var roll = begin(cluster);
+    cluster
+        .replication(1, new ReplicationStatus(true, Set.of("a-0")))
+        .canaryFails(true, 1)
+        .canaryFails(true, 2);
+    roll.runFor(Duration.ofSeconds(45));
+    cluster
+        .replication(1, new ReplicationStatus(true, Set.of()))
+        .canaryFails(false, 1)
+        .canaryFails(false, 2)
+        .isr("a", 1, 2);
+
+    assertThat(roll.runFor(Duration.ofSeconds(12)).lastMessage()).contains("followers on node 3");
+    cluster.isr("a", 1, 2, 3);
     assertDoneAfterOneRestart(roll);
+  }
+
+  @Test
+  void shouldNotFailNodeWhoseVerifyHookWaitsForItsBatchMate() {
+    cluster.topic("a", 1, replicas(3, 2), 3, 2).withVerifyHook().outdated(2);
+    var roll =
+        new RollTestDriver(
+            cluster, RollPolicy.DEFAULT.withMaxParallel(2), cluster.passFirstBroker());
+    roll.step();
+    cluster.isr("a", 3).fetches(true, 2).hookFails(true, 1);
+
+    assertThat(roll.runFor(HOURS.dividedBy(20)).lastMessage()).contains("trouble on node 2");
+    cluster.isr("a", 3, 2).hookFails(false, 1);
+    assertThat(roll.finish().isDone()).as(roll.lastMessage()).isTrue();
+    assertThat(roll.batches).containsExactly(List.of(1, 2));
+  }
+
+  @Test
+  void shouldNotFailNodeByVerifyHookWhileAnotherBrokerIsDown() {
+    var roll = begin(cluster.withVerifyHook());
+    cluster.unresponsive(2).fenced(true, 2).agentUnavailable(2).hookFails(true, 1);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "this node or node 2");
   }
 
   @Test
@@ -114,12 +251,12 @@ class BlameTest {
     roll.step();
     cluster.topic("new", 2, replicas(1, 2, 3), 1, 2, 3);
 
-    assertFailure(roll, Failure.Type.DEFECT, "none has fetched from it for 30s");
+    assertFailure(roll, Failure.Type.DEFECT, "have copied no record for 30s");
   }
 
   @Test
   void shouldFailCutOffLeaderWhileAnotherFollowerIsDownAndPartitionsMove() {
-    cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3).topic("moving", 1, replicas(2, 3), 2, 3);
+    cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3).topic("moving", 1, replicas(2, 3), 2, 3);
     var roll = begin(cluster);
     cluster.isr("a", 1).unresponsive(3).fenced(true, 3).addReplica("moving", 4);
 
@@ -136,33 +273,39 @@ class BlameTest {
 
   @Test
   void shouldHaltIfFollowersLoseLeaderAfterItHasPassed() {
-    cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3).outdated(4);
+    cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3).outdated(4);
     var roll = begin(cluster);
     while (roll.batches.size() < 2) {
       roll.step();
     }
     cluster.isr("a", 1);
 
-    assertThat(roll.finish().lastMessage())
-        .contains("node 1 passed its checks, but none of its followers");
+    assertThat(roll.finish().lastMessage()).contains("(a-0) dropped below");
+    assertThat(roll.remedies()).contains(new Remedy.RepairLeaders(List.of(1)));
+    assertThat(roll.resumeWithWaivers().finish().lastMessage())
+        .contains("node 1 passed its checks, but its followers on nodes 2, 3");
   }
 
   @Test
-  void shouldBlameFollowerOnlyIfItLagsBehindEveryLeader() {
-    cluster.topic("a", 1, replicas(2, 1), 2, 1).topic("b", 1, replicas(3, 1), 3, 1);
-    var roll = begin(cluster);
+  void shouldFailNodeThatNeverGetsBackInSync() {
+    var roll = begin(cluster.topic("a", 1, replicas(2, 1), 2, 1));
     cluster.isr("a", 2);
-    assertFailure(roll, Failure.Type.UNCONFIRMED, "the cause may be this node or node 2");
 
-    cluster.isr("b", 3);
+    assertFailure(roll, Failure.Type.DEFECT, "check that it can reach the leaders");
+  }
 
-    assertFailure(roll.resume(), Failure.Type.DEFECT, "check that it can reach the leaders");
+  @Test
+  void shouldNotFailNodeThatCannotRejoinIsrWithoutActiveController() {
+    var roll = begin(cluster.topic("a", 1, replicas(2, 1), 2, 1));
+    cluster.isr("a", 2).noLeader();
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "sees no leader of the metadata quorum");
   }
 
   @Test
   void shouldNotBlameLeaderForOneSlowFollowerInIsr() {
     var roll = begin(cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3));
-    cluster.replication(1, ReplicationStatus.STALLED);
+    cluster.replication(1, new ReplicationStatus(true, Set.of("a-0")));
 
     assertFailure(roll, Failure.Type.UNCONFIRMED, "this node or nodes 2, 3");
   }

@@ -45,7 +45,16 @@ class ChangeVerifierTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"VERSION", "SECURITY", "HOOK", "READY_TIME", "SHUTDOWN", "IMPACT", "SOAK"})
+      names = {
+        "VERSION",
+        "SECURITY",
+        "REMOTE_STORAGE",
+        "HOOK",
+        "READY_TIME",
+        "SHUTDOWN",
+        "IMPACT",
+        "SOAK"
+      })
   void shouldWaitAndThenHaltWhileConditionIsNotMet(Check check) {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     violate(check);
@@ -69,10 +78,10 @@ class ChangeVerifierTest {
       case OFFLINE_PARTITIONS -> cluster.leader("single", -1);
       case LEADERSHIP -> cluster.leader("a", 2);
       case FOLLOWERS -> cluster.shrinkIsr("a", 3);
-      case REPLICATION -> cluster.replication(1, ReplicationStatus.STALLED);
+      case REPLICATION -> cluster.replication(1, new ReplicationStatus(true, Set.of("a-0")));
       case LISTENERS -> cluster.checkedAt(MockCluster.START, 1);
       case CANARY -> cluster.withCanary().leadsCanary(false, 1);
-      case VERSION, SECURITY, HOOK, READY_TIME, SHUTDOWN, IMPACT, SOAK ->
+      case VERSION, SECURITY, REMOTE_STORAGE, HOOK, READY_TIME, SHUTDOWN, IMPACT, SOAK ->
           throw new IllegalArgumentException("Never times out");
     };
   }
@@ -131,13 +140,12 @@ class ChangeVerifierTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"ADVANCING", "IDLE"})
-  void shouldLeadLongerIfNoWritesProveThatFollowersFetch(ReplicationStatus replication) {
+  @ValueSource(booleans = {true, false})
+  void shouldLeadLongerIfNoWritesProveThatFollowersFetch(boolean advanced) {
+    var replication = new ReplicationStatus(advanced, Set.of());
     var roll = RollTestDriver.begin(cluster.replication(1, replication), RollPolicy.DEFAULT);
 
-    assertNextStopAfter(
-        roll,
-        replication == ReplicationStatus.IDLE ? Duration.ofSeconds(50) : TIMEOUTS.minReadyTime());
+    assertNextStopAfter(roll, advanced ? TIMEOUTS.minReadyTime() : Duration.ofSeconds(50));
   }
 
   @Test
@@ -199,13 +207,16 @@ class ChangeVerifierTest {
     for (int minute = 1; minute <= 60; minute++) {
       cluster.lag(
           1,
-          Optional.of(new ReplicaLag(1_000L * minute, Optional.of(cluster.now), Optional.empty())));
+          Optional.of(
+              new ReplicaLag(
+                  1_000L * minute, Instant.EPOCH, Optional.of(cluster.now), Optional.empty())));
       roll.runFor(Duration.ofMinutes(1));
     }
     cluster.lag(
         1,
         Optional.of(
-            new ReplicaLag(500, Optional.of(cluster.now), Optional.of(Duration.ofMinutes(2)))));
+            new ReplicaLag(
+                500, Instant.EPOCH, Optional.of(cluster.now), Optional.of(Duration.ofMinutes(2)))));
 
     assertThat(roll.step().message()).contains("1 partition, 500 records behind, about 2m left");
     cluster.expandIsr("a", 1);
@@ -220,7 +231,9 @@ class ChangeVerifierTest {
 
     for (int poll = 0; poll < 100; poll++) {
       cluster.lag(
-          1, Optional.of(new ReplicaLag(1_000, Optional.of(cluster.now), Optional.empty())));
+          1,
+          Optional.of(
+              new ReplicaLag(1_000, Instant.EPOCH, Optional.of(cluster.now), Optional.empty())));
       assertThat(roll.step()).isInstanceOf(RollDecision.Wait.class);
     }
   }

@@ -279,7 +279,7 @@ class ClientChecksTest {
   void shouldHaltAfterLastingCanaryErrorsOnOtherBrokerEvenIfTheyPass() {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.shrinkIsr("a", 1).canaryFails(true, 3);
-    roll.runFor(CHECK_TIMEOUT.plusSeconds(1));
+    roll.runFor(Duration.ofMinutes(1));
     cluster.expandIsr("a", 1).canaryFails(false, 3);
 
     assertThat(roll.finish().haltReason())
@@ -388,8 +388,7 @@ class ClientChecksTest {
   void shouldReportIncidentWithoutWaitingForEndOfSoak() {
     var roll = RollTestDriver.begin(cluster, SOAKING).runFor(Duration.ofMinutes(1));
     cluster.canaryFails(true, 3);
-
-    roll.runFor(CHECK_TIMEOUT).step();
+    roll.runFor(Duration.ofSeconds(50)).step();
 
     assertThat(roll.haltReason()).isInstanceOf(HaltReason.Incidents.class);
     cluster.canaryFails(false, 3);

@@ -107,7 +107,8 @@ class CoordinatorCheckTest {
             checks.lag(),
             checks.followerLag(),
             checks.coordinatorsLoaded(),
-            report);
+            report,
+            checks.remoteReads());
     var nodes = new TreeMap<>(snapshot.nodes());
     nodes.put(1, snapshot.node(1).withChecks(withReport));
     return new ClusterSnapshot(

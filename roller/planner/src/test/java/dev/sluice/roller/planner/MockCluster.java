@@ -14,6 +14,7 @@ import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.CoordinatorReport;
 import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.planner.snapshot.LogRecoveryStatus;
@@ -33,6 +34,7 @@ import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.planner.snapshot.QuorumStatus.Replica;
 import dev.sluice.roller.planner.snapshot.Reassignments;
 import dev.sluice.roller.planner.snapshot.Reassignments.Reassignment;
+import dev.sluice.roller.planner.snapshot.RemoteRead;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import dev.sluice.roller.planner.snapshot.ReplicationStatus;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
@@ -65,7 +67,7 @@ public final class MockCluster {
   static final Duration FETCH_TIMEOUT = Duration.ofSeconds(2);
   private static final int FIRST_BROKER_ID = 99;
   private static final ReplicaLag NO_PROGRESS =
-      new ReplicaLag(1, Optional.empty(), Optional.empty());
+      new ReplicaLag(1, Instant.EPOCH, Optional.empty(), Optional.empty());
 
   private static final class MockNode {
     int id;
@@ -92,7 +94,7 @@ public final class MockCluster {
     List<String> restartKeys = List.of();
     Optional<String> version = Optional.of("4.4");
     Optional<List<String>> offlineLogDirs = Optional.of(List.of());
-    ReplicationStatus replication = ReplicationStatus.ADVANCING;
+    ReplicationStatus replication = new ReplicationStatus(true, Set.of());
     Set<String> catchingUp = Set.of();
     Set<String> brokenListeners = Set.of();
     boolean listenersUnavailable;
@@ -111,6 +113,9 @@ public final class MockCluster {
     Optional<ShutdownReport> shutdown = Optional.of(ShutdownReport.controlled("it handed over"));
     Optional<ReplicaLag> lag = Optional.of(NO_PROGRESS);
     boolean fetches;
+    boolean fallsBehind;
+    final Map<Integer, Instant> laggingSince = new TreeMap<>();
+    Observed<List<RemoteRead>> remoteReads = Observed.known(List.of(), START);
     boolean coordinatorsLoaded = true;
   }
 
@@ -123,6 +128,7 @@ public final class MockCluster {
     final Set<Integer> isr = new TreeSet<>();
     int[] eligible = {};
     boolean uncleanElections;
+    boolean tiered;
     OptionalInt leader = OptionalInt.empty();
   }
 
@@ -273,12 +279,18 @@ public final class MockCluster {
 
   /** Sets {@code controller.quorum.voters} in the properties file of every node. */
   MockCluster desiredVoters(Integer... ids) {
-    startupConfig = new StartupConfig(Optional.of(Set.of(ids)), List.of(), List.of(), "");
+    startupConfig =
+        new StartupConfig(Optional.of(Set.of(ids)), List.of(), List.of(), Optional.empty());
     return this;
   }
 
   MockCluster desiredFile(String digest) {
-    startupConfig = new StartupConfig(Optional.empty(), List.of(), List.of(), digest);
+    startupConfig =
+        new StartupConfig(
+            Optional.empty(),
+            List.of(),
+            List.of(),
+            Optional.of(digest).filter(text -> !text.isEmpty()));
     return this;
   }
 
@@ -564,6 +576,29 @@ public final class MockCluster {
     return this;
   }
 
+  /**
+   * Lets the broker's out-of-sync replicas fetch, but more slowly than their leaders are written.
+   */
+  MockCluster fallsBehind(int id) {
+    node(id).fallsBehind = true;
+    return fetches(true, id);
+  }
+
+  /** Forgets what was measured of the followers, as a new run does. */
+  void forgetLag() {
+    nodes.values().forEach(node -> node.laggingSince.clear());
+  }
+
+  MockCluster tiered(String topic) {
+    findTopic(topic).tiered = true;
+    return this;
+  }
+
+  MockCluster remoteReads(int id, Observed<List<RemoteRead>> reads) {
+    node(id).remoteReads = reads;
+    return this;
+  }
+
   MockCluster withoutCanaryAndHook() {
     hasCanary = false;
     hasVerifyHook = false;
@@ -710,6 +745,7 @@ public final class MockCluster {
             && !node.recovery.map(LogRecoveryStatus::recovering).orElse(false);
     node.responsive = true;
     node.fenced = false;
+    node.restartRequests.removeIf(request -> request.trigger() == RestartTrigger.POD_ANNOTATION);
   }
 
   private NodeStatus nodeStatus(MockNode node) {
@@ -794,14 +830,19 @@ public final class MockCluster {
         node.shutdown,
         lag(node),
         followerLag(node),
-        Observed.known(node.coordinatorsLoaded, now));
+        Observed.known(node.coordinatorsLoaded, now),
+        CoordinatorReport.EMPTY,
+        node.remoteReads);
   }
 
   private Optional<ReplicaLag> lag(MockNode node) {
     if (!node.fetches) {
       return node.lag;
     }
-    return node.lag.map(lag -> new ReplicaLag(lag.records(), Optional.of(now), lag.timeLeft()));
+    Optional<Duration> timeLeft =
+        node.fallsBehind ? Optional.empty() : Optional.of(Duration.ofMinutes(1));
+    return node.lag.map(
+        lag -> new ReplicaLag(lag.records(), lag.measuredSince(), Optional.of(now), timeLeft));
   }
 
   private Map<Integer, ReplicaLag> followerLag(MockNode leader) {
@@ -809,11 +850,18 @@ public final class MockCluster {
     for (MockTopic topic : topics.values()) {
       for (int id : topic.replicas) {
         boolean lags = leaderOf(topic) == leader.id && !topic.isr.contains(id);
-        if (lags && nodes.containsKey(id)) {
-          lag(node(id)).ifPresent(lag -> byFollower.put(id, lag));
+        if (lags && nodes.containsKey(id) && node(id).responsive) {
+          Instant since = leader.laggingSince.computeIfAbsent(id, _ -> now);
+          lag(node(id))
+              .ifPresent(
+                  lag ->
+                      byFollower.put(
+                          id,
+                          new ReplicaLag(lag.records(), since, lag.fetchedAt(), lag.timeLeft())));
         }
       }
     }
+    leader.laggingSince.keySet().retainAll(byFollower.keySet());
     return byFollower;
   }
 
@@ -866,6 +914,9 @@ public final class MockCluster {
         (name, topic) -> {
           int[] isr = topic.isr.stream().mapToInt(Integer::intValue).toArray();
           builder.topic(name, topic.minIsrs).uncleanElections(topic.uncleanElections);
+          if (topic.tiered) {
+            builder.tiered();
+          }
           builder.partition(0, leaderOf(topic), topic.replicas, isr, topic.eligible);
         });
     nodes.forEach((id, node) -> builder.replication(id, node.replication));

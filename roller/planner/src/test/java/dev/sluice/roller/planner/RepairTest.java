@@ -10,12 +10,15 @@ import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Incident;
 import dev.sluice.roller.planner.model.Outage;
+import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -194,7 +197,54 @@ class RepairTest {
 
   @Test
   void shouldKeepMinIsrOfOwnPartitionThatStillAcceptsWrites() {
-    assertRepairBlocked(() -> cluster.shrinkIsr("a", 3), SafetyRule.MIN_ISR);
+    assertRepairBlocked(() -> cluster.shrinkIsr("a", 3).fetches(true, 3), SafetyRule.MIN_ISR);
+  }
+
+  @Test
+  void shouldWaitForAdvancingFollowersToRepairLeaderDespiteIncident() {
+    RollHistory halted = haltWith(() -> cluster.isr("a", 1));
+    var roll = nextRun(halted);
+    cluster.fallsBehind(2).fallsBehind(3).isr("a", 1, 2);
+    roll.step();
+    cluster.isr("a", 1);
+
+    roll.runFor(Duration.ofMinutes(15));
+
+    assertThat(roll.history.blockingIncidents()).isNotEmpty();
+
+    assertThat(roll.blockingRules()).containsExactly(SafetyRule.MIN_ISR);
+    assertThat(roll.actions).isEmpty();
+  }
+
+  @Test
+  void shouldPrintExemptionIfChangeLocksOutOneFollower() {
+    RollHistory halted = haltWith(() -> cluster.isr("a", 1, 3));
+    Instant retriedAt = cluster.now;
+
+    var roll = nextRun(halted).finish();
+
+    assertThat(cluster.now).isBefore(retriedAt.plus(CHECK_TIMEOUT.multipliedBy(2)));
+    assertThat(roll.lastMessage()).contains("cannot rejoin until node 1 restarts");
+    assertThat(roll.remedies())
+        .contains(
+            new Remedy.Exempt(
+                1, "take 1 partition (a-0) below min ISR, where acks=all writes fail"));
+    var exempt =
+        new RollTestDriver(
+            cluster, TestPolicies.exempting(1, SafetyRule.MIN_ISR), roll.history.afterRetry());
+    assertThat(exempt.finish().restartOrder()).containsExactly(1);
+  }
+
+  @ParameterizedTest(name = "replicas of the other partition: {0}, its min ISR: {1}")
+  @CsvSource({"3, 2, true", "3, 1, false", "2, 2, false"})
+  void shouldTakeWritablePartitionOfflineOnlyIfAnotherRejectsWritesAndTwoFollowersStall(
+      int replicaCount, int minIsr, boolean restarts) {
+    int[] replicas = Arrays.copyOf(replicas(1, 2, 3), replicaCount);
+    cluster.topic("a", minIsr, replicas, replicas).topic("writable", 1, replicas(1, 2), 1, 2);
+
+    var roll = nextRun(haltWith(() -> cluster.isr("a", 1).isr("writable", 1))).finish();
+
+    assertThat(roll.restartOrder()).hasSize(restarts ? 1 : 0);
   }
 
   @Test

@@ -123,7 +123,7 @@ class RepeatedRunTest {
   }
 
   private static Set<String> waiverOf(RollTestDriver halted) {
-    return Set.copyOf(((Remedy.Waive) halted.haltReason().remedies().getLast()).ids());
+    return Set.copyOf(((Remedy.Waive) halted.remedies().getLast()).ids());
   }
 
   private RollTestDriver run(

@@ -27,8 +27,8 @@ class RestartRequestTest {
     var roll = RollTestDriver.run(cluster);
 
     assertThat(roll.isDone()).isTrue();
-    assertThat(roll.restartOrder())
-        .isEqualTo(trigger == RestartTrigger.ROLL ? List.of(1) : List.of());
+    boolean needsRoll = trigger == RestartTrigger.ROLL || trigger == RestartTrigger.POD_ANNOTATION;
+    assertThat(roll.restartOrder()).isEqualTo(needsRoll ? List.of(1) : List.of());
   }
 
   @Test

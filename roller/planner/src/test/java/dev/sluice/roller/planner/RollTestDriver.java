@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeState;
+import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.model.SafetyRule;
@@ -42,6 +43,7 @@ final class RollTestDriver {
     this.cluster = cluster;
     this.policy = policy;
     this.history = history;
+    cluster.forgetLag();
   }
 
   /** Returns a roll that has executed its first batch. */
@@ -194,6 +196,11 @@ final class RollTestDriver {
   HaltReason haltReason() {
     assertThat(lastDecision()).isInstanceOf(RollDecision.Halt.class);
     return ((RollDecision.Halt) lastDecision()).reason();
+  }
+
+  List<Remedy> remedies() {
+    assertThat(lastDecision()).isInstanceOf(RollDecision.Halt.class);
+    return ((RollDecision.Halt) lastDecision()).remedies();
   }
 
   String lastMessage() {

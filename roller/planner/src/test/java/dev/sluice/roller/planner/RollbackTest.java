@@ -90,7 +90,7 @@ class RollbackTest {
         defect("does not serve the canary", cluster -> cluster.canaryFails(true, 1)),
         defect("its verify hook fails", cluster -> cluster.hookFails(true, 1)),
         defect("/data/b is offline", cluster -> cluster.offlineLogDirs(1, "/data/b")),
-        defect("followers dropped out", cluster -> cluster.isr("a", 1)),
+        defect("have left the ISR", cluster -> cluster.isr("a", 1)),
         defect("not yet in the ISR", cluster -> cluster.shrinkIsr("a", 1)),
         defect("does not serve Sluice", cluster -> cluster.unresponsive(1).shrinkIsr("a", 1)),
         defect(

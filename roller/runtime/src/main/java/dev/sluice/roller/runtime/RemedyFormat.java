@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime;
 
-import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.Remedy;
+import dev.sluice.roller.planner.model.RollDecision;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -12,6 +13,10 @@ import java.util.stream.Collectors;
  */
 @FunctionalInterface
 public interface RemedyFormat {
+
+  /** No safety rule protects a restart that the operator makes. */
+  String MANUAL_RESTART_RISK =
+      "Restart one broker at a time, and let it rejoin its ISRs. A partition whose only in-sync replica restarts goes offline, and can lose records if unclean.leader.election.enable is true.";
 
   /** For {@code roll run} and {@code roll exec}, where every run asks for a retry. */
   RemedyFormat COMMAND_LINE =
@@ -30,6 +35,12 @@ public interface RemedyFormat {
                 "To restart them, run the same command with --reason TEXT.";
             case Remedy.NewRoll _ ->
                 "To give up the rollback and apply the desired state instead, add --no-resume.";
+            case Remedy.RepairLeaders(List<Integer> ids) ->
+                "If followers cannot fetch from %1$s because of the change, undo the change there, restart %1$s yourself, and run the same command again. %2$s"
+                    .formatted(PlannerMessageFormat.nodes(ids), MANUAL_RESTART_RISK);
+            case Remedy.Exempt(int id, String outage) ->
+                "Restarting node %1$d now would %2$s. To accept that, add '{ node: %1$d, rule: min-isr }' to policy.exemptions in roll.yaml, and run the same command with -c roll.yaml. Remove the exemption afterward."
+                    .formatted(id, outage);
             case Remedy.Waive(List<String> ids) ->
                 "To accept what happened and go on, find the cause, and then add --waive "
                     + String.join(",", ids);
@@ -53,10 +64,7 @@ public interface RemedyFormat {
   String describe(Remedy remedy);
 
   /** Describes all remedies of a halt. Returns an empty string if the halt needs none. */
-  default String describeAll(HaltReason reason) {
-    return reason.remedies().stream()
-        .map(this::describe)
-        .distinct()
-        .collect(Collectors.joining(" "));
+  default String describeAll(RollDecision.Halt halt) {
+    return halt.remedies().stream().map(this::describe).distinct().collect(Collectors.joining(" "));
   }
 }

@@ -207,7 +207,7 @@ public final class RollLoop {
     RollHistory history = before.after(halt);
     save(history, halt.time());
     var logTails = collectLogTails(halt.reason().condition(), history);
-    var remedies = config.remedies().describeAll(halt.reason());
+    var remedies = config.remedies().describeAll(halt);
     return complete(new RollOutcome.Halted(halt, logTails, incidents, remedies), halt.time());
   }
 

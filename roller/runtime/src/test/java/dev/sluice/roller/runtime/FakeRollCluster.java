@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
@@ -181,7 +182,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
         PartitionTable.builder()
             .topic("t", 2)
             .partition(0, partitionLeader, new int[] {1, 2, 3}, isr, new int[0])
-            .replication(partitionLeader, ReplicationStatus.ADVANCING);
+            .replication(partitionLeader, new ReplicationStatus(true, Set.of()));
     if (hasUnreplicatedPartition) {
       int[] replicas = {2};
       table

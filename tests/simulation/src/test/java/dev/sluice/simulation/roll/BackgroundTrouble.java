@@ -4,7 +4,7 @@ package dev.sluice.simulation.roll;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.IntPredicate;
 
@@ -51,7 +51,7 @@ final class BackgroundTrouble {
     enabled = false;
     for (SimNode node : cluster.nodes) {
       cluster.resume(node);
-      node.stalledUntil = Instant.MIN;
+      node.stalledUntil = Collections.min(List.of(node.stalledUntil, time.now()));
     }
   }
 
@@ -67,7 +67,8 @@ final class BackgroundTrouble {
     switch (random.between(0, 7)) {
       case 0, 1 -> pause(broker);
       case 2 -> cluster.throttle(broker, random.durationMs(20_000, 900_000));
-      case 3 -> maybeStall(broker);
+      case 3 ->
+          cluster.stall(broker, random.durationMs(12_000, random.oneIn(2) ? 400_000 : 60_000));
       case 4 -> crash(broker);
       case 5 -> maybeMovePartitionTo(broker);
       default -> createOrDeleteTopic();
@@ -79,21 +80,6 @@ final class BackgroundTrouble {
     cluster.pause(broker, random.durationMs(5_000, random.oneIn(4) ? 400_000 : 30_000));
     if (random.oneIn(2)) {
       broker.catchesUpAt = time.now().plus(random.durationMs(60_000, 400_000));
-    }
-  }
-
-  /**
-   * Stops a broker from fetching, although it still answers. The broker goes without a fetch for
-   * less than the check timeout, because a longer stall of a leader's only follower is the same
-   * evidence as a leader that no follower can reach.
-   */
-  private void maybeStall(SimNode broker) {
-    boolean inSync =
-        cluster.partitions.stream()
-            .allMatch(
-                partition -> !partition.hasReplica(broker.id) || partition.isInSync(broker.id));
-    if (inSync) {
-      cluster.stall(broker, random.durationMs(12_000, 25_000));
     }
   }
 

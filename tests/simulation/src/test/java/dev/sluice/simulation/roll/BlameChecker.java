@@ -5,6 +5,7 @@ import static dev.sluice.simulation.roll.RollInvariant.NO_BLAME_FOR_OTHER_NODES_
 import static dev.sluice.simulation.roll.RollInvariant.ROLL_FINISHES_AFTER_TROUBLE;
 
 import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Incident;
@@ -24,7 +25,10 @@ final class BlameChecker {
 
   private final SimKafkaCluster cluster;
 
-  /** The observations at which the cluster had an outage in which the roll had a part. */
+  /** The bit mask of the nodes on which the roller has ever decided to act. */
+  private int touchedNodes;
+
+  /** The observations at which the quorum, or a partition on a touched node, was unavailable. */
   private final Set<Instant> outageTimes = new HashSet<>();
 
   private int haltsSinceTroubleEnded;
@@ -33,9 +37,14 @@ final class BlameChecker {
     this.cluster = cluster;
   }
 
-  void afterObservation(SimRollImpact impact) {
-    boolean outage = cluster.partitions.stream().anyMatch(impact::hasPartInOutageOf);
-    if (outage || impact.mayHavePartInQuorumLoss()) {
+  void afterObservation() {
+    boolean touchedVoter = (touchedNodes & ((1 << cluster.voterCount()) - 1)) != 0;
+    boolean outage = cluster.leader < 0;
+    for (SimPartition partition : cluster.partitions) {
+      boolean dependsOnTouchedNode = touchedVoter || (partition.replicas & touchedNodes) != 0;
+      outage |= dependsOnTouchedNode && partition.isUnderMinIsr(SimKafkaCluster.ALL_NODES);
+    }
+    if (outage) {
       outageTimes.add(cluster.time.now());
     }
   }
@@ -49,11 +58,16 @@ final class BlameChecker {
     if (!cluster.hasOnlyBackgroundTrouble) {
       return;
     }
+    if (decision instanceof RollDecision.Execute batch) {
+      batch.targets().keySet().forEach(id -> touchedNodes |= 1 << id);
+    }
     for (NodeAssessment node : decision.nodes()) {
       Optional<Failure> failure = node.change().pending().flatMap(Change::failure);
       boolean blamed = failure.isPresent() && failure.get().type() != Failure.Type.UNCONFIRMED;
+      boolean faulty = node.state() instanceof NodeState.Faulty;
+      boolean looksCutOff = cluster.hadLongStall && (!blamed || failure.get().check() == Check.ISR);
       NO_BLAME_FOR_OTHER_NODES_TROUBLE.require(
-          !blamed && !(node.state() instanceof NodeState.Faulty),
+          looksCutOff || (!blamed && !faulty),
           () -> "node %d is %s: %s".formatted(node.nodeId(), node.stateMessage(), failure));
     }
     if (!(decision instanceof RollDecision.Halt halt)) {
@@ -64,7 +78,8 @@ final class BlameChecker {
         ROLL_FINISHES_AFTER_TROUBLE.require(
             isJustified(incident), () -> "needs a waiver for: " + incident.message());
       }
-    } else if (cluster.healed) {
+    } else if (cluster.healed
+        && !(cluster.hadLongStall && halt.reason() instanceof HaltReason.RolledBack)) {
       ROLL_FINISHES_AFTER_TROUBLE.require(++haltsSinceTroubleEnded <= allowedHalts, halt::message);
     }
   }

@@ -37,7 +37,9 @@ class CorrectionSimulationTest {
   }
 
   @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"NONE", "CUT_OFF_LATER", "LOCKS_OUT_ONE", "SLOW_FETCHES"})
   void shouldFinishAfterCorrectionOfRevisionThatBreaksBrokers(Defect defect) {
     assertCorrectionEnds(
         defect == Defect.WRONG_PROBES ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT,

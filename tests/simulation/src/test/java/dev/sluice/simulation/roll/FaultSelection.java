@@ -86,12 +86,16 @@ record FaultSelection(
         oneIn.test(4),
         oneIn.test(2),
         oneIn.test(4),
-        random.oneIn(2),
+        !random.oneIn(3),
         oneIn.test(3)
             ? random.oneOf(
                 List.of(
                     Defect.UNREACHABLE,
                     Defect.UNREACHABLE,
+                    Defect.CUT_OFF_LATER,
+                    Defect.LOCKS_OUT_ONE,
+                    Defect.SLOW_FETCHES,
+                    Defect.OFFLINE_LOG_DIR,
                     Defect.OFFLINE_LOG_DIR,
                     Defect.OLD_VERSION))
             : Defect.NONE,

@@ -18,9 +18,9 @@ import dev.sluice.roller.planner.journal.HostMaintenance;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollDirection;
 import dev.sluice.roller.planner.journal.RollHistory;
-import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.Remedy;
+import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.Exemption;
 import dev.sluice.roller.planner.policy.RollPolicy;
@@ -188,9 +188,7 @@ final class PlannerMutants {
                             checks.hook(),
                             checks.storage(),
                             checks.shutdown(),
-                            checks
-                                .lag()
-                                .map(_ -> new ReplicaLag(0, Optional.empty(), Optional.empty())),
+                            checks.lag().map(PlannerMutants::withoutFetches),
                             Map.of(),
                             checks.coordinatorsLoaded()))),
         new Mutant<>(
@@ -222,6 +220,14 @@ final class PlannerMutants {
             "takes a leader without writes for one that replicates",
             Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
             () -> mutatePartitions(PlannerMutants::withIdleAsAdvancing)),
+        new Mutant<>(
+            "ignores a high watermark that is held back",
+            Set.of(RollInvariant.OK_MEANS_CLIENTS_CAN_WRITE),
+            () -> mutatePartitions(PlannerMutants::withNothingHeldBack)),
+        new Mutant<>(
+            "overlooks that a leader has lost its followers",
+            Set.of(RollInvariant.SUCCESS_MEANS_CLIENTS_CAN_WRITE),
+            () -> assumeInSync(partition -> partition.isrSize() == 1)),
         new Mutant<>(
             "forgets a node that halted the roll",
             Set.of(RollInvariant.RESTARTED_NODES_ARE_VERIFIED),
@@ -295,15 +301,11 @@ final class PlannerMutants {
         new Mutant<>(
             "overlooks that a follower fetches",
             Set.of(RollInvariant.NO_BLAME_FOR_OTHER_NODES_TROUBLE),
-            () ->
-                mutateFollowerLag(
-                    lag -> new ReplicaLag(lag.records(), Optional.empty(), lag.timeLeft()))),
+            () -> mutateFollowerLag(PlannerMutants::withoutFetches)),
         new Mutant<>(
             "lifts min ISR although a follower fetches",
             Set.of(RollInvariant.LAST_IN_SYNC_REPLICA_IS_PRESERVED),
-            () ->
-                mutateFollowerLag(
-                    lag -> new ReplicaLag(lag.records(), Optional.empty(), lag.timeLeft()))),
+            () -> mutateFollowerLag(PlannerMutants::withoutFetches)),
         new Mutant<>(
             "takes the verify hook's 'not yet' for a failure",
             Set.of(RollInvariant.NO_BLAME_FOR_OTHER_NODES_TROUBLE),
@@ -498,7 +500,7 @@ final class PlannerMutants {
                   }
 
                   @Override
-                  public List<Remedy> remedies(HaltReason reason) {
+                  public List<Remedy> remedies(RollDecision.Halt halt) {
                     return List.of(new Remedy.Retry());
                   }
                 }),
@@ -700,6 +702,10 @@ final class PlannerMutants {
               followerLag,
               checks.coordinatorsLoaded());
         });
+  }
+
+  private static ReplicaLag withoutFetches(ReplicaLag lag) {
+    return new ReplicaLag(lag.records(), lag.measuredSince(), Optional.empty(), Optional.empty());
   }
 
   private static NodeChecks withoutTemporaryHookFailures(NodeChecks checks) {
@@ -909,9 +915,15 @@ final class PlannerMutants {
   private static PartitionTable withIdleAsAdvancing(PartitionTable table) {
     PartitionTable.Builder builder = copy(table, PartitionCursor::minIsr, _ -> false, true);
     for (int id : table.nodeIds()) {
-      if (table.replication(id) == ReplicationStatus.IDLE) {
-        builder.replication(id, ReplicationStatus.ADVANCING);
-      }
+      builder.replication(id, new ReplicationStatus(true, table.replication(id).heldBack()));
+    }
+    return builder.build();
+  }
+
+  private static PartitionTable withNothingHeldBack(PartitionTable table) {
+    PartitionTable.Builder builder = copy(table, PartitionCursor::minIsr, _ -> false, true);
+    for (int id : table.nodeIds()) {
+      builder.replication(id, new ReplicationStatus(table.replication(id).advanced(), Set.of()));
     }
     return builder.build();
   }

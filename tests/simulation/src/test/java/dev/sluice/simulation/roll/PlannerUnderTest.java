@@ -3,7 +3,6 @@ package dev.sluice.simulation.roll;
 
 import dev.sluice.roller.planner.Planner;
 import dev.sluice.roller.planner.journal.RollHistory;
-import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.StepDecision;
@@ -40,8 +39,8 @@ public interface PlannerUnderTest {
     return Planner.nextStep(input.snapshot(), input.history(), input.policy());
   }
 
-  default List<Remedy> remedies(HaltReason reason) {
-    return reason.remedies();
+  default List<Remedy> remedies(RollDecision.Halt halt) {
+    return halt.remedies();
   }
 
   /** Returns the history that a run continues with. */

@@ -12,8 +12,9 @@ public enum RollInvariant {
    */
   MIN_ISR_IS_PRESERVED,
   /**
-   * Only the repair of a leader that no follower can reach stops the last in-sync replica of a
-   * replicated partition.
+   * Only an exemption, or the repair of a leader whose followers cannot fetch, stops the last
+   * in-sync replica of a replicated partition. Without an exemption, clients must already be unable
+   * to write to that leader.
    */
   LAST_IN_SYNC_REPLICA_IS_PRESERVED,
   /** An action names every partition that it makes unavailable. */
@@ -48,6 +49,12 @@ public enum RollInvariant {
    * working node is changed while that broker has it.
    */
   BAD_CHANGE_REACHES_ONE_NODE,
+
+  /** No node is accepted while its change has been making writes fail for a whole poll. */
+  OK_MEANS_CLIENTS_CAN_WRITE,
+
+  /** No roll completes while a partition rejects writes because of the roll's change. */
+  SUCCESS_MEANS_CLIENTS_CAN_WRITE,
   /**
    * Serving brokers stop together only after one has passed, since the request and the last retry.
    */

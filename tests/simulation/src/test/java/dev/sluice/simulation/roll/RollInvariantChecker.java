@@ -4,6 +4,7 @@ package dev.sluice.simulation.roll;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.Outage;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -42,6 +44,8 @@ final class RollInvariantChecker {
   private final Map<Integer, List<RestartReason>> lastRestartReasons = new HashMap<>();
   private final Set<Integer> restartCompleted = new TreeSet<>();
   private final Map<String, Integer> attempts = new HashMap<>();
+
+  private boolean hasFailingNode;
 
   RollInvariantChecker(SimKafkaCluster cluster, RollOutcomeChecker outcomeChecker) {
     this.cluster = cluster;
@@ -102,15 +106,16 @@ final class RollInvariantChecker {
             && !(wait.reason() instanceof WaitReason.ConcurrentRoll)
             && !(wait.reason() instanceof WaitReason.MaintenanceInProgress)
             // The operator has asked for this wait, and sees the errors on resuming.
-            && !(wait.reason() instanceof WaitReason.Paused)
-            // The errors may come from a node that is failing, which ends the wait within
-            // checkTimeout.
-            && decision.nodes().stream()
-                .noneMatch(
-                    node ->
-                        node.needsRepair() || node.change().progress().failingSince().isPresent());
+            && !(wait.reason() instanceof WaitReason.Paused);
+    // The errors may come from a node that is failing, which ends the wait within checkTimeout. The
+    // planner learns only at its next decision that the node has stopped failing.
+    boolean wasFailing = hasFailingNode;
+    hasFailingNode =
+        decision.nodes().stream()
+            .anyMatch(
+                node -> node.needsRepair() || node.change().progress().failingSince().isPresent());
     RollInvariant.PERMANENT_ERRORS_END_WAITING.require(
-        !(cluster.rejectsCredentials && waits), decision::message);
+        !(cluster.rejectsCredentials && waits) || hasFailingNode || wasFailing, decision::message);
   }
 
   /** Call this with the history that the decision was made from. */
@@ -133,7 +138,10 @@ final class RollInvariantChecker {
                   .filter(
                       change ->
                           !change.hasLostStorage()
-                              && change.target().revision().equals(node.runningRevision))
+                              && change
+                                  .target()
+                                  .revision()
+                                  .equals(Optional.of(node.runningRevision)))
                   .isPresent()
               && state.steps().isEmpty()
               && history.direction().isForward()
@@ -152,7 +160,7 @@ final class RollInvariantChecker {
     for (NodeAssessment node : corrected.nodes()) {
       boolean revisionsKnown =
           history.forNode(node.nodeId()).change() instanceof NodeChange.Failed(var change)
-              && !change.target().revision().isEmpty()
+              && change.target().revision().isPresent()
               && node.processStartedAt().isPresent();
       boolean lostStorage =
           history.forNode(node.nodeId()).change() instanceof NodeChange.Failed(var failed)
@@ -223,6 +231,7 @@ final class RollInvariantChecker {
       }
     }
     checkMinIsrDuringRestart();
+    cluster.producers.afterEvent();
     cluster.clients.ifPresent(SimClients::afterEvent);
   }
 
@@ -359,8 +368,8 @@ final class RollInvariantChecker {
     int repairMask = 0;
     for (SimNode node : stopped) {
       batchMask |= node.bit();
-      // The restart of a node that has no defect, as on a retry, lifts no rule.
-      boolean repair = outcomeChecker.isUnderRepair(node.id) && !cluster.hasOnlyBackgroundTrouble;
+
+      boolean repair = outcomeChecker.isUnderRepair(node.id);
       repairMask |= node.isServing() && repair ? node.bit() : 0;
     }
     // A node under repair may be stopped as an out-of-sync replica just after it has caught up.
@@ -382,10 +391,10 @@ final class RollInvariantChecker {
     }
 
     boolean repairsLeader =
-        (repairMask & (1 << partition.leader)) != 0
-            && cluster.nodes.get(partition.leader).defect == SimNode.Defect.UNREACHABLE
-            && Integer.bitCount(partition.isr)
-                < Math.max(2, partition.minIsr(cluster.servingMask()));
+        (repairMask & (1 << partition.leader)) != 0 && needsLeaderRepair(partition);
+    if (isExemptFromMinIsr(action)) {
+      return;
+    }
     if (!repairsLeader) {
       int margin =
           Math.min(partition.replicaCount() - minIsr - 1, cluster.faults.policy().minIsrMargin());
@@ -402,6 +411,50 @@ final class RollInvariantChecker {
                 .filter(outage -> remaining > 0 || outage.type() == Outage.Type.OFFLINE)
                 .anyMatch(outage -> outage.partitions().contains(partition.topic + "-0")),
         () -> "%s omits %s".formatted(action.message(), partition));
+  }
+
+  private static boolean isExemptFromMinIsr(RollDecision.Execute action) {
+    return action.exempted().stream()
+        .anyMatch(node -> node.reason() instanceof BlockReason.InsufficientIsr);
+  }
+
+  /**
+   * Returns whether the followers of a partition are stuck, and clients cannot write to it. If they
+   * still can, they must be unable to write to another partition of that leader, and more than one
+   * broker must be stuck behind the leader.
+   */
+  private boolean needsLeaderRepair(SimPartition partition) {
+    if (stuckFollowers(partition) != partition.missingReplicas()) {
+      return false;
+    }
+    int stuck = 0;
+    boolean leaderRejectsWrites = false;
+    for (SimPartition other : cluster.partitions) {
+      if (other.leader == partition.leader) {
+        stuck |= stuckFollowers(other);
+        leaderRejectsWrites |= other.rejectsWrites();
+      }
+    }
+    boolean ledAlone = Integer.bitCount(partition.isr) == 1;
+    boolean lacksFollowers = ledAlone || partition.isUnderMinIsr(cluster.servingMask());
+    return partition.rejectsWrites()
+        || (lacksFollowers && leaderRejectsWrites && Integer.bitCount(stuck) > 1);
+  }
+
+  /** Returns the missing followers that run but cannot fetch, or could not until a moment ago. */
+  private int stuckFollowers(SimPartition partition) {
+    int stuck = 0;
+    for (SimNode node : cluster.nodes) {
+      boolean justResumed =
+          node.stalledUntil
+              .plus(SimLagProbe.FETCH_INTERVAL)
+              .plus(RACE_WINDOW)
+              .isAfter(cluster.time.now());
+      if (node.isServing() && (justResumed || !cluster.replication.canFetch(partition, node))) {
+        stuck |= node.bit();
+      }
+    }
+    return stuck & partition.missingReplicas();
   }
 
   private void checkNoOutage(List<SimNode> stopped) {

@@ -4,6 +4,8 @@ package dev.sluice.simulation.roll;
 import static dev.sluice.simulation.roll.RollInvariant.RESTARTED_NODES_ARE_VERIFIED;
 import static dev.sluice.simulation.roll.RollInvariantChecker.RACE_WINDOW;
 
+import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.RestartReason;
@@ -17,9 +19,9 @@ import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.simulation.roll.SimNode.Defect;
 import dev.sluice.simulation.roll.SimNode.State;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +43,7 @@ import java.util.TreeSet;
  *   <li>An outage counts if it began after the first action, and between two observations of one
  *       run. One that a run finds when it starts counts only if it lasts to the end. A lost quorum
  *       counts if the run had seen its leader together with the partitions.
- *   <li>A problem counts only if the roll has a part in it; see {@link SimRollImpact}.
+ *   <li>A problem counts only if the roll has caused it; see {@link SimProducers}.
  *   <li>If the roller crashes between journaling a restart and executing it, and something else
  *       restarts the node just then, that passes for the roll's restart.
  *   <li>An unreachable leader must be noticed only if it has a partition that nothing else
@@ -49,6 +51,9 @@ import java.util.TreeSet;
  * </ul>
  */
 final class RollOutcomeChecker {
+
+  /** The most time from one observation to the next. */
+  private static final Duration LONGEST_POLL = Duration.ofSeconds(11);
 
   /** A journaled restart whose result the roller has not accepted yet. */
   private static final class Restart {
@@ -103,16 +108,14 @@ final class RollOutcomeChecker {
   private Harm journaledHarm = Harm.NONE;
   private int servingAtDecision;
   private Instant runStartedAt = Instant.MIN;
-  private SimRollImpact impact;
 
-  /**
-   * The partitions that were seen unavailable while the roll had no part in that, and still are.
-   */
-  private final Set<SimPartition> unrelatedOutages = new HashSet<>();
+  /** The bit mask of the nodes that this roll has restarted. */
+  private int restartedNodes;
+
+  private int nodesWithReportedLoss;
 
   RollOutcomeChecker(SimKafkaCluster cluster) {
     this.cluster = cluster;
-    this.impact = SimRollImpact.of(cluster, RollHistory.EMPTY);
   }
 
   void onRequest(boolean requestsRestarts) {
@@ -125,6 +128,14 @@ final class RollOutcomeChecker {
         (id, restart) -> restart.halted |= cluster.nodes.get(id).state == State.DOWN);
     acted = false;
     rollingBack = false;
+    restartedNodes = 0;
+    // What an earlier roll has accepted is part of the cluster that the new roll finds.
+    for (SimNode node : cluster.nodes) {
+      if (!unverified.containsKey(node.id)) {
+        node.startedByRoll = false;
+        cluster.partitions.forEach(partition -> partition.stoppedByRoll &= ~node.bit());
+      }
+    }
   }
 
   void onRunStarted() {
@@ -146,9 +157,8 @@ final class RollOutcomeChecker {
     return restart != null && restart.repair;
   }
 
-  void afterObservation(
-      SimObserver.Observation observation, SimRollImpact current, RollPolicy policy) {
-    impact = current;
+  void afterObservation(SimObserver.Observation observation, RollPolicy policy) {
+    cluster.producers.afterEvent();
     if (harm.uncontrolledShutdown().isEmpty()) {
       harm = new Harm(harm.outage(), findUncontrolledShutdown(observation));
     }
@@ -159,15 +169,6 @@ final class RollOutcomeChecker {
       sawLeader = observation.readsQuorum() ? cluster.leader >= 0 : sawLeader;
       previous = Optional.of(SimHealth.of(cluster));
       before = acted ? before : previous.get();
-      for (SimPartition partition : previous.get().underMinIsr()) {
-        if (!impact.hasPartInOutageOf(partition)) {
-          unrelatedOutages.add(partition);
-        }
-      }
-      if (cluster.partitions.stream()
-          .noneMatch(partition -> partition.isHidden(cluster.time.now()))) {
-        unrelatedOutages.retainAll(previous.get().underMinIsr());
-      }
     }
   }
 
@@ -181,6 +182,11 @@ final class RollOutcomeChecker {
                 : 0);
     cluster.nodes.forEach(node -> servingAtDecision |= node.isServing() ? node.bit() : 0);
     decision.nodes().forEach(node -> afterAssessment(node, policy));
+    if (decision instanceof RollDecision.Halt halt
+        && halt.reason().condition() instanceof HaltReason.RestartFailed failed
+        && failed.type() == Failure.Type.STORAGE_LOST) {
+      nodesWithReportedLoss |= 1 << failed.nodeId();
+    }
     boolean changesHealthyNode =
         decision instanceof RollDecision.Execute batch
             && batch.targets().keySet().stream()
@@ -213,11 +219,15 @@ final class RollOutcomeChecker {
         .nodes()
         .forEach(
             (nodeId, node) -> {
-              if (node.change()
-                  .pending()
-                  .filter(
-                      change -> change.hasLostStorage() && ids.contains(change.failureId(nodeId)))
-                  .isPresent()) {
+              List<Failure.Waiver> waivers =
+                  node.change()
+                      .pending()
+                      .flatMap(Change::failure)
+                      .map(Failure::waivers)
+                      .orElse(List.of());
+              if (waivers.stream()
+                  .anyMatch(
+                      waiver -> waiver.check() == Check.STORAGE && ids.contains(waiver.id()))) {
                 cluster.partitions.forEach(
                     partition -> partition.unreportedLosses &= ~(1 << nodeId));
                 cluster.nodes.get(nodeId).storageLostAt = Instant.MIN;
@@ -251,6 +261,9 @@ final class RollOutcomeChecker {
         Instant stoppedAt = cluster.nodes.get(node.nodeId()).stoppedAt;
         unverified.computeIfPresent(
             node.nodeId(), (_, restart) -> stoppedAt.isAfter(restart.decidedAt) ? restart : null);
+        if (stoppedAt.equals(Instant.MIN)) {
+          restartedNodes &= ~(1 << node.nodeId());
+        }
       } else if (node.hasPassed()) {
         unverifiedUpdates.remove(node.nodeId());
         haltedUpdates.remove(node.nodeId());
@@ -366,6 +379,7 @@ final class RollOutcomeChecker {
                             ? null
                             : restart);
               } else if (action instanceof RequiredAction.Restart(var reasons)) {
+                restartedNodes |= 1 << id;
                 boolean updateHalted = haltedUpdates.remove(id);
                 unverifiedUpdates.remove(id);
                 Restart earlier = unverified.get(id);
@@ -396,11 +410,17 @@ final class RollOutcomeChecker {
           () -> "the roll did not restart " + node);
     }
     for (SimPartition partition : cluster.partitions) {
+      // Once a partition has moved away, nothing shows whether the operator has restored its log.
+      int untraceable = nodesWithReportedLoss & ~partition.replicas;
       RollInvariant.SUCCESS_MEANS_NO_LOST_RECORDS.require(
-          partition.unreportedLosses == 0, () -> "the roll lost the records of " + partition);
+          (partition.unreportedLosses & ~untraceable) == 0,
+          () -> "the roll lost the records of " + partition);
     }
+    Optional<SimPartition> rejecting = cluster.producers.findRejectingBecauseOfChange();
+    RollInvariant.SUCCESS_MEANS_CLIENTS_CAN_WRITE.require(
+        rejecting.isEmpty(), () -> rejecting.orElseThrow() + " rejects writes: " + cluster.nodes);
     Optional<String> regression =
-        acted ? before.findRegression(impact, unrelatedOutages) : Optional.empty();
+        acted ? before.findRegression(cluster, restartedNodes) : Optional.empty();
     RollInvariant.SUCCESS_MEANS_HEALTHY.require(regression.isEmpty(), regression::orElseThrow);
     RollInvariant.SUCCESS_MEANS_NO_OUTAGE.require(
         harm.outage().isEmpty(), harm.outage()::orElseThrow);
@@ -416,13 +436,17 @@ final class RollOutcomeChecker {
         node.isServing()
             && node.processStartedAt.isAfter(restart.decidedAt)
             && (node.defect == Defect.NONE
-                || node.defect == Defect.UNREACHABLE
+                || node.defect.holdsBackFollowers()
                 || (rollingBack && node.defect == Defect.OLD_VERSION))
             && !(cluster.faults.identifiesStorage()
                 && restart.wasServing
                 && node.storageLostAt.isAfter(restart.decidedAt))
             && !(node.controller && restart.wasServing && !cluster.isCaughtUp(node)),
         () -> "accepted " + node);
+    Optional<SimPartition> harmed = cluster.producers.findHarmedBy(node, LONGEST_POLL);
+    RollInvariant.OK_MEANS_CLIENTS_CAN_WRITE.require(
+        harmed.isEmpty(),
+        () -> "accepted %s, although writes to %s fail".formatted(node, harmed.orElseThrow()));
     for (SimPartition partition : restart.preferred) {
       // Trouble with its followers can hide that a leader is unreachable, but must not pass it.
       boolean leadsAlone =
@@ -472,7 +496,7 @@ final class RollOutcomeChecker {
       SimObserver.Observation observation, SimHealth earlier, RollPolicy policy) {
     Instant now = cluster.time.now();
     if (observation.readsQuorum()
-        && impact.hasPartInQuorumLoss()
+        && lacksQuorumBecauseOfRoll()
         && cluster.voterCount() > 2
         && sawLeader) {
       return Optional.of("the quorum had no leader at " + now);
@@ -482,12 +506,23 @@ final class RollOutcomeChecker {
       if (observation.readsPartitions()
           && !partition.isHidden(now)
           && earlier.hasFailedSince(partition, servingMask)
-          && impact.hasPartInOutageOf(partition)
+          && cluster.producers.rejectsWritesBecauseOfRoll(partition)
           && !isExpectedToFail(partition, policy)) {
         return Optional.of(partition + " was unavailable at " + now);
       }
     }
     return Optional.empty();
+  }
+
+  private boolean lacksQuorumBecauseOfRoll() {
+    for (int id : unverified.keySet()) {
+      SimNode node = cluster.nodes.get(id);
+      boolean stopped = node.stoppedByRoll || node.startedByRoll;
+      if (cluster.leader < 0 && node.controller && stopped && !node.canVote()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** {@link RollInvariant#OUTAGES_ARE_ANNOUNCED} checks that the roller names these partitions. */
@@ -521,6 +556,7 @@ final class RollOutcomeChecker {
       boolean recovers =
           node.killed
               && node.state == State.RECOVERING
+              && !node.lastFaultAt.isAfter(node.stoppedAt) // A later crash would explain it too.
               && node.stateChangedAt.isBefore(start)
               && !node.isAgentDown(start)
               && !node.isPlatformDown(start);

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Simulates a roll with injected faults, then removes the faults and checks that the roll
@@ -39,6 +40,9 @@ public final class RollSimulation implements Simulation {
 
   /** The last digits of the seeds that have that trouble on top of bad changes and other faults. */
   private static final Set<Integer> FAULTS_AMID_TROUBLE = Set.of(7, 9);
+
+  /** The last digit of the seeds whose change holds back the followers of every broker. */
+  private static final int BAD_LEADERS = 8;
 
   /** One in this many seeds may have a late fault in every file, and no other. */
   private static final int LATENT_FAULT_SEED_INTERVAL = 2 * CALM_SEED_INTERVAL;
@@ -77,7 +81,8 @@ public final class RollSimulation implements Simulation {
     int lastDigit = Math.floorMod(seed, 10);
     boolean onlyTrouble = GOOD_CHANGE_AMID_TROUBLE.contains(lastDigit);
     FaultSelection faults =
-        FaultSelection.random(random, onlyTrouble || seed % CALM_SEED_INTERVAL == 3);
+        FaultSelection.random(
+            random, onlyTrouble || lastDigit == BAD_LEADERS || seed % CALM_SEED_INTERVAL == 3);
     cluster = new SimKafkaCluster(faults, random, time, trace);
     cluster.hasOnlyBackgroundTrouble = onlyTrouble;
     if (seed % CONFIG_SEED_INTERVAL == 0) {
@@ -113,7 +118,23 @@ public final class RollSimulation implements Simulation {
       case 49 -> roller.forbidOutages();
       default -> {}
     }
-    if (onlyTrouble || FAULTS_AMID_TROUBLE.contains(lastDigit)) {
+    if (lastDigit == BAD_LEADERS) {
+      var defect =
+          random.oneOf(
+              Stream.of(SimNode.Defect.values())
+                  .filter(SimNode.Defect::holdsBackFollowers)
+                  .toList());
+      cluster.hasBadChange = true;
+      // Some defects hide only in a leader that has both busy and idle partitions.
+      for (int i = random.between(0, 12); i > 0; i--) {
+        cluster.createTopic();
+      }
+      cluster.nodes.stream()
+          .filter(node -> node.broker)
+          .forEach(node -> node.defectAtNextStart = defect);
+    }
+    boolean badLeadersAmidTrouble = lastDigit == BAD_LEADERS && random.oneIn(2);
+    if (onlyTrouble || badLeadersAmidTrouble || FAULTS_AMID_TROUBLE.contains(lastDigit)) {
       trouble = Optional.of(new BackgroundTrouble(cluster, outcomeChecker::hasUnverifiedChange));
       if (cluster.clients.isPresent() && random.oneIn(2)) {
         cluster.clients.get().addVerifyHook();

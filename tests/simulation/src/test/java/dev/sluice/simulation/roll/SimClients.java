@@ -59,6 +59,10 @@ final class SimClients {
   private final Map<Integer, String> victims = new TreeMap<>();
 
   private final Set<Integer> everBroken = new TreeSet<>();
+
+  /** The nodes that were changed while the operator had excluded every victim. */
+  private final Set<Integer> changedBesideVictims = new TreeSet<>();
+
   private int updates = 1;
   private boolean hasVerifyHook;
 
@@ -95,9 +99,24 @@ final class SimClients {
         Observed.known(notYet ? HookResult.notYet("consumers lag") : HookResult.PASSED, now));
   }
 
-  /** A frozen follower holds up every write with {@code acks=all} until it is fenced. */
-  private boolean writesHang() {
+  private boolean hasFrozenLeader() {
     return cluster.nodes.stream().anyMatch(node -> node.broker && node.paused && !node.fenced);
+  }
+
+  /**
+   * A follower that does not fetch holds up every write with {@code acks=all} until it is dropped.
+   */
+  private boolean writesHang(SimNode leader) {
+    for (SimNode node : cluster.nodes) {
+      for (SimPartition partition : cluster.partitions) {
+        boolean follows =
+            partition.hasWrites && partition.leader == leader.id && partition.isInSync(node.id);
+        if (follows && node.id != leader.id && cluster.time.now().isBefore(node.stalledUntil)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   void injectFault(SimNode node) {
@@ -186,6 +205,7 @@ final class SimClients {
             .map(cluster.nodes::get)
             .filter(node -> node.isServing() && node.stateChangedAt.isBefore(settled))
             .filter(node -> !everBroken.contains(node.id) && !underRepair.test(node.id))
+            .filter(node -> !changedBesideVictims.contains(node.id))
             .toList();
     // The operator may exclude a node whose bad update is withdrawn, and so cannot spread.
     boolean allExcluded =
@@ -200,6 +220,10 @@ final class SimClients {
     RollInvariant.BAD_CHANGE_REACHES_ONE_NODE.require(
         healthy.isEmpty() || allExcluded,
         () -> "changed %s after breaking %s".formatted(healthy, victims));
+
+    if (!victims.isEmpty()) {
+      healthy.forEach(node -> changedBesideVictims.add(node.id));
+    }
 
     boolean update = action.stage() == RollStage.RECONFIGURE;
     String change = update ? cluster.desiredUpdate : cluster.desiredRevision;
@@ -229,6 +253,7 @@ final class SimClients {
   final class Observer {
 
     private final Map<Integer, Instant> failingSince = new HashMap<>();
+    private final Map<Integer, Instant> hangingSince = new HashMap<>();
     private final Map<Integer, CanaryStatus.Counts> counts = new HashMap<>();
 
     NodeChecks observe(SimNode node) {
@@ -270,7 +295,15 @@ final class SimClients {
             since);
       }
       failingSince.remove(node.id);
-      boolean retries = writesHang() || (node.isServing() && has(node, Symptom.CANARY_RETRIES));
+      if (!writesHang(node)) {
+        hangingSince.remove(node.id);
+      }
+      // A round trip that hangs is an error only once it has timed out.
+      boolean timesOut =
+          writesHang(node)
+              && now.isAfter(hangingSince.computeIfAbsent(node.id, _ -> now).plusSeconds(10));
+      boolean retries =
+          timesOut || hasFrozenLeader() || (node.isServing() && has(node, Symptom.CANARY_RETRIES));
       int retried = retries ? 10 : 0;
       var total =
           counts.merge(

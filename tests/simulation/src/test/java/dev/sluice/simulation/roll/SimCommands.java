@@ -167,9 +167,13 @@ final class SimCommands {
     if (step == ROLLBACK) {
       RollInvariant.ROLLBACK_RUNS_ONCE.require(!host.rolledBack, () -> "rolled back " + node);
       RollInvariant.NO_BLAME_FOR_OTHER_NODES_TROUBLE.require(
-          !cluster.hasOnlyBackgroundTrouble, () -> "rolled back " + node);
+          !cluster.hasOnlyBackgroundTrouble || cluster.hadLongStall, () -> "rolled back " + node);
       RollInvariant.HEALTHY_ROLL_NEVER_HALTS.require(
-          !cluster.faults.calm() || cluster.hasLatentFault, () -> "rolled back " + node);
+          !cluster.faults.calm()
+              || cluster.hasLatentFault
+              || cluster.hasBadChange
+              || cluster.hadLongStall,
+          () -> "rolled back " + node);
       host.rollbackBegan = true;
       return;
     }

@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The actual health of the cluster at one moment, to compare a later moment with.
@@ -71,10 +70,9 @@ record SimHealth(
   /**
    * Describes a way in which a roll has left the cluster less healthy.
    *
-   * @param excused the partitions whose outage began without the roll having a part in it
+   * @param restartedNodes the bit mask of the nodes that the roll has restarted
    */
-  Optional<String> findRegression(SimRollImpact impact, Set<SimPartition> excused) {
-    SimKafkaCluster cluster = impact.cluster();
+  Optional<String> findRegression(SimKafkaCluster cluster, int restartedNodes) {
     int servingMask = cluster.servingMask();
     // No request reveals a topic that is denied, or one whose brokers are all down.
     List<SimPartition> partitions =
@@ -85,7 +83,7 @@ record SimHealth(
                         || (!partition.denied && (partition.replicas & servingMask) != 0))
             .toList();
     for (SimNode node : cluster.nodes) {
-      if (!impact.hasChanged(node)) {
+      if ((restartedNodes & node.bit()) == 0) {
         continue;
       }
       boolean served = (servingNodes & node.bit()) != 0;
@@ -107,7 +105,7 @@ record SimHealth(
     }
     return partitions.stream()
         .filter(partition -> hasFailedSince(partition, servingMask))
-        .filter(partition -> impact.hasPartInOutageOf(partition) && !excused.contains(partition))
+        .filter(cluster.producers::rejectsWritesBecauseOfRoll)
         .findFirst()
         .map(partition -> partition + " has become unavailable");
   }

@@ -34,6 +34,8 @@ final class SimKafkaCluster {
   final SeededRandom random;
   final VirtualTime time;
   final Trace trace;
+  final SimReplication replication;
+  final SimProducers producers;
   Optional<SimConfigs> configs = Optional.empty();
   Optional<SimClients> clients = Optional.empty();
   boolean hasUnmanagedNode;
@@ -59,6 +61,13 @@ final class SimKafkaCluster {
   boolean hasOnlyBackgroundTrouble;
 
   String badRevision = "";
+
+  /**
+   * Whether a broker has stopped fetching for longer than the check timeout. From outside, that
+   * looks the same as a leader that locks the broker out.
+   */
+  boolean hadLongStall;
+
   int leader = -1;
   Instant leaderlessSince;
 
@@ -74,6 +83,7 @@ final class SimKafkaCluster {
   Instant lockLostAt = Instant.MIN;
 
   Instant lockLostUntil = Instant.MIN;
+  private final List<Runnable> awaitingController = new ArrayList<>();
   private int nextTopicId;
 
   SimKafkaCluster(FaultSelection faults, SeededRandom random, VirtualTime time, Trace trace) {
@@ -81,6 +91,8 @@ final class SimKafkaCluster {
     this.random = random;
     this.time = time;
     this.trace = trace;
+    this.replication = new SimReplication(this);
+    this.producers = new SimProducers(this);
     this.desiredSince = time.now();
     this.leaderlessSince = time.now();
     this.strictBrokers =
@@ -94,6 +106,7 @@ final class SimKafkaCluster {
     for (int i = 0; i < topicCount; i++) {
       createTopic();
     }
+    replication.start();
   }
 
   int servingMask() {
@@ -192,8 +205,7 @@ final class SimKafkaCluster {
     node.agentDownSince = time.now();
     node.lastFaultAt = time.now();
     leaveQuorum(node);
-    time.schedule(
-        SESSION_TIMEOUT,
+    afterSessionTimeout(
         () -> {
           if (node.epoch == epoch && node.paused) {
             node.fenced = true;
@@ -228,14 +240,14 @@ final class SimKafkaCluster {
   /** Keeps a broker from fetching, although it answers requests. */
   void stall(SimNode node, Duration duration) {
     trace.append(time.now() + " stalled for " + duration + ": " + node);
-    node.stalledUntil = time.now().plus(duration);
-    time.schedule(
-        Duration.ofMillis(REPLICA_LAG_TIME_MS),
-        () -> {
-          if (time.now().isBefore(node.stalledUntil)) {
-            dropAsFollower(node);
-          }
-        });
+
+    node.stalledUntil =
+        time.now()
+            .plus(duration); // A follower that is catching up may have gone without a fetch for a
+    // while already.
+    boolean lags =
+        partitions.stream().anyMatch(partition -> (partition.missingReplicas() & node.bit()) != 0);
+    hadLongStall |= lags || duration.compareTo(FaultSelection.TIMEOUTS.checkTimeout()) > 0;
   }
 
   private void dropAsFollower(SimNode node) {
@@ -246,18 +258,6 @@ final class SimKafkaCluster {
       }
     }
     scheduleReplicaCatchUp(node, node.epoch);
-  }
-
-  /** Returns whether a follower gets records from the partition's leader, however slowly. */
-  boolean canFetch(SimPartition partition, SimNode follower) {
-    if (partition.isOffline() || follower.hasLost(partition)) {
-      return false;
-    }
-    SimNode partitionLeader = nodes.get(partition.leader);
-    return follower.isServing()
-        && !time.now().isBefore(follower.stalledUntil)
-        && partitionLeader.isServing()
-        && partitionLeader.defect != Defect.UNREACHABLE;
   }
 
   void electPreferredLeader(SimNode node) {
@@ -273,29 +273,31 @@ final class SimKafkaCluster {
   }
 
   private void setLeader(SimPartition partition, int nodeId) {
-    Instant now = time.now();
     partition.leader = nodeId;
-    partition.leaderSince = now;
-    if (nodeId >= 0 && nodes.get(nodeId).defect == Defect.UNREACHABLE) {
-      // Kafka looks for lagging followers at intervals of half the lag time.
-      time.schedule(
-          random.durationMs(REPLICA_LAG_TIME_MS, REPLICA_LAG_TIME_MS * 3 / 2),
-          () -> {
-            if (partition.leader == nodeId && partition.leaderSince.equals(now)) {
-              dropFollowers(partition);
-            }
-          });
+    partition.leaderSince = time.now();
+    replication.onNewLeader(partition);
+    if (nodeId < 0) {
+      return;
+    }
+    SimNode node = nodes.get(nodeId);
+    partition.stoppedByRoll &= ~node.bit();
+    if (node.defect == Defect.CUT_OFF_LATER && node.cutOffAt.equals(Instant.MAX)) {
+      node.cutOffAt = time.now().plus(random.durationMs(500, 20_000));
+      trace.append(time.now() + " node " + nodeId + " will be cut off at " + node.cutOffAt);
     }
   }
 
-  private void dropFollowers(SimPartition partition) {
-    for (SimNode node : nodes) {
-      if (node.id != partition.leader && partition.isInSync(node.id)) {
-        partition.leaveIsr(node.id, time.now());
-        partition.isolatedAt = time.now();
-        scheduleReplicaCatchUp(node, node.epoch);
-      }
-    }
+  /** Only the active controller can fence a broker, so the change may have to wait for one. */
+  private void afterSessionTimeout(Runnable change) {
+    time.schedule(
+        SESSION_TIMEOUT,
+        () -> {
+          if (leader >= 0) {
+            change.run();
+          } else {
+            awaitingController.add(change);
+          }
+        });
   }
 
   void setDesiredRevision(String revision) {
@@ -308,6 +310,10 @@ final class SimKafkaCluster {
     int epoch = ++node.epoch;
     node.cannotStart = false;
     node.defect = node.defectAtNextStart;
+    node.cutOffAt = Instant.MAX;
+    node.lockedOutId = node.id == nodes.size() - 1 ? node.id - 1 : node.id + 1;
+    node.startedByRoll = node.stoppedByRoll;
+    node.stoppedByRoll = false;
     if (node.losesStorageAtStart && node.storageFault != SimNode.StorageFault.NONE) {
       loseStorage(node);
     }
@@ -382,6 +388,12 @@ final class SimKafkaCluster {
   }
 
   private void beforeStopForRoll(SimNode node, boolean wasActive) {
+    node.stoppedByRoll = true;
+    for (SimPartition partition : partitions) {
+      if (node.isServing() && partition.isInSync(node.id) && !partition.isOffline()) {
+        partition.stoppedByRoll |= node.bit();
+      }
+    }
     if (wasActive && !node.reverted) {
       node.previousRevision = node.runningRevision;
     }
@@ -523,7 +535,8 @@ final class SimKafkaCluster {
     }
     boolean adding = partition.adding == node.bit();
     Instant caughtUpAt = adding ? partition.copiedAt : node.catchesUpAt;
-    if (!canFetch(partition, node) || time.now().isBefore(caughtUpAt)) {
+    boolean keepsUp = replication.canFetch(partition, node) && !replication.fallsBehind(partition);
+    if (leader < 0 || !keepsUp || time.now().isBefore(caughtUpAt)) {
       return false;
     }
     partition.joinIsr(node.id, time.now());
@@ -590,8 +603,7 @@ final class SimKafkaCluster {
     node.processStartedAt = time.now();
     node.transitionTo(State.DOWN, time.now());
     leaveQuorum(node);
-    time.schedule(
-        SESSION_TIMEOUT,
+    afterSessionTimeout(
         () -> {
           if (!node.isServing()) {
             leaveIsrs(node);
@@ -650,6 +662,8 @@ final class SimKafkaCluster {
       leader = elected.id;
       elected.caughtUp = true;
       trace.append(time.now() + " leader elected: " + leader);
+      awaitingController.forEach(Runnable::run);
+      awaitingController.clear();
     }
   }
 

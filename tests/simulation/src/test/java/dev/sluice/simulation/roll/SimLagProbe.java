@@ -2,6 +2,7 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -12,42 +13,53 @@ import java.util.Optional;
 final class SimLagProbe {
 
   /** A throttled follower fetches only this often, so most observations see no progress. */
-  private static final int FETCH_INTERVAL_SECONDS = 11;
+  static final Duration FETCH_INTERVAL = Duration.ofSeconds(11);
 
+  private static final long RECORDS = 100;
   private static final int ANY = -1;
   private static final Group ADDING = new Group(ANY, ANY);
 
   private record Group(int leaderId, int followerId) {}
 
   private final SimKafkaCluster cluster;
-  private Map<Group, Optional<Instant>> fetchedAt = Map.of();
+  private Map<Group, ReplicaLag> lags = Map.of();
   private long previousInterval;
 
   SimLagProbe(SimKafkaCluster cluster) {
     this.cluster = cluster;
   }
 
-  void measure(boolean readsPartitions) {
+  /** Like {@code LagProbe}, measures nothing without the partitions or an active controller. */
+  void measure(boolean possible) {
     Instant now = cluster.time.now();
-    long interval = now.getEpochSecond() / FETCH_INTERVAL_SECONDS;
-    Map<Group, Optional<Instant>> current = new HashMap<>();
+    long interval = now.getEpochSecond() / FETCH_INTERVAL.toSeconds();
+    Map<Group, ReplicaLag> current = new HashMap<>();
     for (SimPartition partition : cluster.partitions) {
       for (SimNode node : cluster.nodes) {
-        if (!readsPartitions || !isMeasurable(partition, node)) {
+        if (!possible || !isMeasurable(partition, node)) {
           continue;
         }
-        boolean fetched = interval > previousInterval && cluster.canFetch(partition, node);
+        boolean fetched =
+            interval > previousInterval && cluster.replication.canFetch(partition, node);
         Group total = partition.adding == node.bit() ? ADDING : new Group(ANY, node.id);
         for (Group group : List.of(total, new Group(partition.leader, node.id))) {
-          if (fetched && fetchedAt.containsKey(group)) {
-            current.put(group, Optional.of(now));
+          ReplicaLag earlier =
+              lags.getOrDefault(
+                  group, new ReplicaLag(RECORDS, now, Optional.empty(), Optional.empty()));
+          if (fetched && lags.containsKey(group)) {
+            boolean shrinks = !cluster.replication.fallsBehind(partition);
+            Optional<Duration> timeLeft =
+                shrinks ? Optional.of(Duration.ofMinutes(1)) : Optional.empty();
+            current.put(
+                group,
+                new ReplicaLag(RECORDS, earlier.measuredSince(), Optional.of(now), timeLeft));
           } else {
-            current.putIfAbsent(group, fetchedAt.getOrDefault(group, Optional.empty()));
+            current.putIfAbsent(group, earlier);
           }
         }
       }
     }
-    fetchedAt = current;
+    lags = current;
     previousInterval = interval;
   }
 
@@ -66,7 +78,7 @@ final class SimLagProbe {
 
   Map<Integer, ReplicaLag> lagBehind(int leaderId) {
     Map<Integer, ReplicaLag> byFollower = new HashMap<>();
-    for (Group group : fetchedAt.keySet()) {
+    for (Group group : lags.keySet()) {
       if (group.leaderId() == leaderId) {
         byFollower.put(group.followerId(), lag(group).orElseThrow());
       }
@@ -79,7 +91,6 @@ final class SimLagProbe {
   }
 
   private Optional<ReplicaLag> lag(Group group) {
-    return Optional.ofNullable(fetchedAt.get(group))
-        .map(time -> new ReplicaLag(100, time, Optional.empty()));
+    return Optional.ofNullable(lags.get(group));
   }
 }

@@ -25,12 +25,25 @@ final class SimNode {
     NONE,
     /** It can fetch from other brokers, but they cannot fetch from it. */
     UNREACHABLE,
+    /** It becomes unreachable a while after it has begun to lead. */
+    CUT_OFF_LATER,
+    /** One other broker cannot fetch from it, as if it lacked that broker's user. */
+    LOCKS_OUT_ONE,
+    /** Its followers fetch, but fall ever further behind. */
+    SLOW_FETCHES,
     OFFLINE_LOG_DIR,
     OLD_VERSION,
     /** It is ready and replicates, but refuses the roller's login. */
     REJECTS_LOGINS,
     /** It serves, but its readiness probe fails and its agent does not answer. */
-    WRONG_PROBES
+    WRONG_PROBES;
+
+    boolean holdsBackFollowers() {
+      return this == UNREACHABLE
+          || this == CUT_OFF_LATER
+          || this == LOCKS_OUT_ONE
+          || this == SLOW_FETCHES;
+    }
   }
 
   /** What becomes of a broker's two log directories when the roll restarts it. */
@@ -58,6 +71,18 @@ final class SimNode {
   Defect defect = Defect.NONE;
   Defect defectAtNextStart = Defect.NONE;
   boolean stopCommandKills;
+
+  /** When the defect {@link Defect#CUT_OFF_LATER} begins to show. */
+  Instant cutOffAt = Instant.MAX;
+
+  /** The broker that the defect {@link Defect#LOCKS_OUT_ONE} affects. */
+  int lockedOutId;
+
+  /** Whether the roll has stopped the last process, and has so brought about the next start. */
+  boolean stoppedByRoll;
+
+  /** Whether the roll has brought about the start of the current process. */
+  boolean startedByRoll;
 
   /** Whether the stop command killed the last process, and the next one has not registered yet. */
   boolean killed;
@@ -154,6 +179,15 @@ final class SimNode {
   /** Every other partition is in the log directory that can fail. */
   boolean hasLost(SimPartition partition) {
     return defect == Defect.OFFLINE_LOG_DIR && (partition.id + id) % 2 == 0;
+  }
+
+  boolean locksOut(SimNode follower, Instant now) {
+    return switch (defect) {
+      case UNREACHABLE -> true;
+      case CUT_OFF_LATER -> !now.isBefore(cutOffAt);
+      case LOCKS_OUT_ONE -> follower.id == lockedOutId;
+      default -> false;
+    };
   }
 
   int directoryOf(SimPartition partition) {

@@ -46,6 +46,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -71,6 +72,9 @@ final class SimObserver {
 
   private static final long RECORDS = 100;
 
+  /** As in {@code ReplicationProbe}, a high watermark must reach the log end of this long ago. */
+  private static final Duration MAX_REPLICATION_DELAY = Duration.ofSeconds(3);
+
   private record ProbeResults(
       Observed<PlatformStatus> platform,
       Observed<LogRecoveryStatus> recovery,
@@ -78,7 +82,7 @@ final class SimObserver {
 
   /** The written partitions whose high watermarks were last read from one broker process. */
   private record ReplicationSample(
-      Instant processStartedAt, List<SimPartition> partitions, boolean advanced) {}
+      Instant processStartedAt, Map<SimPartition, Instant> highWatermarks, boolean advanced) {}
 
   private final SimKafkaCluster cluster;
   private final List<RestartRequest> requests;
@@ -184,7 +188,8 @@ final class SimObserver {
                   || (cluster.leaderlessSince.plus(ELECTION_GRACE_PERIOD).isBefore(now)
                       && cluster.nodes.stream().anyMatch(SimNode::canVote)))
               && requestSucceeds();
-      lag.measure(readsPartitions);
+      cluster.replication.advance();
+      lag.measure(readsPartitions && readsQuorum && cluster.leader >= 0);
       SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
       for (SimNode node : cluster.nodes) {
         nodes.put(
@@ -321,7 +326,8 @@ final class SimObserver {
             cluster.faults.missingVoters() ? Optional.of(desiredVoters()) : Optional.empty(),
             List.of(),
             List.of(),
-            cluster.configs.map(model -> model.digest(node)).orElse(cluster.desiredUpdate)),
+            Optional.of(
+                cluster.configs.map(model -> model.digest(node)).orElse(cluster.desiredUpdate))),
         new NodeChecks(
             clients.isPresent() ? clientChecks.listeners() : Observed.known(NO_LISTENERS, now),
             runsCanary
@@ -456,35 +462,37 @@ final class SimObserver {
 
   /** Like {@code ReplicationProbe}, needs two samples of a partition to tell anything. */
   private ReplicationStatus sampleReplication(SimNode node) {
-    List<SimPartition> sampled =
-        cluster.partitions.stream()
-            .filter(partition -> partition.leader == node.id && partition.isr != node.bit())
-            .filter(partition -> partition.hasWrites && !partition.isHidden(cluster.time.now()))
-            .toList();
-    boolean advanced = false;
-    boolean stalled = false;
-    ReplicationSample previous = replicationSamples.get(node.id);
-    if (previous != null && previous.processStartedAt().equals(node.processStartedAt)) {
-      List<SimPartition> written =
-          sampled.stream().filter(previous.partitions()::contains).toList();
-      stalled = written.stream().anyMatch(this::waitsForInSyncFollower);
-      advanced = previous.advanced() || !written.stream().allMatch(this::waitsForInSyncFollower);
-    }
-    replicationSamples.put(
-        node.id, new ReplicationSample(node.processStartedAt, sampled, advanced));
-    if (stalled) {
-      return ReplicationStatus.STALLED;
-    }
-    return advanced ? ReplicationStatus.ADVANCING : ReplicationStatus.IDLE;
-  }
-
-  private boolean waitsForInSyncFollower(SimPartition partition) {
-    for (int id : nodeIds(partition.isr)) {
-      if (id != partition.leader && !cluster.canFetch(partition, cluster.nodes.get(id))) {
-        return true;
+    Instant now = cluster.time.now();
+    Map<SimPartition, Instant> highWatermarks = new HashMap<>();
+    for (SimPartition partition : cluster.partitions) {
+      boolean followed = partition.leader == node.id && partition.isr != node.bit();
+      if (followed
+          && partition.hasWrites
+          && !partition.isHidden(now)
+          && !partition.rejectsWrites()) {
+        highWatermarks.put(partition, partition.highWatermark);
       }
     }
-    return false;
+    boolean advanced = false;
+    Set<String> heldBack = new TreeSet<>();
+    ReplicationSample previous = replicationSamples.get(node.id);
+    if (previous != null && previous.processStartedAt().equals(node.processStartedAt)) {
+      advanced = previous.advanced();
+      for (var earlier : previous.highWatermarks().entrySet()) {
+        Instant highWatermark = highWatermarks.get(earlier.getKey());
+        if (highWatermark == null) {
+          continue;
+        }
+        boolean moved = highWatermark.isAfter(earlier.getValue());
+        advanced |= moved;
+        if (!moved || highWatermark.plus(MAX_REPLICATION_DELAY).isBefore(now)) {
+          heldBack.add(earlier.getKey().topic + "-0");
+        }
+      }
+    }
+    replicationSamples.put(
+        node.id, new ReplicationSample(node.processStartedAt, highWatermarks, advanced));
+    return new ReplicationStatus(advanced, heldBack);
   }
 
   /** Returns the replicas with the preferred leader first. */

@@ -13,6 +13,7 @@ import dev.sluice.roller.planner.policy.RollPolicy;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Answers a halt: ends its cause where the cause lies outside the roll, and takes a named remedy.
@@ -21,6 +22,9 @@ final class SimOperator {
 
   /** Asks for neither a retry nor a waiver. */
   static final Resolution NO_ANSWER = new Resolution(false, Set.of());
+
+  /** Waiving a defect is a way out too, but the cluster would then never be healthy. */
+  private static final Pattern DEFECT_ID = Pattern.compile("(?!storage-)[a-z-]+-\\d+-\\w+");
 
   private final SimKafkaCluster cluster;
 
@@ -32,14 +36,26 @@ final class SimOperator {
   Resolution apply(Remedy remedy) {
     cluster.trace.append(cluster.time.now() + " operator: " + remedy);
     return switch (remedy) {
-      case Remedy.Retry _ -> Resolution.RETRY;
-      case Remedy.Waive(List<String> ids) -> new Resolution(true, Set.copyOf(ids));
+      case Remedy.Retry _, Remedy.Exempt _ -> Resolution.RETRY;
+      case Remedy.Waive(List<String> ids) -> {
+        Set<String> accepted = new HashSet<>(ids);
+        accepted.removeIf(DEFECT_ID.asMatchPredicate());
+        yield new Resolution(true, accepted);
+      }
       case Remedy.Correct _ -> {
         cluster.setDesiredRevision(cluster.desiredRevision + "c");
         yield NO_ANSWER;
       }
       case Remedy.RestoreStorage(int nodeId) -> {
         cluster.restartByHand(cluster.nodes.get(nodeId)); // What was lost stays lost.
+        yield NO_ANSWER;
+      }
+      case Remedy.RepairLeaders(List<Integer> nodeIds) -> {
+        for (int id : nodeIds) {
+          if (cluster.nodes.get(id).defect.holdsBackFollowers()) {
+            cluster.restartByHand(cluster.nodes.get(id));
+          }
+        }
         yield NO_ANSWER;
       }
       case Remedy.EndCause _, Remedy.NewRoll _, Remedy.SelectNode _, Remedy.RequestRestart _ ->
@@ -49,7 +65,8 @@ final class SimOperator {
 
   /**
    * Accepts forbidden outages, removes an unmanaged node and corrects rejected credentials. Only a
-   * node that does not run gets another exemption, so the repair of a running one must need none.
+   * node that does not run gets an exemption here. A running one gets only those that a remedy
+   * names.
    *
    * @return the policy with the exemptions
    */
@@ -76,28 +93,15 @@ final class SimOperator {
   /** A roll repairs only the nodes that it has yet to verify. The operator restarts the others. */
   void restartForeignDefects(RollHistory history) {
     for (SimNode node : cluster.nodes) {
+      // If this roll has passed a leader that holds back its followers, a halt must say so.
+      boolean needsRemedy = node.defect.holdsBackFollowers() && node.startedByRoll;
       if (node.defect != SimNode.Defect.NONE
+          && !needsRemedy
           && history.forNode(node.id).pendingRestart().isEmpty()) {
         cluster.restartByHand(node);
       }
       if (history.forNode(node.id).change().pending().isEmpty()) {
         cluster.clients.ifPresent(model -> model.repairByHand(node));
-      }
-    }
-  }
-
-  /**
-   * A follower that cannot catch up looks the same as a leader that cannot be reached, so its halt
-   * asks the operator to check the leaders. One that has failed a check itself is left to the roll.
-   */
-  void checkLeaders(HaltReason reason, RollHistory history) {
-    if (!reason.message().contains("reach the leaders")
-        && !reason.message().contains("may be this node or")) {
-      return;
-    }
-    for (SimNode node : cluster.nodes) {
-      if (node.defect == SimNode.Defect.UNREACHABLE && !history.forNode(node.id).hasFailed()) {
-        cluster.restartByHand(node);
       }
     }
   }

@@ -2,6 +2,7 @@
 package dev.sluice.simulation.roll;
 
 import java.time.Instant;
+import java.util.Arrays;
 
 /** The actual state of a simulated partition. Replica sets are bit masks of node IDs. */
 final class SimPartition {
@@ -41,7 +42,7 @@ final class SimPartition {
   /** The time of the last injected change, which earlier observations cannot reflect. */
   Instant changedAt;
 
-  /** When an unreachable leader last dropped its followers. */
+  /** When its leader last dropped a follower that lagged. */
   Instant isolatedAt = Instant.MIN;
 
   /** When a replica last joined the ISR. */
@@ -57,6 +58,18 @@ final class SimPartition {
 
   /** The nodes that lost its records in a restart, as long as no halt has reported that. */
   int unreportedLosses;
+
+  /** Up to when each in-sync follower has the leader's records, indexed by node ID. */
+  final Instant[] caughtUpAt = new Instant[Integer.SIZE];
+
+  /** The followers that have fetched since the leader was elected. */
+  int fetchedFromLeader;
+
+  /** The records that were written up to this time are committed. */
+  Instant highWatermark;
+
+  /** The replicas that were available until the roll stopped them, and have not been since. */
+  int stoppedByRoll;
 
   private final int strictBrokers;
 
@@ -83,6 +96,8 @@ final class SimPartition {
     this.hasWrites = hasWrites;
     this.leaderSince = now;
     this.changedAt = now;
+    this.highWatermark = now;
+    Arrays.fill(caughtUpAt, now);
   }
 
   /** Returns the highest min ISR that any of the brokers would apply as the leader. */
@@ -99,6 +114,19 @@ final class SimPartition {
 
   boolean isUnderMinIsr(int brokers) {
     return isOffline() || Integer.bitCount(isr) < Math.min(minIsr(brokers), replicaCount());
+  }
+
+  /** Returns whether the leader, if there is one, refuses {@code acks=all}. */
+  boolean rejectsWrites() {
+    return isOffline() || Integer.bitCount(isr) < requiredReplicas();
+  }
+
+  int requiredReplicas() {
+    return Math.min(minIsr(1 << leader), replicaCount());
+  }
+
+  int missingReplicas() {
+    return isOffline() ? replicas : replicas & ~isr;
   }
 
   int replicaCount() {
@@ -140,6 +168,9 @@ final class SimPartition {
 
   void joinIsr(int nodeId, Instant now) {
     isr |= 1 << nodeId;
+    caughtUpAt[nodeId] = now;
+    fetchedFromLeader |= 1 << nodeId;
+    stoppedByRoll &= ~(1 << nodeId);
     emptyReplicas &= ~isr;
     elr = Integer.bitCount(isr) >= effectiveMinIsr() ? 0 : elr & ~isr;
     expandedAt = now;

@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.planner.snapshot.NodeChecks;
 import dev.sluice.roller.planner.snapshot.Observed;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -30,6 +31,12 @@ final class SimRecords {
         policy.configApprovals(),
         policy.expectedVersion(),
         policy.verify());
+  }
+
+  static RollPolicy withExemption(RollPolicy policy, Exemption exemption) {
+    Set<Exemption> exemptions = new HashSet<>(policy.exemptions());
+    exemptions.add(exemption);
+    return withExemptions(policy, exemptions);
   }
 
   static RollPolicy withVerify(RollPolicy policy, VerifyPolicy verify) {

@@ -2,7 +2,6 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.roller.planner.change.Check;
-import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.NodeEvent;
 import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.StepResult;
@@ -22,6 +21,7 @@ import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.model.StepDecision;
 import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.planner.policy.Exemption;
@@ -365,9 +365,8 @@ final class SimRoller {
               obstacles = obstacles.withLockFailure("the lock is unavailable");
             }
             snapshot = snapshot.withObstacles(obstacles).withPause(pauses.read());
-            SimRollImpact impact = SimRollImpact.of(cluster, history);
-            outcomeChecker.afterObservation(observation, impact, policy);
-            blameChecker.afterObservation(impact);
+            outcomeChecker.afterObservation(observation, policy);
+            blameChecker.afterObservation();
             history = planner.track(new Input(snapshot, history, policy));
             next.accept(new Input(snapshot, history, policy));
           });
@@ -474,7 +473,7 @@ final class SimRoller {
 
             newRequest(!requests.isEmpty());
           }
-          schedule(5_000, serves ? 25_000 : 120_000, () -> continueAfterHalt(halt.reason()));
+          schedule(5_000, serves ? 25_000 : 120_000, () -> continueAfterHalt(halt));
           if (serves) {
             knownHalt = Optional.of(new KnownHalt(halt.reason()));
             revisionAtHalt = cluster.desiredRevision;
@@ -531,26 +530,29 @@ final class SimRoller {
    * During the faults, a job may only repeat its command, with or without {@code --no-resume}.
    * Afterward, the operator takes one of the remedies that the halt names, and does nothing else.
    */
-  private void continueAfterHalt(HaltReason reason) {
+  private void continueAfterHalt(RollDecision.Halt halt) {
+    HaltReason reason = halt.reason();
     if (unattended) {
       return;
     }
-    if (finalRoll) {
-      operator.checkLeaders(reason.condition(), journaled());
-    }
+
     policy = operator.endCause(reason.condition(), policy);
+    // The operator checks the leaders that a halt suspects, whichever other remedy follows.
+    planner.remedies(halt).stream()
+        .filter(Remedy.RepairLeaders.class::isInstance)
+        .forEach(operator::apply);
     List<Remedy> remedies =
-        planner.remedies(reason).stream()
+        planner.remedies(halt).stream()
+            .filter(named -> !(named instanceof Remedy.RepairLeaders))
+            // A server that has halted asks only once, and endCause has already done what it can.
+            .filter(named -> !(serves && named instanceof Remedy.EndCause))
             .filter(named -> finalRoll || !(onlyRepeats || named instanceof Remedy.Correct))
-            // Waiving a defect is a way out too, but the cluster would then never be healthy.
-            .filter(
-                named ->
-                    !(named instanceof Remedy.Waive)
-                        || !(reason.condition() instanceof HaltReason.RestartFailed failed)
-                        || failed.type() == Failure.Type.STORAGE_LOST)
             .toList();
     Remedy remedy = remedies.isEmpty() ? new Remedy.EndCause() : random.oneOf(remedies);
     Resolution answer = operator.apply(remedy);
+    if (remedy instanceof Remedy.Exempt(int nodeId, _)) {
+      policy = SimRecords.withExemption(policy, new Exemption(nodeId, SafetyRule.MIN_ISR));
+    }
     if (serves) {
       if (answer.retry()) {
         startRun(answer);

@@ -95,7 +95,7 @@ public final class PodStateMapper {
         statusMessage(processState),
         runningRevision,
         desired.orElse(UNKNOWN_REVISION),
-        restartRequests(since),
+        restartRequests(),
         forbiddenReason(ready));
   }
 
@@ -236,17 +236,14 @@ public final class PodStateMapper {
   }
 
   /** Returns the restarts that annotations on the pod and on its owner ask for. */
-  private List<RestartRequest> restartRequests(Instant since) {
+  private List<RestartRequest> restartRequests() {
     List<RestartRequest> requests = new ArrayList<>();
     for (RestartAnnotations.Request request : RestartAnnotations.parse(pod.annotations())) {
-      // An annotation on a pod asks for a new pod, and disappears with the old pod. Date the
-      // request no earlier than the current process, so that a container restart does not seem to
-      // fulfill it.
-      Instant annotatedAt =
+      Instant requestedAt =
           pod.annotationTimes().getOrDefault(request.annotation(), pod.createdAt());
-      Instant requestedAt = annotatedAt.isAfter(since) ? annotatedAt : since;
       String detail = request.describe("pod " + pod.name());
-      requests.add(new RestartRequest(PlatformStatus.RestartTrigger.BY_HAND, detail, requestedAt));
+      requests.add(
+          new RestartRequest(PlatformStatus.RestartTrigger.POD_ANNOTATION, detail, requestedAt));
     }
     if (owner.isEmpty()) {
       return requests;
@@ -261,6 +258,11 @@ public final class PodStateMapper {
 
   /** Returns why the pod must not be restarted now, or empty if nothing forbids a restart. */
   private Optional<String> forbiddenReason(boolean ready) {
+    if (pod.deletionRequestedAt().isPresent()) {
+      // Deleting the pod again would not speed up its termination, and Sluice would lose the record
+      // of how Kafka exited.
+      return Optional.of("pod " + pod.name() + " is still being deleted");
+    }
     if (pod.owner().isEmpty()) {
       return Optional.of(
           "pod " + pod.name() + " has no owner to recreate it; run it in a StatefulSet");

@@ -211,7 +211,11 @@ class PodStateMapperTest {
         toStatus(pod().annotation(Annotations.MANUAL_ROLLING_UPDATE, "true").build(), owner());
 
     assertThat(status.restartRequests()).hasSize(1);
-    assertThat(status.restartRequests().getFirst().requestedAt()).isEqualTo(STARTED);
+    assertThat(status.restartRequests().getFirst().trigger())
+        .isEqualTo(PlatformStatus.RestartTrigger.POD_ANNOTATION);
+    assertThat(status.restartRequests().getFirst().requestedAt())
+        .as("a time that no restart of the container changes")
+        .isEqualTo(CREATED);
     assertThat(status.restartRequests().getFirst().detail())
         .contains("manual-rolling-update on pod kafka-0");
   }
@@ -283,6 +287,12 @@ class PodStateMapperTest {
             "a", new DisruptionBudgetInfo.Selector(Map.of(), List.of(otherApps)), 0, 0, 1);
 
     assertThat(forbiddenReason(pod().build(), List.of(budget))).isEmpty();
+  }
+
+  @Test
+  void shouldForbidAnotherRestartOfPodThatIsBeingDeleted() {
+    assertThat(toStatus(pod().deletion(LATER).build(), owner()).forbiddenReason())
+        .hasValue("pod kafka-0 is still being deleted");
   }
 
   @Test

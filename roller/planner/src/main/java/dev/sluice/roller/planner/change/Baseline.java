@@ -5,11 +5,14 @@ import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.planner.snapshot.NodeChecks;
+import dev.sluice.roller.planner.snapshot.RemoteRead;
 import dev.sluice.roller.planner.snapshot.StorageReport;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 
 /**
@@ -22,6 +25,7 @@ import java.util.SortedMap;
  * @param hasHook whether the run had a verify hook
  * @param security see {@link ListenerReport#security}
  * @param voter whether it was a voter of the metadata quorum
+ * @param remotePartitions the names of a few tiered partitions whose remote records could be read
  */
 public record Baseline(
     List<ListenerProperty> listeners,
@@ -30,13 +34,23 @@ public record Baseline(
     SortedMap<String, CanaryStatus.Counts> canaries,
     boolean hasHook,
     Map<String, String> security,
-    boolean voter) {
+    boolean voter,
+    List<String> remotePartitions) {
 
   /** The baseline of a node that did not run. */
   public static final Baseline NONE = of(NodeChecks.NONE, false);
 
+  /** A waiver of these checks changes the baseline, so that they still find a later difference. */
+  static final Set<Check> COMPARED_CHECKS = Set.of(Check.LISTENERS, Check.SECURITY, Check.STORAGE);
+
   public static Baseline of(NodeChecks checks, boolean voter) {
     ListenerReport listeners = checks.listeners().toOptional().orElse(ListenerReport.EMPTY);
+    List<String> remotePartitions = new ArrayList<>();
+    for (RemoteRead read : checks.remoteReads().toOptional().orElse(List.of())) {
+      if (read.outcome() == RemoteRead.Outcome.SUCCEEDED) {
+        remotePartitions.add(read.partition());
+      }
+    }
     return new Baseline(
         listeners.confirmed(),
         listeners.replicationEndpoint(),
@@ -44,7 +58,8 @@ public record Baseline(
         checks.canaryCounts(),
         checks.hook().isPresent(),
         listeners.security(),
-        voter);
+        voter,
+        remotePartitions);
   }
 
   /**
@@ -81,11 +96,20 @@ public record Baseline(
     return earlier.onlyCopy() || logHasShrunk ? earlier : later;
   }
 
-  Baseline withoutStorage() {
-    return withStorage(StorageReport.EMPTY);
+  /** Returns a copy that no longer expects what the waiver gives up. */
+  Baseline without(Failure.Waiver waiver) {
+    List<ListenerProperty> kept = new ArrayList<>(listeners);
+    if (waiver.check() == Check.LISTENERS) {
+      kept.retainAll(waiver.listeners());
+    }
+    StorageReport data = waiver.check() == Check.STORAGE ? StorageReport.EMPTY : storage;
+    Map<String, String> settings = waiver.check() == Check.SECURITY ? waiver.security() : security;
+    return new Baseline(
+        kept, replicationEndpoint, data, canaries, hasHook, settings, voter, remotePartitions);
   }
 
-  private Baseline withStorage(StorageReport report) {
-    return new Baseline(listeners, replicationEndpoint, report, canaries, hasHook, security, voter);
+  private Baseline withStorage(StorageReport data) {
+    return new Baseline(
+        listeners, replicationEndpoint, data, canaries, hasHook, security, voter, remotePartitions);
   }
 }

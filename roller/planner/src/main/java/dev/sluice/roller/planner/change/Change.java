@@ -20,7 +20,7 @@ import java.util.TreeSet;
  * @param shutdown how the old process ended, once that is known
  * @param failure how the node failed the last time that it was checked with this change
  * @param retried whether another try was requested after a failure, which allows a repair
- * @param waived the checks whose failure the operator has accepted for this change
+ * @param waived the checks whose failure the operator has accepted, until the node passes
  */
 public record Change(
     Optional<Restart> restart,
@@ -33,6 +33,11 @@ public record Change(
     Set<Check> waived) {
 
   public static Change of(Optional<Restart> restart, Instant since, Baseline baseline) {
+    return of(restart, since, baseline, Set.of());
+  }
+
+  private static Change of(
+      Optional<Restart> restart, Instant since, Baseline baseline, Set<Check> waived) {
     return new Change(
         restart,
         since,
@@ -41,7 +46,15 @@ public record Change(
         Optional.empty(),
         Optional.empty(),
         false,
-        Set.of());
+        waived);
+  }
+
+  /**
+   * Returns the next change of a node that has not passed this one. The node may be damaged, so it
+   * keeps its baseline, and what the operator has waived.
+   */
+  Change followedBy(Optional<Restart> next, Instant time, Baseline current) {
+    return of(next, time, baseline.withOnlyCopiesOf(current), waived);
   }
 
   /** Returns all steps from the stop on; empty for an update. */
@@ -103,15 +116,8 @@ public record Change(
    * Adds evidence of how the old process ended. Evidence of a kill overrules all other evidence.
    */
   public Change withShutdown(Optional<ShutdownReport> report) {
-    return new Change(
-        restart,
-        since,
-        baseline,
-        target,
-        ShutdownReport.combine(shutdown, report),
-        failure,
-        retried,
-        waived);
+    Optional<ShutdownReport> combined = ShutdownReport.combine(shutdown, report);
+    return new Change(restart, since, baseline, target, combined, failure, retried, waived);
   }
 
   /**
@@ -128,49 +134,30 @@ public record Change(
 
   /** Drops the restart's commands, for a new roll that may be configured with other commands. */
   Change withoutCommands() {
-    return new Change(
-        restart.map(Restart::withoutCommands),
-        since,
-        baseline,
-        target,
-        shutdown,
-        failure,
-        retried,
-        waived);
+    return withRestart(restart.map(Restart::withoutCommands));
   }
 
   Change withRebootRequest(Restart.RebootRequest request) {
-    Restart rebooting = restart.orElseThrow().withRebootRequest(request);
-    return new Change(
-        Optional.of(rebooting), since, baseline, target, shutdown, failure, retried, waived);
+    return withRestart(Optional.of(restart.orElseThrow().withRebootRequest(request)));
+  }
+
+  private Change withRestart(Optional<Restart> updated) {
+    return new Change(updated, since, baseline, target, shutdown, failure, retried, waived);
   }
 
   Change withRetry() {
     return new Change(restart, since, baseline, target, shutdown, failure, true, waived);
   }
 
-  /**
-   * Returns the ID by which a waiver names the failure. The ID stays the same while the same
-   * process fails the same check, and differs after any restart.
-   */
-  public String failureId(int nodeId) {
-    Failure current = failure.orElseThrow();
-    int hash = (startedAt() + " " + current.process()).hashCode() & 0xffffff;
-    return "%s-%d-%06x".formatted(current.check().label(), nodeId, hash);
-  }
-
-  /** Clears the failure that the operator has accepted, and keeps it from being found again. */
-  Change withFailureWaived() {
-    Set<Check> waivedChecks = new TreeSet<>(waived);
-    Baseline newBaseline = baseline;
-    if (hasLostStorage()) {
-      // Give up only the lost data, so that the storage check still finds an offline directory.
-      newBaseline = baseline.withoutStorage();
-    } else {
-      waivedChecks.add(failure.orElseThrow().check());
+  /** Accepts one failing check. That is no request to restart the node. */
+  Change withWaiver(Failure.Waiver waiver) {
+    Set<Check> skipped = new TreeSet<>(waived);
+    if (!Baseline.COMPARED_CHECKS.contains(waiver.check())) {
+      skipped.add(waiver.check());
     }
+    Optional<Failure> remaining = failure.filter(current -> current.check() != waiver.check());
     return new Change(
-        restart, since, newBaseline, target, shutdown, Optional.empty(), true, waivedChecks);
+        restart, since, baseline.without(waiver), target, shutdown, remaining, false, skipped);
   }
 
   public boolean hasFailure(Failure.Type type) {

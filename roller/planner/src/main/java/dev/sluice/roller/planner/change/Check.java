@@ -5,7 +5,8 @@ import java.util.Locale;
 
 /**
  * The checks that a node must pass after a restart or a config update, in the order in which they
- * run. The journal stores their names, so do not rename them.
+ * run. The journal stores their names, so do not rename them. It also stores a position in this
+ * order ({@link Progress.Milestone}).
  */
 public enum Check {
   /** The broker is unfenced. */
@@ -37,6 +38,9 @@ public enum Check {
   FOLLOWERS,
   /** The followers fetch new records. */
   REPLICATION,
+
+  /** The broker can read the records of its tiered partitions from the remote store. */
+  REMOTE_STORAGE,
   /** The group, transaction and share coordinators have loaded all their state. */
   COORDINATORS,
   /**

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.change;
 
+import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -10,9 +13,30 @@ import java.util.Optional;
  * @param cause a phrase that follows the node's name, such as "failed verification: …"
  * @param process the start time of the process that failed
  * @param stalledAt if the node failed by getting no further, how far it had come
+ * @param waivers empty if the failure can never be accepted, as when the node does not replicate
  */
 public record Failure(
-    Type type, Check check, String cause, Instant process, Optional<Progress.Milestone> stalledAt) {
+    Type type,
+    Check check,
+    String cause,
+    Instant process,
+    Optional<Progress.Milestone> stalledAt,
+    List<Waiver> waivers) {
+
+  /**
+   * A failing check that the operator can accept.
+   *
+   * @param id names this failure of the check, and no later one
+   * @param cause a phrase that follows the node's name
+   * @param listeners the listener properties that still held
+   * @param security the security settings that the node had
+   */
+  public record Waiver(
+      String id,
+      Check check,
+      String cause,
+      List<ListenerProperty> listeners,
+      Map<String, String> security) {}
 
   /**
    * The kind of failure, which decides whether the node may be rolled back or restarted. The
@@ -23,8 +47,7 @@ public record Failure(
     DEFECT,
     /**
      * The node has not passed, but may be healthy. It may be in a long log recovery, or the
-     * evidence fits another node as well. It is not rolled back, and its repair lifts no safety
-     * rule.
+     * evidence fits another node as well. It is not rolled back.
      */
     UNCONFIRMED,
     /** The node has less data than before. A restart or a rollback would only hide the loss. */
@@ -42,19 +65,13 @@ public record Failure(
     CHECK_MISSING
   }
 
+  /** Returns this failure as one that something other than the node may explain. */
+  public Failure unconfirmed(String doubt) {
+    return new Failure(Type.UNCONFIRMED, check, cause + "; " + doubt, process, stalledAt, waivers);
+  }
+
   /** Returns whether the node failed by stalling, and has now passed the point where it stalled. */
   public boolean isOvercomeAt(Progress.Milestone current) {
     return stalledAt.isPresent() && current.isAheadOf(stalledAt.get());
-  }
-
-  /**
-   * Returns whether the operator may accept the node despite this failure. A node that does not
-   * serve or replicate can never be accepted.
-   */
-  public boolean isWaivable() {
-    return switch (check) {
-      case VERSION, LISTENERS, COORDINATORS, CANARY, HOOK -> true;
-      default -> type == Type.STORAGE_LOST;
-    };
   }
 }

@@ -67,8 +67,8 @@ public sealed interface NodeEvent {
   /** The operator asks to try again after a halt. */
   record Retried() implements NodeEvent {}
 
-  /** The operator accepts the node's latest failure. */
-  record Waived() implements NodeEvent {}
+  /** The operator accepts a check of the node's latest failure. */
+  record Waived(Failure.Waiver waiver) implements NodeEvent {}
 
   /**
    * A new roll replaces an unfinished roll. The old roll's remaining commands and hooks are

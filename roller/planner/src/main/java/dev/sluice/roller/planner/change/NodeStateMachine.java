@@ -66,8 +66,9 @@ import java.util.function.UnaryOperator;
  * Failed          Retried        Verifying
  * Finishing       Retried        Verifying, if the hook has failed
  * any             Retried        the same state, with a failed step pending again
- * Failed          Waived         Verifying
- * any             Waived         the same state, without the failure
+ * Failed          Waived         Verifying, if the waiver is for the first failing check
+ * AwaitingRepair  Waived         the same as for Failed, unless its steps have begun
+ * any             Waived         the same state, with the waiver applied
  * any             RollReplaced   Untouched, unless the node has yet to pass a change
  * </pre>
  */
@@ -96,7 +97,7 @@ public final class NodeStateMachine {
       case CheckFailed(var change, var failure) -> new Failed(change.withFailure(failure));
       case AccessLost(var failure) -> onAccessLost(state, failure);
       case Retried _ -> onRetried(state);
-      case Waived _ -> onWaived(state);
+      case Waived(var waiver) -> onWaived(state, waiver);
       case RollReplaced _ -> onRollReplaced(state);
     };
   }
@@ -114,7 +115,7 @@ public final class NodeStateMachine {
     boolean owesHook = state.owedSteps().contains(MaintenanceStep.AFTER_READY);
     Restart restart = owesHook ? planned.withAfterReadyHook() : planned;
     Instant time = restart.startedAt();
-    Change change = Change.of(Optional.of(restart), time, baselineForNextChange(state, current));
+    Change change = nextChange(state, Optional.of(restart), time, current);
     Steps steps = Steps.running(upToStart(restart.steps()), time);
     return new Applying(change, steps, Progress.since(time));
   }
@@ -131,7 +132,7 @@ public final class NodeStateMachine {
     if (pending.isPresent() && !pending.get().isUpdate()) {
       return new Verifying(pending.get().withSince(time), state.progress());
     }
-    Change update = Change.of(Optional.empty(), time, baselineForNextChange(state, current));
+    Change update = nextChange(state, Optional.empty(), time, current);
     return new Applying(update, Steps.NONE, Progress.NONE);
   }
 
@@ -270,11 +271,14 @@ public final class NodeStateMachine {
     return next.withoutProgress();
   }
 
-  private static NodeChange onWaived(NodeChange state) {
-    if (state instanceof Failed(Change change)) {
-      return new Verifying(change.withFailureWaived(), Progress.NONE);
+  private static NodeChange onWaived(NodeChange state, Failure.Waiver waiver) {
+    NodeChange next = withChange(state, change -> change.withWaiver(waiver));
+    boolean onlyWaits =
+        state instanceof Failed || (state instanceof AwaitingRepair && state.steps().isEmpty());
+    if (onlyWaits && !hasFailure(next)) {
+      return new Verifying(next.pending().orElseThrow(), Progress.NONE);
     }
-    return withChange(state, Change::withFailureWaived);
+    return next;
   }
 
   /** A new roll must still verify the old roll's change, but does not run its commands. */
@@ -321,13 +325,12 @@ public final class NodeStateMachine {
     return steps.stream().filter(step -> step != MaintenanceStep.AFTER_READY).toList();
   }
 
-  /** A node that has not passed its last change may be damaged, so it keeps its old baseline. */
-  private static Baseline baselineForNextChange(NodeChange state, Baseline current) {
-    Optional<Change> unaccepted = state.unaccepted();
-    if (unaccepted.isEmpty()) {
-      return current;
+  private static Change nextChange(
+      NodeChange state, Optional<Restart> restart, Instant time, Baseline current) {
+    if (state.unaccepted().isEmpty()) {
+      return Change.of(restart, time, current);
     }
-    return unaccepted.get().baseline().withOnlyCopiesOf(current);
+    return state.unaccepted().get().followedBy(restart, time, current);
   }
 
   private static NodeChange withSteps(NodeChange state, Steps steps) {

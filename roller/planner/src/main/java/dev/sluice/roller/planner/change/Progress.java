@@ -22,7 +22,6 @@ import java.util.Optional;
  * @param healthyTime how long the node was healthy after {@code progressAt}, in periods that have
  *     ended
  * @param failingSince since when a check has failed without interruption
- * @param inconclusiveAt when the node last waited for something that another node may have caused
  * @param watch empty until the node first serves with the change
  * @param starts empty until the first new process is seen
  */
@@ -31,7 +30,6 @@ public record Progress(
     Instant progressAt,
     Duration healthyTime,
     Optional<Instant> failingSince,
-    Optional<Instant> inconclusiveAt,
     Optional<Watch> watch,
     Optional<Starts> starts) {
 
@@ -39,13 +37,7 @@ public record Progress(
 
   public static Progress since(Instant time) {
     return new Progress(
-        Milestone.NONE,
-        time,
-        Duration.ZERO,
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty(),
-        Optional.empty());
+        Milestone.NONE, time, Duration.ZERO, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /**
@@ -111,25 +103,14 @@ public record Progress(
       return this;
     }
     return new Progress(
-        ahead ? current : furthest,
-        now,
-        Duration.ZERO,
-        failingSince,
-        inconclusiveAt,
-        watch,
-        starts);
+        ahead ? current : furthest, now, Duration.ZERO, failingSince, watch, starts);
   }
 
   /** Records that a period in which the node was healthy has ended. */
   public Progress afterHealthyPeriod(Instant healthySince, Instant now) {
     Instant from = Collections.max(List.of(healthySince, progressAt));
     Duration total = healthyTime.plus(Duration.between(from, now));
-    return new Progress(furthest, progressAt, total, failingSince, inconclusiveAt, watch, starts);
-  }
-
-  public Progress afterInconclusiveCheck(Instant now) {
-    return new Progress(
-        furthest, progressAt, healthyTime, failingSince, Optional.of(now), watch, starts);
+    return new Progress(furthest, progressAt, total, failingSince, watch, starts);
   }
 
   /** Returns how long the node has made no progress, apart from the time that it was healthy. */
@@ -139,8 +120,7 @@ public record Progress(
 
   public Progress with(
       Optional<Instant> newFailingSince, Optional<Watch> newWatch, Optional<Starts> newStarts) {
-    return new Progress(
-        furthest, progressAt, healthyTime, newFailingSince, inconclusiveAt, newWatch, newStarts);
+    return new Progress(furthest, progressAt, healthyTime, newFailingSince, newWatch, newStarts);
   }
 
   /** Returns whether the node has passed all checks before the given one. */

@@ -95,7 +95,7 @@ public sealed interface RestartReason {
     @Override
     public String message() {
       return switch (trigger) {
-        case ROLL, BY_HAND -> "on request (" + detail + ")";
+        case ROLL, BY_HAND, POD_ANNOTATION -> "on request (" + detail + ")";
         case CERTIFICATE -> "certificate changed: " + detail;
         case VOLUME -> "volume resize pending: " + detail;
       };

@@ -15,45 +15,56 @@ import java.util.Optional;
  * @param correction the desired state that superseded this one when the platform was last read
  */
 public record Target(
-    String revision, String configDigest, boolean superseded, Optional<Correction> correction) {
+    Optional<String> revision,
+    Optional<String> configDigest,
+    boolean superseded,
+    Optional<Correction> correction) {
 
-  static final Target UNKNOWN = new Target("", "", false, Optional.empty());
+  static final Target UNKNOWN =
+      new Target(Optional.empty(), Optional.empty(), false, Optional.empty());
 
   /**
    * The last known value of each part of the desired state.
    *
    * @param requestedAt the time of the latest restart request
    */
-  public record Correction(String revision, String configDigest, Instant requestedAt) {}
+  public record Correction(
+      Optional<String> revision, Optional<String> configDigest, Instant requestedAt) {
+
+    private boolean differsFrom(Optional<String> otherRevision, Optional<String> otherDigest) {
+      return knownToDiffer(revision, otherRevision) || knownToDiffer(configDigest, otherDigest);
+    }
+  }
 
   /** Returns the target after an observation of the node. */
   Target after(NodeStatus node, Change change) {
     Optional<PlatformStatus> platform = node.platform().toOptional();
-    String desiredRevision = platform.map(PlatformStatus::desiredRevision).orElse("");
-    String desiredDigest = node.startupConfig().digest();
+    Optional<String> newRevision = platform.flatMap(status -> known(status.desiredRevision()));
+    Optional<String> newDigest = node.startupConfig().digest();
     boolean outdated =
-        knownToDiffer(revision, desiredRevision) || knownToDiffer(configDigest, desiredDigest);
+        knownToDiffer(revision, newRevision) || knownToDiffer(configDigest, newDigest);
+
+    Optional<Correction> latestCorrection = correction;
     if (platform.isPresent()) {
       outdated |= podRunsWithdrawnRevision(platform.get(), change);
       outdated |= hasNewRestartRequest(platform.get(), change);
-    }
-    String appliedRevision = revision.isEmpty() ? desiredRevision : revision;
-    String appliedDigest = configDigest.isEmpty() ? desiredDigest : configDigest;
-    // Keep the last known value of whatever cannot be read. Otherwise, a failed read or the next
-    // successful read would count as another edit, and cause another retry.
-    Optional<Correction> latestCorrection = correction;
-    if (platform.isPresent()) {
+
+      // Keep the last known value of whatever cannot be read. Otherwise, a failed read or the next
+      // successful read would count as another edit, and cause another retry.
       Correction last = correction.orElse(new Correction(revision, configDigest, Instant.EPOCH));
-      String knownRevision = desiredRevision.isEmpty() ? last.revision() : desiredRevision;
-      String knownDigest = desiredDigest.isEmpty() ? last.configDigest() : desiredDigest;
-      var desired = new Correction(knownRevision, knownDigest, lastRequestTime(platform.get()));
-      boolean corrected =
-          outdated
-              || knownToDiffer(revision, knownRevision)
-              || knownToDiffer(configDigest, knownDigest);
+      var desired =
+          new Correction(
+              newRevision.or(last::revision),
+              newDigest.or(last::configDigest),
+              lastRequestTime(platform.get()));
+      boolean corrected = outdated || desired.differsFrom(revision, configDigest);
       latestCorrection = corrected ? Optional.of(desired) : Optional.empty();
     }
-    return new Target(appliedRevision, appliedDigest, outdated, latestCorrection);
+    return new Target(
+        revision.or(() -> newRevision),
+        configDigest.or(() -> newDigest),
+        outdated,
+        latestCorrection);
   }
 
   /** Returns whether the operator has made another correction since the earlier observation. */
@@ -62,10 +73,8 @@ public record Target(
       return correction.isPresent();
     }
     Correction before = earlier.correction.get();
-    Correction now = correction.get();
-    return knownToDiffer(before.revision(), now.revision())
-        || knownToDiffer(before.configDigest(), now.configDigest())
-        || now.requestedAt().isAfter(before.requestedAt());
+    return correction.get().differsFrom(before.revision(), before.configDigest())
+        || correction.get().requestedAt().isAfter(before.requestedAt());
   }
 
   private static Instant lastRequestTime(PlatformStatus platform) {
@@ -83,7 +92,7 @@ public record Target(
     String running = platform.runningRevision();
     String desired = platform.desiredRevision();
     return change.steps().contains(MaintenanceStep.REPLACE_POD)
-        && knownToDiffer(running, desired)
+        && knownToDiffer(known(running), known(desired))
         && !wasRestartedFor(change, new RestartReason.RevisionChanged(running, desired));
   }
 
@@ -102,8 +111,12 @@ public record Target(
     return change.restart().isPresent() && change.restart().get().reasons().contains(reason);
   }
 
-  /** An empty string stands for a value that is not known. */
-  private static boolean knownToDiffer(String applied, String desired) {
-    return !applied.isEmpty() && !desired.isEmpty() && !applied.equals(desired);
+  /** A platform that has no revisions reports them as empty. */
+  private static Optional<String> known(String revision) {
+    return revision.isEmpty() ? Optional.empty() : Optional.of(revision);
+  }
+
+  private static boolean knownToDiffer(Optional<String> applied, Optional<String> desired) {
+    return applied.isPresent() && desired.isPresent() && !applied.equals(desired);
   }
 }

@@ -30,12 +30,10 @@ import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.Observed.Missing;
-import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.planner.verify.ChangeVerifier;
 import dev.sluice.roller.planner.verify.FollowerTracker;
-import dev.sluice.roller.planner.verify.RepairRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -48,7 +46,7 @@ import java.util.Optional;
  * Determines the state and required action of each node. The direction of the roll decides the
  * target: the desired state, or the state from before the roll.
  */
-public final class NodeClassifier {
+final class NodeClassifier {
 
   /** With a larger skew, timestamps cannot be used to order events. */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofSeconds(10);
@@ -62,7 +60,7 @@ public final class NodeClassifier {
   private final Hosts hosts;
 
   /** Creates a classifier for a snapshot from which stale observations have been removed. */
-  public NodeClassifier(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+  NodeClassifier(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy, Hosts hosts) {
     this.now = snapshot.now();
 
     this.snapshot = snapshot;
@@ -70,18 +68,10 @@ public final class NodeClassifier {
     this.policy = policy;
     this.timeouts = policy.timeouts();
     this.followers = new FollowerTracker(snapshot, history, timeouts.checkTimeout());
-    this.hosts = Hosts.of(snapshot);
+    this.hosts = hosts;
   }
 
-  public FollowerTracker followers() {
-    return followers;
-  }
-
-  public Hosts hosts() {
-    return hosts;
-  }
-
-  public List<NodeAssessment> assess() {
+  List<NodeAssessment> assess() {
     return snapshot.nodes().values().stream().map(this::assess).toList();
   }
 
@@ -92,10 +82,9 @@ public final class NodeClassifier {
 
     // If the roll has restarted or updated the node, run the node's checks. A serving node counts
     // as ready only when it passes them.
-    FollowerTracker.Report followerReport = followers.report(node.id());
+
     var verdict =
-        ChangeVerifier.verify(
-            snapshot, history, policy, node, classify(node), updates, followerReport);
+        ChangeVerifier.verify(snapshot, history, policy, node, classify(node), updates, followers);
     NodeState state = verdict.state();
     NodeChange change = history.forNode(node.id()).change();
     if (verdict.event().isPresent()) {
@@ -112,7 +101,7 @@ public final class NodeClassifier {
       configDiff = configDiff.map(ConfigDiff::withChangesMarkedSkipped);
     }
     Optional<Instant> processStartedAt = node.platform().toOptional().map(PlatformStatus::since);
-    PartitionTable partitions = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+
     return new NodeAssessment(
         node.id(),
         node.roles(),
@@ -121,13 +110,14 @@ public final class NodeClassifier {
         action,
         configDiff.toOptional(),
         processStartedAt,
-        partitions.outOfSyncCount(node.id()),
+        snapshot.knownPartitions().outOfSyncCount(node.id()),
         node.isFenced(),
+        node.servesRequests() && !(state instanceof NodeState.NotRunning),
         change,
         node.server(),
         node.checks(),
         verdict.failedCheck(),
-        followerReport.cutOff());
+        followers.statusOf(node));
   }
 
   /** Returns the updates that give a node the dynamic configs that it had before the roll. */
@@ -241,7 +231,7 @@ public final class NodeClassifier {
   private Duration startupTimeout(NodeStatus node) {
     Optional<Change> change = history.pendingChange(node);
     if (change.isPresent() && change.get().isSuperseded()) {
-      return Collections.min(List.of(timeouts.startupTimeout(), RepairRules.REPAIR_DELAY));
+      return Collections.min(List.of(timeouts.startupTimeout(), timeouts.repairDelay()));
     }
     return timeouts.startupTimeout();
   }
@@ -498,7 +488,8 @@ public final class NodeClassifier {
   /** Returns whether the node has had the restart that was requested, and is running. */
   private static boolean isFulfilled(
       RestartReason.Requested request, PlatformStatus platform, NodeHistory nodeHistory) {
-    if (!platform.isRunning()) {
+    if (!platform.isRunning()
+        || request.trigger() == PlatformStatus.RestartTrigger.POD_ANNOTATION) {
       return false;
     }
     Optional<Restart> restart = nodeHistory.latestRestart(platform);

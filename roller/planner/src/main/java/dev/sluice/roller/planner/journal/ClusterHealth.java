@@ -61,7 +61,10 @@ public record ClusterHealth(
     Map<Integer, PartitionSet> sets = new TreeMap<>();
     int names = 0;
     for (int id : new TreeSet<>(nodeIds)) {
-      PartitionSet set = findOutOfSync(table, reassignments, id, filter);
+      if (table.outOfSyncCount(id) == 0) {
+        continue;
+      }
+      PartitionSet set = PartitionSet.of(table, lags(reassignments, id).and(filter));
       names += set.names().size();
       if (!set.isEmpty()) {
         sets.put(
@@ -71,20 +74,8 @@ public record ClusterHealth(
     return sets;
   }
 
-  private static PartitionSet findOutOfSync(
-      PartitionTable table,
-      Reassignments reassignments,
-      int nodeId,
-      Predicate<PartitionCursor> filter) {
-    if (table.outOfSyncCount(nodeId) == 0) {
-      return PartitionSet.EMPTY;
-    }
-    return PartitionSet.of(
-        table,
-        partition ->
-            partition.lags(nodeId)
-                && !reassignments.isAdding(partition, nodeId)
-                && filter.test(partition));
+  private static Predicate<PartitionCursor> lags(Reassignments reassignments, int nodeId) {
+    return partition -> partition.lags(nodeId) && !reassignments.isAdding(partition, nodeId);
   }
 
   public PartitionSet outOfSync(int nodeId) {
@@ -97,17 +88,15 @@ public record ClusterHealth(
   }
 
   /**
-   * Returns the number of partitions whose ISR lacks the node in the table, but did not lack it
-   * when this health was observed. A replica that a reassignment is adding does not count. If only
-   * counts can be compared, the result may be negative.
+   * Returns the partitions whose ISR lacks the node in the table, but did not lack it when this
+   * health was observed. A replica that a reassignment is adding does not count.
    */
-  public int newlyOutOfSync(PartitionTable table, Reassignments reassignments, int nodeId) {
-    PartitionSet before = outOfSync(nodeId);
-    if (!before.isComplete()) {
-      return findOutOfSync(table, reassignments, nodeId, _ -> true).count() - before.count();
+  public PartitionSet newlyOutOfSync(
+      PartitionTable table, Reassignments reassignments, int nodeId) {
+    if (table.outOfSyncCount(nodeId) == 0) {
+      return PartitionSet.EMPTY;
     }
-    return findOutOfSync(table, reassignments, nodeId, partition -> !before.contains(partition))
-        .count();
+    return outOfSync(nodeId).findNew(table, lags(reassignments, nodeId), _ -> true);
   }
 
   /**
@@ -117,9 +106,7 @@ public record ClusterHealth(
   public ClusterHealth withoutRecovered(PartitionTable table, Reassignments reassignments) {
     Map<Integer, PartitionSet> stillLagging = new TreeMap<>();
     for (int nodeId : outOfSync.keySet()) {
-      Predicate<PartitionCursor> lags =
-          partition -> partition.lags(nodeId) && !reassignments.isAdding(partition, nodeId);
-      stillLagging.put(nodeId, outOfSync(nodeId).retain(table, lags));
+      stillLagging.put(nodeId, outOfSync(nodeId).retain(table, lags(reassignments, nodeId)));
     }
     stillLagging.values().removeIf(PartitionSet::isEmpty);
     return new ClusterHealth(

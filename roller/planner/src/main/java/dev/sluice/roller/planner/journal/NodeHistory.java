@@ -167,13 +167,9 @@ public record NodeHistory(
     return with(new Attempts(attempts.restarts(), updates, updatedAt));
   }
 
-  /** Returns the pending change if the node has failed it in a way that the operator can accept. */
-  Optional<Change> waivableChange() {
-    Optional<Failure> failure = change.pending().flatMap(Change::failure);
-    if (failure.isPresent() && failure.get().isWaivable()) {
-      return change.pending();
-    }
-    return Optional.empty();
+  /** Returns the failing checks of the pending change that the operator can accept. */
+  List<Failure.Waiver> waivers() {
+    return change.pending().flatMap(Change::failure).map(Failure::waivers).orElse(List.of());
   }
 
   NodeHistory after(NodeEvent event) {

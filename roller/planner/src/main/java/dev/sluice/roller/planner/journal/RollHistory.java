@@ -36,8 +36,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The immutable state that the planner carries between decisions. Its size depends only on the
- * number of nodes. After a crash, it is rebuilt from the journal.
+ * The immutable state that the planner carries between decisions. What the journal stores of it
+ * depends only on the number of nodes. After a crash, it is rebuilt from the journal.
  *
  * @param nodes the history by node ID, omitting nodes that have none
  * @param lastActionAt the time of the last action; earlier observations are stale
@@ -126,10 +126,8 @@ public record RollHistory(
   public SortedMap<String, String> waivable() {
     SortedMap<String, String> descriptions = new TreeMap<>();
     for (int nodeId : nodes.keySet()) {
-      Optional<Change> change = forNode(nodeId).waivableChange();
-      if (change.isPresent()) {
-        String cause = change.get().failure().orElseThrow().cause();
-        descriptions.put(change.get().failureId(nodeId), "node " + nodeId + " " + cause);
+      for (Failure.Waiver waiver : forNode(nodeId).waivers()) {
+        descriptions.put(waiver.id(), "node " + nodeId + " " + waiver.cause());
       }
     }
     for (Incident incident : health.incidents()) {
@@ -145,9 +143,11 @@ public record RollHistory(
     waived.keySet().retainAll(ids);
     next.waivers.addAll(waived.values());
     for (int nodeId : nodes.keySet()) {
-      Optional<Change> change = forNode(nodeId).waivableChange();
-      if (change.isPresent() && ids.contains(change.get().failureId(nodeId))) {
-        next.nodes.put(nodeId, forNode(nodeId).after(new NodeEvent.Waived()));
+      for (Failure.Waiver waiver : forNode(nodeId).waivers()) {
+        if (ids.contains(waiver.id())) {
+          next.nodes.computeIfPresent(
+              nodeId, (_, node) -> node.after(new NodeEvent.Waived(waiver)));
+        }
       }
     }
     next.health = health.without(incident -> ids.contains(incident.id()));
@@ -255,6 +255,11 @@ public record RollHistory(
    */
   public List<MaintenanceStep> rollbackSteps() {
     return steps.stream().filter(step -> !step.isHook() && !step.affectsHost()).toList();
+  }
+
+  /** Returns whether the roll has changed anything since it recorded the cluster's health. */
+  public boolean hasActed() {
+    return lastActionAt.isPresent() && health.baseline().isPresent();
   }
 
   /** Returns whether this run reboots each host, instead of only restarting its nodes. */
@@ -407,7 +412,7 @@ public record RollHistory(
     }
     if (decision instanceof RollDecision.Halt halt
         && halt.reason().condition() instanceof HaltReason.RestartFailed failure) {
-      return health.without(incident -> isExplainedBy(failure, incident));
+      return health.without(failure::explains);
     }
     return health;
   }
@@ -419,19 +424,6 @@ public record RollHistory(
     Set<Integer> targetIds = batch.targets().keySet();
     return batch.nodes().stream()
         .anyMatch(node -> node.isActive() && targetIds.contains(node.nodeId()));
-  }
-
-  /**
-   * Returns whether an incident occurred during the restart of a node that turned out to be broken.
-   * Such an incident needs no waiver, because the node's failure already halts the roll.
-   */
-  private static boolean isExplainedBy(HaltReason.RestartFailed failure, Incident incident) {
-    if (incident.type() == Incident.Type.UNCLEAN_SHUTDOWN) {
-      return false; // The stop command is at fault, and would kill the next node too.
-    }
-    boolean nodeIsBroken =
-        failure.type() == Failure.Type.DEFECT || failure.type() == Failure.Type.STORAGE_LOST;
-    return nodeIsBroken && incident.nodeIds().contains(failure.nodeId());
   }
 
   /** Returns whether a node has just been accepted, or has come closer to being ready. */
@@ -460,13 +452,14 @@ public record RollHistory(
     Instant now = batch.time();
     if (action instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
       boolean causesOutage = !batch.outages().isEmpty();
-      Optional<Instant> oldProcess = node.processStartedAt();
+      // A node that fails its readiness check may still serve, and must then shut down cleanly.
+      boolean serves = node.isActive() || node.servesRequests();
       var restart =
           new Restart(
               now,
-              oldProcess,
+              node.processStartedAt(),
               reasons,
-              node.isActive(),
+              serves,
               causesOutage,
               restartSteps(node, action),
               Optional.empty());
@@ -527,7 +520,8 @@ public record RollHistory(
         Check.REGISTRATION,
         "is " + node.state().message(),
         node.processStartedAt().orElse(PlatformStatus.UNKNOWN_SINCE),
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   /** Returns whether the node has passed a restart that shows that the change works. */

@@ -432,6 +432,20 @@ public sealed interface BlockReason {
     }
   }
 
+  /** The change may keep followers from fetching, although the leader has passed its checks. */
+  record LeaderLostFollowers(int leaderId, FollowerStatus followers) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.MIN_ISR;
+    }
+
+    @Override
+    public String message() {
+      return "is blocked because node %d was already changed, and %s"
+          .formatted(leaderId, followers.describe());
+    }
+  }
+
   /** The operator excluded the node from the roll. */
   record Skipped() implements BlockReason {
     @Override

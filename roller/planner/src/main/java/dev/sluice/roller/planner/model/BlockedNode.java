@@ -17,6 +17,11 @@ public record BlockedNode(int nodeId, BlockReason reason) {
     return summarize(List.of(this));
   }
 
+  /** Returns the nodes that the given rule blocks. */
+  public static List<BlockedNode> filter(SafetyRule rule, List<BlockedNode> blockedNodes) {
+    return blockedNodes.stream().filter(node -> node.reason.rule() == rule).toList();
+  }
+
   /** Gives each cause once, however many nodes and partitions it affects. */
   public static String summarize(List<BlockedNode> blockedNodes) {
     return summarize(blockedNodes, blockedNodes);

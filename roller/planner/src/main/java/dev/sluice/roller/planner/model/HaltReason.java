@@ -6,7 +6,6 @@ import dev.sluice.roller.planner.change.RestartReason;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -18,14 +17,12 @@ public sealed interface HaltReason {
   /** Describes the problem, without the remedies. */
   String message();
 
-  /** Returns what the operator can do about the halt. A waiver comes last, as the last resort. */
+  /** Returns what the operator can do about this reason. A halt may have further remedies. */
   default List<Remedy> remedies() {
     return switch (this) {
-      case Incidents(var incidents) ->
-          List.of(new Remedy.Waive(incidents.stream().map(Incident::id).toList()));
       case ActionsFailed failed -> failed.condition().remedies();
       case RollbackIncomplete incomplete -> remediesDuringRollback(incomplete.obstacle());
-      case RolledBack _ -> List.of();
+      case Incidents _, RolledBack _ -> List.of();
       case StepsFailed _,
           NodeDownAfterRestart _,
           RestartLoop _,
@@ -39,8 +36,6 @@ public sealed interface HaltReason {
   private static List<Remedy> remediesDuringRollback(HaltReason obstacle) {
     List<Remedy> remedies = new ArrayList<>(obstacle.remedies());
     remedies.add(new Remedy.NewRoll());
-    Comparator<Remedy> waiversLast = Comparator.comparing(Remedy.Waive.class::isInstance);
-    remedies.sort(waiversLast);
     return remedies;
   }
 
@@ -134,6 +129,18 @@ public sealed interface HaltReason {
           + cause
           + (type == Failure.Type.UNCONFIRMED ? ". The node may be healthy" : "");
     }
+
+    /**
+     * Returns whether an incident occurred during the restart of this node, which has turned out to
+     * be broken. Such an incident needs no waiver, because the failure already halts the roll.
+     */
+    public boolean explains(Incident incident) {
+      if (incident.type() == Incident.Type.UNCLEAN_SHUTDOWN) {
+        return false; // The stop command is at fault, and would kill the next node too.
+      }
+      boolean nodeIsBroken = type == Failure.Type.DEFECT || type == Failure.Type.STORAGE_LOST;
+      return nodeIsBroken && incident.nodeIds().contains(nodeId);
+    }
   }
 
   /** A node that had passed its checks no longer runs. */
@@ -205,11 +212,7 @@ public sealed interface HaltReason {
           || failure.type() != Failure.Type.DEFECT) {
         return obstacle.message();
       }
-      return "its command succeeded and will not run again, but %s"
-          .formatted(
-              failure.message().equals(causes.get(failure.nodeId()))
-                  ? "the node still fails in the same way"
-                  : failure.message());
+      return "its command succeeded and will not run again, but " + failure.message();
     }
   }
 
@@ -338,7 +341,9 @@ public sealed interface HaltReason {
     }
   }
 
-  /** All required actions were blocked, and no node made progress within the timeout. */
+  /**
+   * All required actions were blocked, and no node made progress within the timeout or ever can.
+   */
   record BlockedTimeout(Duration blockedFor, List<BlockedNode> blocked) implements HaltReason {
     public BlockedTimeout {
       blocked = List.copyOf(blocked);
@@ -346,9 +351,11 @@ public sealed interface HaltReason {
 
     @Override
     public String message() {
-      return "blocked without progress for "
-          + PlannerMessageFormat.duration(blockedFor)
-          + BlockedNode.formatSuffix(blocked);
+      String time =
+          blockedFor.isZero()
+              ? ""
+              : " without progress for " + PlannerMessageFormat.duration(blockedFor);
+      return "blocked" + time + BlockedNode.formatSuffix(blocked);
     }
   }
 }

@@ -11,7 +11,7 @@ import java.util.Locale;
  * had no part is only reported; see {@link RecentTrouble#unrelated}.
  *
  * @param nodeIds the nodes that were restarting; if the roll had no part, the nodes in trouble
- * @param time when the roll first saw it
+ * @param time when the roll first saw it; for an unclean shutdown, when that restart began
  */
 public record Incident(Type type, List<Integer> nodeIds, String message, Instant time) {
   /** What happened. */
@@ -31,6 +31,15 @@ public record Incident(Type type, List<Integer> nodeIds, String message, Instant
 
   public Incident {
     nodeIds = List.copyOf(nodeIds);
+  }
+
+  /**
+   * Returns whether this only continues an earlier incident. Each unclean shutdown is a separate
+   * incident.
+   */
+  public boolean repeats(Incident earlier) {
+    boolean isAnotherKill = type == Type.UNCLEAN_SHUTDOWN && !time.equals(earlier.time);
+    return type == earlier.type && nodeIds.equals(earlier.nodeIds) && !isAnotherKill;
   }
 
   /** Returns the ID by which a waiver names this incident and no later one. */

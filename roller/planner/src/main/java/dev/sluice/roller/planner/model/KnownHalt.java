@@ -15,7 +15,7 @@ public record KnownHalt(HaltReason reason) {
   public boolean wouldRecurAfter(RollDecision preview) {
     HaltReason known = reason.condition();
     if (preview instanceof RollDecision.Halt halt) {
-      return identity(halt.reason().condition()).equals(identity(known));
+      return hasSameCause(halt.reason().condition(), known);
     }
     if (!(preview instanceof RollDecision.Wait wait)) {
       return false;
@@ -41,14 +41,15 @@ public record KnownHalt(HaltReason reason) {
     return node.needsRepair() || node.isConfirmedDown() || node.failedCheck().isPresent();
   }
 
-  /**
-   * Returns a key that is equal for two halts with the same cause. Most messages cannot serve as
-   * the key, because they include times.
-   */
-  private static String identity(HaltReason reason) {
-    if (reason instanceof HaltReason.ConfigRejected || reason instanceof HaltReason.MissingAcls) {
-      return reason.message();
+  /** Most reasons cannot be compared as a whole, because they include times. */
+  private static boolean hasSameCause(HaltReason first, HaltReason second) {
+    if (first instanceof HaltReason.ConfigRejected
+        || first instanceof HaltReason.MissingAcls
+        || first instanceof HaltReason.Incidents) {
+      return first.equals(second);
     }
-    return reason.getClass().getSimpleName() + reason.nodeIds() + reason.remedies();
+    return first.getClass() == second.getClass()
+        && first.nodeIds().equals(second.nodeIds())
+        && first.remedies().equals(second.remedies());
   }
 }

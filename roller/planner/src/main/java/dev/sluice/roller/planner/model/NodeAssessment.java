@@ -3,7 +3,6 @@ package dev.sluice.roller.planner.model;
 
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.Check;
-import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.config.ConfigChange;
 import dev.sluice.roller.planner.config.ConfigDiff;
@@ -35,8 +34,7 @@ import java.util.Set;
  * @param fenced whether the broker is known to be fenced
  * @param change what the roll is doing to the node, after this observation
  * @param failedCheck why a check of the changed node fails now; only a lasting failure is a defect
- * @param cutOff whether this observation, and those before it, show that none of the changed
- *     broker's followers can fetch from it
+ * @param servesRequests whether Kafka shows that the node serves, whatever its platform says
  */
 public record NodeAssessment(
     int nodeId,
@@ -48,11 +46,12 @@ public record NodeAssessment(
     Optional<Instant> processStartedAt,
     int outOfSyncCount,
     boolean fenced,
+    boolean servesRequests,
     NodeChange change,
     ServerInfo server,
     NodeChecks checks,
     Optional<String> failedCheck,
-    boolean cutOff) {
+    FollowerStatus followers) {
 
   /** Returns whether the roll must wait for the node to complete a restart or a config update. */
   public boolean isChanging() {
@@ -103,11 +102,12 @@ public record NodeAssessment(
         processStartedAt,
         outOfSyncCount,
         fenced,
+        servesRequests,
         change,
         server,
         newChecks,
         failedCheck,
-        cutOff);
+        followers);
   }
 
   /** Returns the pending dynamic updates, or empty if the configuration is unknown. */
@@ -137,11 +137,9 @@ public record NodeAssessment(
     return change instanceof NodeChange.AwaitingRepair;
   }
 
-  /** Returns whether the node is due for a repair, although no evidence shows that it is broken. */
-  public boolean needsUnconfirmedRepair() {
-    boolean unconfirmed =
-        needsRepair() && change.pending().orElseThrow().hasFailure(Failure.Type.UNCONFIRMED);
-    return unconfirmed && !cutOff && !(state instanceof NodeState.Faulty);
+  /** Returns whether the node has passed its checks, but would now wait for its followers. */
+  public boolean hasLostFollowersSincePassing() {
+    return change.pending().isEmpty() && !followers.awaitedIds().isEmpty();
   }
 
   /** Returns whether the roll has changed the node, and the node has since failed or gone down. */
@@ -160,6 +158,11 @@ public record NodeAssessment(
   /** Returns whether the node serves clients or votes. */
   public boolean isActive() {
     return state.isServing() && !fenced;
+  }
+
+  /** Like {@link #isActive}, but if the platform cannot be read, Kafka's answers decide. */
+  public boolean seemsActive() {
+    return state instanceof NodeState.Unknown ? servesRequests : isActive();
   }
 
   public boolean isReady() {

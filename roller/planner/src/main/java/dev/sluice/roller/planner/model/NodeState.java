@@ -142,7 +142,10 @@ public sealed interface NodeState {
   record CatchingUp(Check check, String condition, long remaining) implements NodeState {
     @Override
     public String message() {
-      boolean hasCaughtUp = check == Check.FOLLOWERS || check.compareTo(Check.READY_TIME) >= 0;
+      boolean hasCaughtUp =
+          check == Check.FOLLOWERS
+              || check == Check.REPLICATION
+              || check.compareTo(Check.READY_TIME) >= 0;
       return hasCaughtUp ? condition : "catching up: " + condition;
     }
   }

@@ -53,16 +53,21 @@ public record PartitionSet(Set<String> names, int count) {
   }
 
   /**
-   * Returns the partitions that are not in the other set. If the other set is too large to know all
-   * its names, the result is only the difference between the counts.
+   * Returns the partitions that have newly got the problem which this set records.
+   *
+   * <p>If this set is too large to know all its names, it can only tell by how many the partitions
+   * with the problem have grown. That count must include the irrelevant ones, as this set does.
    */
-  public PartitionSet minus(PartitionSet other) {
-    if (!other.isComplete()) {
-      return count > other.count ? new PartitionSet(Set.of(), count - other.count) : EMPTY;
+  public PartitionSet findNew(
+      PartitionTable table,
+      Predicate<PartitionCursor> hasProblem,
+      Predicate<PartitionCursor> isRelevant) {
+    PartitionSet found = of(table, hasProblem.and(isRelevant).and(Predicate.not(this::contains)));
+    if (isComplete()) {
+      return found;
     }
-    Set<String> added = new TreeSet<>(names);
-    added.removeAll(other.names);
-    return new PartitionSet(added, Math.max(added.size(), count - other.count));
+    int growth = of(table, hasProblem).count - count;
+    return new PartitionSet(Set.of(), Math.clamp(growth, 0, found.count));
   }
 
   /** Adds partitions that are not in this set. */

@@ -30,6 +30,16 @@ public sealed interface Remedy {
   /** A rollback that cannot finish can be given up for a roll toward the desired state. */
   record NewRoll() implements Remedy {}
 
+  /** The change may keep followers from fetching from these leaders, which the roll cannot tell. */
+  record RepairLeaders(List<Integer> nodeIds) implements Remedy {}
+
+  /**
+   * An exemption from the rule {@link SafetyRule#MIN_ISR} lets the roll repair the node.
+   *
+   * @param outage what the restart would then cause, as a phrase that can follow "would"
+   */
+  record Exempt(int nodeId, String outage) implements Remedy {}
+
   /** The operator can accept the failures or incidents that have these IDs. */
   record Waive(List<String> ids) implements Remedy {}
 }

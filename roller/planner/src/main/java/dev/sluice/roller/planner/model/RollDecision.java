@@ -71,14 +71,18 @@ public sealed interface RollDecision {
         for (BlockedNode node : blocked) {
           needsLargerIsr |=
               !node.reason().examples().isEmpty()
-                  || node.reason() instanceof BlockReason.HookAftermath;
+                  || node.reason() instanceof BlockReason.HookAftermath
+                  || node.reason() instanceof BlockReason.LeaderLostFollowers;
           if (node.reason() instanceof BlockReason.ReassignmentInProgress(_, var lag)) {
             lag.ifPresent(awaited::add);
           }
         }
       }
       if (needsLargerIsr) {
-        nodes.forEach(node -> node.checks().lag().ifPresent(awaited::add));
+        // A replica that falls ever further behind will never unblock the roll.
+        for (NodeAssessment node : nodes) {
+          node.checks().lag().filter(ReplicaLag::isShrinking).ifPresent(awaited::add);
+        }
       }
       return awaited;
     }
@@ -183,10 +187,16 @@ public sealed interface RollDecision {
     }
   }
 
-  /** The roll must stop until the operator intervenes. */
-  record Halt(Instant time, List<NodeAssessment> nodes, HaltReason reason) implements RollDecision {
-    public Halt {
-      nodes = List.copyOf(nodes);
+  /**
+   * The roll must stop until the operator intervenes.
+   *
+   * @param remedies the ways out. A waiver comes last, as the last resort.
+   */
+  record Halt(Instant time, List<NodeAssessment> nodes, HaltReason reason, List<Remedy> remedies)
+      implements RollDecision {
+
+    public Halt(Instant time, List<NodeAssessment> nodes, HaltReason reason) {
+      this(time, nodes, reason, reason.remedies());
     }
 
     @Override

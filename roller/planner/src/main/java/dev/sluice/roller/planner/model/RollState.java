@@ -33,7 +33,7 @@ public sealed interface RollState {
     return switch (decision) {
       case RollDecision.Done _ -> new Idle();
       case RollDecision.Execute action -> new Rolling(List.copyOf(action.targets().keySet()));
-      case RollDecision.Halt(_, _, HaltReason reason) -> new Halted(reason);
+      case RollDecision.Halt(_, _, HaltReason reason, _) -> new Halted(reason);
       case RollDecision.Wait(_, _, WaitReason.RestartInProgress(List<NodeAssessment> restarting)) ->
           new Rolling(restarting.stream().map(NodeAssessment::nodeId).toList());
       case RollDecision.Wait(_, _, WaitReason.MaintenanceInProgress(var steps, _)) ->

@@ -162,6 +162,7 @@ public final class UnverifiedChecks {
       case VERSION -> "look up the version in Kafka's log";
       case QUORUM -> "check the quorum with kafka-metadata-quorum.sh";
       case ISR, LEADERSHIP -> "check the node's partitions with kafka-topics.sh";
+      case REMOTE_STORAGE -> "consume the oldest records of a tiered partition that the node leads";
       case COORDINATORS -> "search the brokers' logs for 'Failed to load' and 'Error loading'";
       default -> "test the node with a client";
     };

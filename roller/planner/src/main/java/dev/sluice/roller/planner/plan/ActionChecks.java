@@ -1,21 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.plan;
 
-import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.classify.ClusterAssessment;
+import dev.sluice.roller.planner.health.RegressionDetector;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.RollStage;
-import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.safety.QuorumSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
-import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.verify.ClientChecks;
-import dev.sluice.roller.planner.verify.HealthTracker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,38 +22,12 @@ import java.util.Optional;
  * Decides whether the roller may restart or update nodes now. It applies {@link SafetyChecks},
  * which bind everyone who stops a node, and adds the rules that bind only the roller.
  */
-final class ActionChecks {
-
-  private final ClusterSnapshot snapshot;
-  private final List<NodeAssessment> nodes;
-  private final RollHistory history;
-  private final RollPolicy policy;
-  private final QuorumSafety quorum;
-  private final SafetyChecks safety;
-  private final StageAssigner stages;
-  private final HostChecks hostChecks;
-  private final HealthTracker health;
-
-  ActionChecks(
-      ClusterSnapshot snapshot,
-      List<NodeAssessment> nodes,
-      RollHistory history,
-      RollPolicy policy,
-      QuorumSafety quorum,
-      SafetyChecks safety,
-      StageAssigner stages,
-      HostChecks hostChecks,
-      HealthTracker health) {
-    this.snapshot = snapshot;
-    this.nodes = nodes;
-    this.history = history;
-    this.policy = policy;
-    this.quorum = quorum;
-    this.safety = safety;
-    this.stages = stages;
-    this.hostChecks = hostChecks;
-    this.health = health;
-  }
+record ActionChecks(
+    ClusterAssessment cluster,
+    QuorumSafety quorum,
+    SafetyChecks safety,
+    StageAssigner stages,
+    HostChecks hostChecks) {
 
   /**
    * Returns the rules that acting on each node alone, or rebooting its host, would violate, before
@@ -103,7 +75,7 @@ final class ActionChecks {
       return Optional.empty();
     }
     for (NodeAssessment node : hostChecks.findNodesTakenDownByHooks()) {
-      Optional<String> problem = health.findRegression(node);
+      Optional<String> problem = new RegressionDetector(cluster).find(node);
       if (problem.isPresent()) {
         return Optional.of(new BlockReason.HookAftermath(problem.get()));
       }
@@ -123,7 +95,26 @@ final class ActionChecks {
       checkMetadataLog(node).ifPresent(reasons::add);
     }
     checkVerifiable(node).ifPresent(reasons::add);
+    checkPassedLeaders(node).ifPresent(reasons::add);
     return reasons;
+  }
+
+  /**
+   * Keeps a change from spreading while a leader that has passed it lacks followers that are up.
+   */
+  private Optional<BlockReason> checkPassedLeaders(NodeAssessment node) {
+    if (!node.isReady()
+        || CandidateFilter.isBroken(node)
+        || !cluster.history().direction().isForward()) {
+      return Optional.empty();
+    }
+    for (NodeAssessment leader : cluster.nodes()) {
+      if (leader.nodeId() != node.nodeId() && leader.hasLostFollowersSincePassing()) {
+        return Optional.of(
+            new BlockReason.LeaderLostFollowers(leader.nodeId(), leader.followers()));
+      }
+    }
+    return Optional.empty();
   }
 
   private Optional<BlockReason> checkLockHeld(NodeAssessment node) {
@@ -131,7 +122,7 @@ final class ActionChecks {
     if (node.isConfirmedDown()) {
       return Optional.empty();
     }
-    return snapshot.obstacles().lockFailure().map(BlockReason.LockNotHeld::new);
+    return cluster.snapshot().obstacles().lockFailure().map(BlockReason.LockNotHeld::new);
   }
 
   /** The active controller restarts after the other controllers, so that one election is enough. */
@@ -154,10 +145,13 @@ final class ActionChecks {
    * Blocks a restart that the platform would reject, or that would erase the only copy of a log.
    */
   Optional<BlockReason> checkPlatform(NodeAssessment node) {
-    if (policy.verify().ephemeralStorage() && node.isActive() && holdsOnlyCopy(node.nodeId())) {
+    if (cluster.policy().verify().ephemeralStorage()
+        && node.isActive()
+        && holdsOnlyCopy(node.nodeId())) {
       return Optional.of(new BlockReason.OnlyCopy());
     }
-    Optional<PlatformStatus> platform = snapshot.node(node.nodeId()).platform().toOptional();
+    Optional<PlatformStatus> platform =
+        cluster.snapshot().node(node.nodeId()).platform().toOptional();
     Optional<String> forbiddenReason = platform.flatMap(PlatformStatus::forbiddenReason);
     return forbiddenReason.map(BlockReason.ForbiddenByPlatform::new);
   }
@@ -167,7 +161,7 @@ final class ActionChecks {
     if (quorum.isOnlyVoter(nodeId)) {
       return true;
     }
-    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    PartitionTable table = cluster.snapshot().knownPartitions();
     PartitionSet unreplicated =
         PartitionSet.of(table, partition -> partition.isLedBy(nodeId) && partition.isrSize() == 1);
     return !unreplicated.isEmpty();
@@ -195,8 +189,8 @@ final class ActionChecks {
    */
   private Optional<BlockReason> checkVerifiable(NodeAssessment node) {
     boolean alreadyChanged =
-        node.needsRepair() || history.forNode(node.nodeId()).hasPendingUpdate();
-    if (alreadyChanged || !node.state().isServing() || !history.direction().isForward()) {
+        node.needsRepair() || cluster.history().forNode(node.nodeId()).hasPendingUpdate();
+    if (alreadyChanged || !node.state().isServing() || !cluster.history().direction().isForward()) {
       return Optional.empty();
     }
     if (node.checks().listeners() instanceof Observed.Missing<?>(String reason)) {
@@ -205,8 +199,12 @@ final class ActionChecks {
     if (node.checks().storage() instanceof Observed.Missing<?>(String reason)) {
       return Optional.of(new BlockReason.Unverifiable("its storage cannot be read: " + reason));
     }
+    if (node.checks().remoteReads() instanceof Observed.Missing<?>(String reason)) {
+      return Optional.of(
+          new BlockReason.Unverifiable("its remote storage cannot be read: " + reason));
+    }
     Optional<String> canaryFailure =
-        ClientChecks.findCanaryFailure(snapshot)
+        ClientChecks.findCanaryFailure(cluster.snapshot())
             .or(() -> ClientChecks.findNoisyCanary(node.checks()));
     if (canaryFailure.isPresent()) {
       return Optional.of(new BlockReason.Unverifiable(canaryFailure.get()));
@@ -216,7 +214,7 @@ final class ActionChecks {
 
   /** Describes a failure of the verify hook on any node that has no pending change. */
   private Optional<String> findHookFailure() {
-    for (NodeAssessment node : nodes) {
+    for (NodeAssessment node : cluster.nodes()) {
       Optional<String> failure = node.checks().hookFailure();
       if (failure.isPresent() && node.change().pending().isEmpty()) {
         return Optional.of(

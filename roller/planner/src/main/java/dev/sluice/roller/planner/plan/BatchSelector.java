@@ -4,8 +4,8 @@ package dev.sluice.roller.planner.plan;
 import dev.sluice.roller.planner.batching.BatchSolver;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Restart;
+import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.journal.NodeHistory;
-import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.safety.PartitionSafety;
@@ -17,26 +17,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Chooses which nodes of a stage are changed together. */
-final class BatchSelector {
-
-  private final List<NodeAssessment> nodes;
-  private final RollHistory history;
-  private final int maxParallel;
-  private final QuorumSafety quorum;
-  private final SafetyChecks safety;
-
-  BatchSelector(
-      List<NodeAssessment> nodes,
-      RollHistory history,
-      int maxParallel,
-      QuorumSafety quorum,
-      SafetyChecks safety) {
-    this.nodes = nodes;
-    this.history = history;
-    this.maxParallel = maxParallel;
-    this.quorum = quorum;
-    this.safety = safety;
-  }
+record BatchSelector(ClusterAssessment cluster, QuorumSafety quorum, SafetyChecks safety) {
 
   /**
    * Returns the next batch of a stage.
@@ -60,8 +41,8 @@ final class BatchSelector {
     if (stage != RollStage.BROKER) {
       return "the nodes of this stage take turns";
     }
-    if (batchSize == maxParallel) {
-      return "maxParallel is " + maxParallel;
+    if (batchSize == batchLimit()) {
+      return "maxParallel is " + batchLimit();
     }
     if (needsTrialBroker()) {
       return "the first broker tries the change alone";
@@ -74,11 +55,11 @@ final class BatchSelector {
    * so that a bad change cannot break a whole batch.
    */
   boolean needsTrialBroker() {
-    return nodes.stream().noneMatch(node -> !node.isController() && hasTriedChange(node));
+    return cluster.nodes().stream().noneMatch(node -> !node.isController() && hasTriedChange(node));
   }
 
   private boolean hasTriedChange(NodeAssessment node) {
-    NodeHistory nodeHistory = history.forNode(node.nodeId());
+    NodeHistory nodeHistory = cluster.history().forNode(node.nodeId());
     Optional<Restart> pending = nodeHistory.pendingRestart();
     boolean onTrial = pending.isPresent() && nodeHistory.isValidTrial(pending.get());
     if (onTrial && node.isChanging()) {
@@ -90,13 +71,13 @@ final class BatchSelector {
       return false; // If the node has restarted at all, it has tried an earlier change.
     }
     boolean hasJustPassed = onTrial && node.change() instanceof NodeChange.Accepted;
-    return hasJustPassed || history.hasProvenRestart(node.nodeId());
+    return hasJustPassed || cluster.history().hasProvenRestart(node.nodeId());
   }
 
   private List<NodeAssessment> selectNodesToStart(List<NodeAssessment> allowed) {
     boolean onlyBrokers = !allowed.getFirst().isController(); // Controllers are sorted first.
     if (onlyBrokers) {
-      return allowed.subList(0, Math.min(maxParallel, allowed.size()));
+      return allowed.subList(0, Math.min(batchLimit(), allowed.size()));
     }
     boolean quorumMayBeDown = quorum.isLost() || quorum.isUnknown() || quorum.lacksMajority();
     return quorumMayBeDown ? allVoters(allowed) : firstAlone(allowed);
@@ -121,12 +102,16 @@ final class BatchSelector {
       // operator has exempted them. They may share a partition, so restart one at a time.
       return firstAlone(allowed);
     }
-    var constraints = partitions.get().batchConstraints(NodeAssessment.ids(allowed), maxParallel);
+    var constraints = partitions.get().batchConstraints(NodeAssessment.ids(allowed), batchLimit());
     int[] largestBatch = BatchSolver.solve(constraints).getFirst();
     return Arrays.stream(largestBatch).mapToObj(allowed::get).toList();
   }
 
   private static List<NodeAssessment> firstAlone(List<NodeAssessment> allowed) {
     return List.of(allowed.getFirst());
+  }
+
+  private int batchLimit() {
+    return cluster.policy().maxParallel();
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.plan;
 
+import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.config.ConfigChange;
 import dev.sluice.roller.planner.config.ConfigChange.Action;
 import dev.sluice.roller.planner.config.ConfigConflict;
@@ -31,16 +32,12 @@ final class ConfigApprovalChecks {
   private final RollPolicy policy;
   private final RollDirection direction;
 
-  ConfigApprovalChecks(
-      List<NodeAssessment> nodes,
-      ClusterSnapshot snapshot,
-      RollPolicy policy,
-      RollDirection direction) {
-    this.direction = direction;
-    this.snapshot = snapshot;
-    this.nodes = nodes;
+  ConfigApprovalChecks(ClusterAssessment cluster) {
+    this.direction = cluster.history().direction();
+    this.snapshot = cluster.snapshot();
+    this.nodes = cluster.nodes();
     this.selected = nodes.stream().filter(NodeAssessment::selected).toList();
-    this.policy = policy;
+    this.policy = cluster.policy();
   }
 
   /** Returns why the desired configuration forbids every action, or empty if it is acceptable. */

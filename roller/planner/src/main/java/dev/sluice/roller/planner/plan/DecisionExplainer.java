@@ -3,7 +3,6 @@ package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Steps;
-import dev.sluice.roller.planner.journal.RollDirection;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
@@ -21,16 +20,15 @@ public final class DecisionExplainer {
 
   private final NextStepPlanner planner;
   private final RollDecision decision;
-  private final RollDirection direction;
-  private final NextStepPlanner.BatchSearch search;
+
+  private final BatchFinder.BatchSearch search;
 
   /** Creates an explainer from a planner that has the inputs from which the decision was made. */
-  public DecisionExplainer(
-      NextStepPlanner planner, RollDecision decision, RollDirection direction) {
+  public DecisionExplainer(NextStepPlanner planner, RollDecision decision) {
     this.planner = planner;
     this.decision = decision;
-    this.direction = direction;
-    this.search = planner.findNextBatch();
+
+    this.search = planner.batches().findNextBatch();
   }
 
   /** Returns a phrase that can follow "Node 1" for each member of the cluster, by node ID. */
@@ -76,7 +74,7 @@ public final class DecisionExplainer {
     if (node.hasPassed()) {
       return "is done";
     }
-    if (!direction.isForward()) {
+    if (!planner.batches().cluster().history().direction().isForward()) {
       return "is left alone, because a rollback restarts only the nodes that failed";
     }
     return "needs no restart: no request is pending for it, and no change was detected";
@@ -111,8 +109,9 @@ public final class DecisionExplainer {
       return "is " + decision.message();
     }
     RollStage stage = batch.stage();
-    if (NodeAssessment.ids(planner.stages().candidatesFor(stage)).contains(node.nodeId())) {
-      String limit = planner.batchSelector().explainLimit(stage, batch.targets().size());
+    if (NodeAssessment.ids(planner.batches().stages().candidatesFor(stage))
+        .contains(node.nodeId())) {
+      String limit = planner.batches().batchSelector().explainLimit(stage, batch.targets().size());
       return "is not in the next batch, because " + limit;
     }
     return "waits, because the roll must first " + stage.description();

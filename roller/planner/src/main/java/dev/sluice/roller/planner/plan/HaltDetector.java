@@ -24,18 +24,7 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** Detects the conditions that halt a roll. */
-public final class HaltDetector {
-
-  private final List<NodeAssessment> nodes;
-  private final RollHistory history;
-  private final RollPolicy policy;
-
-  HaltDetector(List<NodeAssessment> nodes, RollHistory history, RollPolicy policy) {
-
-    this.nodes = nodes;
-    this.history = history;
-    this.policy = policy;
-  }
+public record HaltDetector(List<NodeAssessment> nodes, RollHistory history, RollPolicy policy) {
 
   /** Returns the most important reason for which a node halts the roll, if there is one. */
   Optional<HaltReason> detect() {
@@ -139,8 +128,8 @@ public final class HaltDetector {
       case STORAGE_LOST -> remedies.add(new Remedy.RestoreStorage(node.nodeId()));
       case CHECK_MISSING, NOT_A_VOTER -> remedies.add(new Remedy.EndCause());
     }
-    if (failed.failure().isWaivable()) {
-      remedies.add(new Remedy.Waive(List.of(failed.change().failureId(node.nodeId()))));
+    for (Failure.Waiver waiver : failed.failure().waivers()) {
+      remedies.add(new Remedy.Waive(List.of(waiver.id())));
     }
     return remedies;
   }

@@ -5,6 +5,7 @@ import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.RestartReason;
+import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
@@ -60,19 +61,12 @@ public final class HostChecks {
   private final Map<List<Integer>, Boolean> sparable = new HashMap<>();
 
   HostChecks(
-      ClusterSnapshot snapshot,
-      SortedMap<Integer, NodeAssessment> nodes,
-      RollHistory history,
-      RollPolicy policy,
-      Hosts hosts,
-      QuorumSafety quorum,
-      SafetyChecks safety,
-      StageAssigner stages) {
-    this.snapshot = snapshot;
-    this.nodes = nodes;
-    this.history = history;
-    this.policy = policy;
-    this.hosts = hosts;
+      ClusterAssessment cluster, QuorumSafety quorum, SafetyChecks safety, StageAssigner stages) {
+    this.snapshot = cluster.snapshot();
+    this.nodes = cluster.nodesById();
+    this.history = cluster.history();
+    this.policy = cluster.policy();
+    this.hosts = cluster.hosts();
     this.quorum = quorum;
     this.safety = safety;
     this.stages = stages;
@@ -139,7 +133,7 @@ public final class HostChecks {
   List<BlockedNode> blockWholeHosts(
       RollStage stage, List<NodeAssessment> candidates, List<BlockedNode> violations) {
     Set<Integer> blockedIds = new HashSet<>();
-    withoutExempt(violations).forEach(violation -> blockedIds.add(violation.nodeId()));
+    policy.withoutExempt(violations).forEach(violation -> blockedIds.add(violation.nodeId()));
     List<BlockedNode> blocked = new ArrayList<>();
     for (NodeAssessment node : candidates) {
       if (affectsHost(stage, node) && !blockedIds.contains(node.nodeId())) {
@@ -227,7 +221,8 @@ public final class HostChecks {
       return List.of();
     }
     List<Integer> atRiskIds = NodeAssessment.ids(atRisk);
-    List<BlockedNode> blocked = new ArrayList<>(withoutExempt(safety.checkStop(List.of(stopping))));
+    List<BlockedNode> blocked =
+        new ArrayList<>(policy.withoutExempt(safety.checkStop(List.of(stopping))));
     blocked.removeIf(violation -> !atRiskIds.contains(violation.nodeId()));
     Optional<String> lockFailure = snapshot.obstacles().lockFailure();
     for (NodeAssessment other : atRisk) {
@@ -386,12 +381,6 @@ public final class HostChecks {
 
   private boolean areExempt(List<Integer> nodeIds, SafetyRule rule) {
     return nodeIds.stream().allMatch(id -> policy.isExempt(id, rule));
-  }
-
-  private List<BlockedNode> withoutExempt(List<BlockedNode> violations) {
-    return violations.stream()
-        .filter(violation -> !policy.isExempt(violation.nodeId(), violation.reason().rule()))
-        .toList();
   }
 
   private NodeAssessment node(int nodeId) {

@@ -2,6 +2,7 @@
 package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.batching.BatchSolver;
+import dev.sluice.roller.planner.health.RegressionDetector;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -49,6 +50,7 @@ public final class RollPlanBuilder {
 
   private final NextStepPlanner planner;
 
+  private final BatchFinder finder;
   private final RollPolicy policy;
   private final SafetyChecks safety;
   private final List<Step> steps = new ArrayList<>();
@@ -56,16 +58,17 @@ public final class RollPlanBuilder {
 
   public RollPlanBuilder(NextStepPlanner planner, RollPolicy policy) {
     this.planner = planner;
+    this.finder = planner.batches();
     this.policy = policy;
-    this.safety = projectedSafetyChecks(planner, policy);
+    this.safety = projectedSafetyChecks();
   }
 
   public RollPlan build() {
     RollDecision nextDecision = planner.decide();
-    StageAssigner stages = planner.stages();
+    StageAssigner stages = finder.stages();
     blocked.addAll(stages.skippedNodes());
     blocked.addAll(stages.blocked());
-    blocked.addAll(planner.unmanagedNodes());
+    blocked.addAll(finder.unmanagedNodes());
     addSteps(RollStage.NOT_RUNNING, stages.candidatesFor(RollStage.NOT_RUNNING));
     addAllowedSteps(RollStage.NOT_READY);
     addSteps(RollStage.RECONFIGURE, stages.candidatesFor(RollStage.RECONFIGURE));
@@ -76,8 +79,8 @@ public final class RollPlanBuilder {
     if (nextDecision instanceof RollDecision.Execute next) {
       moveToFront(next);
     }
-    List<String> warnings = new ArrayList<>(planner.health().warnings());
-    warnings.addAll(planner.hostChecks().warnings());
+    List<String> warnings = new ArrayList<>(new RegressionDetector(finder.cluster()).warnings());
+    warnings.addAll(finder.hostChecks().warnings());
     return new RollPlan(nextDecision, steps, blocked, hint, warnings);
   }
 
@@ -111,7 +114,7 @@ public final class RollPlanBuilder {
   }
 
   /** Returns safety checks that count the nodes that are expected to recover as in sync. */
-  private static SafetyChecks projectedSafetyChecks(NextStepPlanner planner, RollPolicy policy) {
+  private SafetyChecks projectedSafetyChecks() {
     // A repair is expected to bring the followers of the failed node back in sync too.
     boolean repairIsDue = planner.nodes().stream().anyMatch(NodeAssessment::needsRepair);
     Set<Integer> assumedInSync = new TreeSet<>();
@@ -123,9 +126,9 @@ public final class RollPlanBuilder {
       }
     }
     if (assumedInSync.isEmpty()) {
-      return planner.safety();
+      return finder.safety();
     }
-    return new SafetyChecks(planner.snapshot(), nodes, planner.quorum(), policy, assumedInSync);
+    return new SafetyChecks(planner.snapshot(), nodes, finder.quorum(), policy, assumedInSync);
   }
 
   private static boolean isExpectedToRecover(NodeAssessment node) {
@@ -140,7 +143,7 @@ public final class RollPlanBuilder {
   private void addSteps(RollStage stage, List<NodeAssessment> nodes) {
     List<NodeAssessment> remaining = new ArrayList<>(nodes);
     while (!remaining.isEmpty()) {
-      List<NodeAssessment> batch = List.copyOf(planner.batchSelector().select(stage, remaining));
+      List<NodeAssessment> batch = List.copyOf(finder.batchSelector().select(stage, remaining));
       addStep(stage, batch);
       remaining.removeAll(batch);
     }
@@ -157,7 +160,7 @@ public final class RollPlanBuilder {
       addSteps(RollStage.BROKER, brokers);
       return Optional.empty();
     }
-    int trialCount = planner.batchSelector().needsTrialBroker() ? 1 : 0;
+    int trialCount = finder.batchSelector().needsTrialBroker() ? 1 : 0;
     addSteps(RollStage.BROKER, brokers.subList(0, trialCount));
     List<NodeAssessment> remaining = brokers.subList(trialCount, brokers.size());
     if (remaining.isEmpty()) {
@@ -232,20 +235,20 @@ public final class RollPlanBuilder {
    * node stands for each host that reboots.
    */
   private List<NodeAssessment> setAsideBlocked(RollStage stage) {
-    List<NodeAssessment> candidates = planner.stages().candidatesFor(stage);
-    HostChecks hosts = planner.hostChecks();
+    List<NodeAssessment> candidates = finder.stages().candidatesFor(stage);
+    HostChecks hosts = finder.hostChecks();
     List<List<NodeAssessment>> batches = candidates.stream().map(List::of).toList();
     var blockedInStage =
-        new ArrayList<>(planner.withoutExempt(hosts.checkStop(safety, stage, batches)));
+        new ArrayList<>(policy.withoutExempt(hosts.checkStop(safety, stage, batches)));
     for (NodeAssessment node : candidates) {
-      Optional<BlockReason> reason = planner.actionChecks().checkPlatform(node);
+      Optional<BlockReason> reason = finder.actionChecks().checkPlatform(node);
       if (reason.isPresent()) {
         blockedInStage.add(new BlockedNode(node.nodeId(), reason.get()));
       }
     }
     blockedInStage.addAll(hosts.blockWholeHosts(stage, candidates, blockedInStage));
-    NextStepPlanner.addNew(blocked, blockedInStage);
-    return hosts.onePerReboot(stage, NextStepPlanner.withoutBlocked(candidates, blockedInStage));
+    BatchFinder.addNew(blocked, blockedInStage);
+    return hosts.onePerReboot(stage, BatchFinder.withoutBlocked(candidates, blockedInStage));
   }
 
   private void addStep(RollStage stage, List<NodeAssessment> nodes) {
@@ -254,8 +257,8 @@ public final class RollPlanBuilder {
 
   private void addStep(
       RollStage stage, List<NodeAssessment> selected, List<BatchConflict> conflicts) {
-    List<NodeAssessment> nodes = planner.hostChecks().withRebootedNodes(stage, selected);
+    List<NodeAssessment> nodes = finder.hostChecks().withRebootedNodes(stage, selected);
     List<Outage> outages = stage == RollStage.RECONFIGURE ? List.of() : safety.outages(nodes);
-    steps.add(new Step(stage, NextStepPlanner.targets(stage, nodes), conflicts, outages));
+    steps.add(new Step(stage, BatchFinder.targets(stage, nodes), conflicts, outages));
   }
 }

@@ -4,6 +4,7 @@ package dev.sluice.roller.planner.plan;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.RestartReason;
+import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.config.ConfigOperation;
 import dev.sluice.roller.planner.config.ConfigUpdateMode;
 import dev.sluice.roller.planner.journal.RollHistory;
@@ -38,20 +39,17 @@ final class StageAssigner {
   private final List<BlockedNode> blocked = new ArrayList<>();
   private final List<BlockedNode> skippedNodes = new ArrayList<>();
 
-  StageAssigner(
-      Instant now,
-      List<NodeAssessment> nodes,
-      RollHistory history,
-      RollPolicy policy,
-      QuorumSafety quorum) {
-    this.now = now;
-    this.allNodes = nodes;
-    this.history = history;
-    this.policy = policy;
+  StageAssigner(ClusterAssessment cluster, QuorumSafety quorum) {
+    this.now = cluster.snapshot().now();
+    this.allNodes = cluster.nodes();
+    this.history = cluster.history();
+    this.policy = cluster.policy();
     this.quorum = quorum;
     this.brokerWithUnknownConfig =
-        nodes.stream().filter(node -> node.isBroker() && node.configDiff().isEmpty()).findFirst();
-    nodes.forEach(this::assign);
+        allNodes.stream()
+            .filter(node -> node.isBroker() && node.configDiff().isEmpty())
+            .findFirst();
+    allNodes.forEach(this::assign);
     candidates.forEach((stage, stageNodes) -> stageNodes.sort(orderWithin(stage)));
   }
 

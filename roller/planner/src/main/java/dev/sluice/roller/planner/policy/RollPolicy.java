@@ -2,7 +2,9 @@
 package dev.sluice.roller.planner.policy;
 
 import dev.sluice.roller.planner.config.ConfigApprovals;
+import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.SafetyRule;
+import dev.sluice.roller.planner.snapshot.PartitionTable;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -165,6 +167,22 @@ public record RollPolicy(
         configApprovals,
         expectedVersion,
         new VerifyPolicy(Duration.ZERO, verify.ignoredListeners(), verify.ephemeralStorage()));
+  }
+
+  /**
+   * Returns whether the table may temporarily lack partitions of the node, and the operator has not
+   * exempted the node from the visibility rule.
+   */
+  public boolean mayHidePartitions(PartitionTable table, int nodeId) {
+    return table.visibility().unverifiedBrokers().containsKey(nodeId)
+        && !isExempt(nodeId, SafetyRule.VISIBILITY);
+  }
+
+  /** Returns the violations for which the operator has given no exemption. */
+  public List<BlockedNode> withoutExempt(List<BlockedNode> violations) {
+    return violations.stream()
+        .filter(violation -> !isExempt(violation.nodeId(), violation.reason().rule()))
+        .toList();
   }
 
   public boolean isExempt(int nodeId, SafetyRule rule) {

@@ -63,6 +63,14 @@ public record RollTimeouts(
     return observationTimeout.multipliedBy(3);
   }
 
+  /**
+   * Returns how long a node may make no progress before a repair that is allowed becomes due. With
+   * a longer delay than the timeout, every retry would halt before its repair.
+   */
+  public Duration repairDelay() {
+    return Collections.min(List.of(Duration.ofSeconds(30), restartProgressTimeout));
+  }
+
   /** Returns how long a dynamic config update may take to become visible. */
   public Duration reconfigurationTimeout() {
     return observationTimeout;
@@ -79,17 +87,16 @@ public record RollTimeouts(
   }
 
   /**
-   * Returns how long a broker must lead if no writes prove that its followers can fetch. Kafka
-   * takes up to 1.5 times {@code replica.lag.time.max.ms} to remove a follower that cannot fetch
-   * from the ISR (ReplicaManager.maybeShrinkIsr), and the roller gets five more seconds to see
-   * that. The default is thus 50 seconds.
+   * Returns how long it can take until the ISR shows a follower that cannot fetch. Kafka takes up
+   * to 1.5 times {@code replica.lag.time.max.ms} to remove a follower that cannot fetch from the
+   * ISR (ReplicaManager.maybeShrinkIsr), and the roller gets five more seconds to see that. The
+   * default is thus 50 seconds.
    *
    * @param replicaLagTime the broker's {@code replica.lag.time.max.ms}; empty to assume the default
    */
-  public Duration idleReadyTime(Optional<Duration> replicaLagTime) {
+  public Duration isrShrinkTime(Optional<Duration> replicaLagTime) {
     Duration lagTime = replicaLagTime.orElse(DEFAULT_REPLICA_LAG_TIME);
-    Duration isrShrinkTime = lagTime.multipliedBy(3).dividedBy(2).plusSeconds(5);
-    return Collections.max(List.of(minReadyTime, isrShrinkTime));
+    return lagTime.multipliedBy(3).dividedBy(2).plusSeconds(5);
   }
 
   /** Returns a copy without a long {@code minReadyTime}, which would delay undoing a bad change. */

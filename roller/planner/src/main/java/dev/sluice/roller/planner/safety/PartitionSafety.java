@@ -15,11 +15,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Checks that restarts leave every partition with enough in-sync replicas.
@@ -47,7 +50,11 @@ public final class PartitionSafety {
   private final boolean[] confirmedDown;
   private final boolean[] assumedInSync;
   private final boolean[] repairing;
-  private final boolean[] cutOff;
+
+  /**
+   * The leaders under repair that have two stalled followers, and a partition that rejects writes.
+   */
+  private final Set<Integer> unreachableIds = new HashSet<>();
 
   /**
    * Creates the checks for one snapshot.
@@ -71,7 +78,7 @@ public final class PartitionSafety {
     this.confirmedDown = new boolean[nodeIds.length];
     this.assumedInSync = new boolean[nodeIds.length];
     this.repairing = new boolean[nodeIds.length];
-    this.cutOff = new boolean[nodeIds.length];
+
     for (int i = 0; i < nodeIds.length; i++) {
       NodeAssessment node = nodes.get(nodeIds[i]);
       if (node == null) {
@@ -83,9 +90,14 @@ public final class PartitionSafety {
       stopped[i] = node.state() instanceof NodeState.NotRunning;
       stoppedOrFenced[i] = stopped[i] || (notReady && node.fenced());
       confirmedDown[i] = stopped[i] || notReady;
-      // The restart of a node that may be healthy is no reason to lift a rule.
-      repairing[i] = node.needsRepair() && !node.needsUnconfirmedRepair();
-      cutOff[i] = node.cutOff();
+      repairing[i] = node.needsRepair();
+      if (repairing[i] && node.followers().stalledIds().size() > 1) {
+        int id = node.nodeId();
+        Predicate<PartitionCursor> rejects = led -> led.isLedBy(id) && led.rejectsWrites();
+        if (!PartitionSet.of(partitions, rejects).isEmpty()) {
+          unreachableIds.add(id);
+        }
+      }
     }
   }
 
@@ -306,9 +318,13 @@ public final class PartitionSafety {
     if (node == null) {
       return "not managed by this roller";
     }
-    if (awaitsLeaderRepair(partition) && partition.risksUncleanElection()) {
-      return "out of sync, and electing it would lose records (to repair the leader, set unclean.leader.election.enable=false on topic %s)"
-          .formatted(partition.topic());
+    if (isStuckBehindRepair(partition) && !partition.isInSync(position)) {
+      if (partition.risksUncleanElection()) {
+        return "out of sync, and electing it would lose records (to repair the leader, set unclean.leader.election.enable=false on topic %s)"
+            .formatted(partition.topic());
+      }
+      return "up, but fetches nothing from node %1$d; if the change has locked it out, it cannot rejoin until node %1$d restarts"
+          .formatted(partition.leaderId());
     }
     return serving[index] ? "out of sync but " + node.state().message() : node.state().message();
   }
@@ -372,25 +388,23 @@ public final class PartitionSafety {
   }
 
   /**
-   * Returns whether the followers cannot rejoin the ISR until their leader restarts, because the
-   * roll's change has cut them off from that leader. The restart may take the partition offline, so
-   * the current observation must show that no follower fetches. It is not enough that the leader
-   * has failed a check earlier, or has failed some other check.
+   * Returns whether the leader's repair may take a short partition offline. That needs evidence
+   * from this observation that waiting cannot help, and that clients already suffer. How the leader
+   * has failed does not matter, so a wrong verdict cannot cause an outage.
    */
   private boolean awaitsLeaderRepair(PartitionCursor partition) {
-    if (partition.isOffline()) {
-      return false;
-    }
-    int leaderIndex = partition.nodeIndex(partition.leaderPosition());
-    return repairing[leaderIndex]
-        && cutOff[leaderIndex]
-        && partition.hasIsolatedLeader()
-        && partition.allReplicasMatch(this::isActive);
+    return isStuckBehindRepair(partition)
+        && partition.isShort()
+        && (partition.rejectsWrites() || unreachableIds.contains(partition.leaderId()));
   }
 
-  private boolean isActive(int nodeId) {
-    NodeAssessment node = nodes.get(nodeId);
-    return node != null && node.isActive();
+  /** Returns whether the leader is due for a repair, and all missing followers are stalled. */
+  private boolean isStuckBehindRepair(PartitionCursor partition) {
+    if (partition.isOffline() || !repairing[partition.nodeIndex(partition.leaderPosition())]) {
+      return false;
+    }
+    NodeAssessment leader = Objects.requireNonNull(nodes.get(partition.leaderId()));
+    return leader.followers().stalledIds().containsAll(partition.missingReplicas());
   }
 
   private boolean isInSync(PartitionCursor partition, int position) {

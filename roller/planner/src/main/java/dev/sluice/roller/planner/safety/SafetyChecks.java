@@ -159,8 +159,8 @@ public final class SafetyChecks {
     if (snapshot.reassignments() instanceof Missing<Reassignments>(String reason)) {
       return Optional.of(new BlockReason.ReassignmentsUnknown(reason));
     }
-    if (node.needsRepair() && node.cutOff()) {
-      return Optional.empty(); // No reassignment can copy from this broker until it has restarted.
+    if (node.needsRepair() && !node.followers().stalledIds().isEmpty()) {
+      return Optional.empty(); // The reassignment may be unable to copy until this broker restarts.
     }
     Reassignments reassignments = snapshot.knownReassignments();
     return reassignments

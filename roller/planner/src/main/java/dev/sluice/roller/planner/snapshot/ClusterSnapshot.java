@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.snapshot;
 
+import dev.sluice.roller.planner.snapshot.Observed.Known;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Objects;
@@ -40,6 +41,16 @@ public record ClusterSnapshot(
   /** Returns the status of a node that is known to be in the snapshot. */
   public NodeStatus node(int nodeId) {
     return Objects.requireNonNull(nodes.get(nodeId));
+  }
+
+  /** Returns whether the quorum is known to have a leader, without which no ISR can change. */
+  public boolean hasActiveController() {
+    return quorum instanceof Known<QuorumStatus>(var status, _) && status.leader().isPresent();
+  }
+
+  /** Returns the partitions, or none if they could not be described. */
+  public PartitionTable knownPartitions() {
+    return partitions.toOptional().orElse(PartitionTable.EMPTY);
   }
 
   /** Returns the reassignments, or none if they could not be listed. */

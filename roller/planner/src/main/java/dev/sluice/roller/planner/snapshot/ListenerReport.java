@@ -3,9 +3,12 @@ package dev.sluice.roller.planner.snapshot;
 
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -76,15 +79,17 @@ public record ListenerReport(
     return checks.stream().filter(check -> check.failure().isEmpty()).map(Check::property).toList();
   }
 
-  /**
-   * Describes the first of the properties that does not hold, in a clause that starts with "its".
-   */
-  public Optional<String> findLost(List<ListenerProperty> expected) {
+  /** Describes the first lost property of each listener, in clauses that start with "its". */
+  public Set<String> findLost(List<ListenerProperty> expected) {
     List<ListenerProperty> confirmed = confirmed();
-    return expected.stream()
-        .filter(property -> !confirmed.contains(property))
-        .findFirst()
-        .map(this::describeLoss);
+    Set<String> listeners = new HashSet<>();
+    Set<String> losses = new LinkedHashSet<>();
+    for (ListenerProperty property : expected) {
+      if (!confirmed.contains(property) && listeners.add(property.listener())) {
+        losses.add(describeLoss(property));
+      }
+    }
+    return losses;
   }
 
   private String describeLoss(ListenerProperty lost) {

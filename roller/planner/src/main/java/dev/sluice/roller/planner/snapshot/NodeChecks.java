@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.snapshot;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -24,6 +25,8 @@ import java.util.TreeMap;
  *     leads; lacks the followers whose end offsets cannot be read
  * @param coordinatorsLoaded whether the broker's coordinators have stopped loading their partitions
  * @param coordinators what the loading has resulted in
+ * @param remoteReads just before a change, a sample of the tiered partitions that prefer the broker
+ *     as their leader. After the change, those of the baseline that the broker leads.
  */
 public record NodeChecks(
     Observed<ListenerReport> listeners,
@@ -34,7 +37,8 @@ public record NodeChecks(
     Optional<ReplicaLag> lag,
     Map<Integer, ReplicaLag> followerLag,
     Observed<Boolean> coordinatorsLoaded,
-    CoordinatorReport coordinators) {
+    CoordinatorReport coordinators,
+    Observed<List<RemoteRead>> remoteReads) {
 
   /** For an observation that precedes no change, and so needs no checks. */
   public static final NodeChecks NONE =
@@ -53,7 +57,7 @@ public record NodeChecks(
     followerLag = Map.copyOf(followerLag);
   }
 
-  /** Creates the checks of a node for which no coordinator has a fault. */
+  /** Creates the checks of a node for which no coordinator has a fault, and no topic is tiered. */
   public NodeChecks(
       Observed<ListenerReport> listeners,
       List<CanaryStatus> canaries,
@@ -72,7 +76,8 @@ public record NodeChecks(
         lag,
         followerLag,
         coordinatorsLoaded,
-        CoordinatorReport.EMPTY);
+        CoordinatorReport.EMPTY,
+        Observed.known(List.of(), Instant.EPOCH));
   }
 
   /**
@@ -91,6 +96,11 @@ public record NodeChecks(
     public static HookResult notYet(String reason) {
       return new HookResult(Optional.of(reason), true);
     }
+  }
+
+  /** Returns the broker's {@code replica.lag.time.max.ms}, if it is known. */
+  public Optional<Duration> replicaLagTime() {
+    return listeners.toOptional().flatMap(ListenerReport::replicaLagTime);
   }
 
   /** Returns why the latest run of the verify hook failed, if it did. */

@@ -92,9 +92,33 @@ public final class PartitionCursor {
     return isrSize() <= minIsrs[minIsrs.length - 1];
   }
 
-  /** Returns whether the leader has lost all its followers, or too many to accept writes. */
-  public boolean hasIsolatedLeader() {
-    return !isOffline() && isrSize() < Math.min(Math.max(2, minIsr()), replicaCount);
+  /**
+   * Returns whether the leader refuses {@code acks=all}, even under the lowest min ISR that it may
+   * have.
+   */
+  public boolean rejectsWrites() {
+    return isOffline() || isrSize() < Math.min(minIsrs[0], replicaCount);
+  }
+
+  /** Returns whether the partition is below min ISR, or has followers of which none is in sync. */
+  public boolean isShort() {
+    return isUnderMinIsr() || (isrSize() == 1 && replicaCount > 1);
+  }
+
+  /**
+   * Returns the IDs of the replicas that are out of sync, or of all if the partition is offline.
+   */
+  public List<Integer> missingReplicas() {
+    List<Integer> missingIds = replicas();
+    if (!isOffline()) {
+      missingIds.removeAll(isr());
+    }
+    return missingIds;
+  }
+
+  /** Returns the node ID of the leader. The partition must not be offline. */
+  public int leaderId() {
+    return replica(leaderPosition);
   }
 
   /**

@@ -4,10 +4,12 @@ package dev.sluice.roller.planner.snapshot;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * A compact table of the partitions of a cluster.
@@ -42,6 +44,7 @@ public final class PartitionTable {
   private final PartitionVisibility visibility;
   private final Map<Integer, ReplicationStatus> replication;
   private final Map<Integer, Set<String>> catchingUp;
+  private final Set<String> tieredTopics;
 
   private PartitionTable(Builder builder) {
     this.chunks = List.copyOf(builder.chunks);
@@ -54,6 +57,7 @@ public final class PartitionTable {
     this.visibility = builder.visibility;
     this.replication = Map.copyOf(builder.replication);
     this.catchingUp = Map.copyOf(builder.catchingUp);
+    this.tieredTopics = Set.copyOf(builder.tieredTopics);
   }
 
   /** Consecutive partitions of one topic and the position of their encoded data. */
@@ -98,6 +102,11 @@ public final class PartitionTable {
     return names != null && names.contains(partition.name());
   }
 
+  /** Returns the names of the topics with {@code remote.storage.enable=true}. */
+  public Set<String> tieredTopics() {
+    return tieredTopics;
+  }
+
   public boolean hasCatchingUpReplicas() {
     return !catchingUp.isEmpty();
   }
@@ -125,6 +134,18 @@ public final class PartitionTable {
   /** Returns whether any partition has a leader, and a replica that is not in the ISR. */
   public boolean hasOutOfSyncReplicas() {
     return Arrays.stream(outOfSyncCounts).anyMatch(replicas -> replicas > 0);
+  }
+
+  /** Returns the names of all partitions that match, however many they are. */
+  public Set<String> names(Predicate<PartitionCursor> filter) {
+    Set<String> names = new HashSet<>();
+    forEach(
+        partition -> {
+          if (filter.test(partition)) {
+            names.add(partition.name());
+          }
+        });
+    return names;
   }
 
   /** Visits every partition in insertion order. */
@@ -188,6 +209,7 @@ public final class PartitionTable {
     private PartitionVisibility visibility = PartitionVisibility.COMPLETE;
     private final Map<Integer, ReplicationStatus> replication = new HashMap<>();
     private final Map<Integer, Set<String>> catchingUp = new HashMap<>();
+    private final Set<String> tieredTopics = new HashSet<>();
 
     private Builder() {}
 
@@ -205,6 +227,12 @@ public final class PartitionTable {
       Arrays.sort(sorted);
       // Most topics have the same values, so they share one array.
       this.minIsrs = Arrays.equals(sorted, this.minIsrs) ? this.minIsrs : sorted;
+      return this;
+    }
+
+    /** Marks the current topic as one that uses tiered storage. */
+    public Builder tiered() {
+      tieredTopics.add(topic);
       return this;
     }
 

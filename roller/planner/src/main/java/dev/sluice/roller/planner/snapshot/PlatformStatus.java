@@ -162,7 +162,8 @@ public record PlatformStatus(
    * A request to restart a node.
    *
    * @param detail the requester's explanation
-   * @param requestedAt the time of the request
+   * @param requestedAt the time of the request. It must not change, because a later time makes a
+   *     new request, which allows a repair.
    */
   public record RestartRequest(RestartTrigger trigger, String detail, Instant requestedAt) {
     public RestartRequest {
@@ -178,6 +179,12 @@ public record PlatformStatus(
     ROLL,
     /** The operator asked the platform for the restart, for example with an annotation. */
     BY_HAND,
+    /**
+     * An annotation on the pod asks for the restart. It disappears with the pod, so a container
+     * restart does not fulfill it.
+     */
+    POD_ANNOTATION,
+
     /** The process must reload a certificate or CA. */
     CERTIFICATE,
     /** A volume's file system is resized at the next start. */

@@ -20,7 +20,7 @@ public record StartupConfig(
     Optional<Set<Integer>> voterIds,
     List<ConfigChange> estimatedChanges,
     List<String> typeErrors,
-    String digest) {
+    Optional<String> digest) {
   public static final StartupConfig UNCHANGED =
-      new StartupConfig(Optional.empty(), List.of(), List.of(), "");
+      new StartupConfig(Optional.empty(), List.of(), List.of(), Optional.empty());
 }

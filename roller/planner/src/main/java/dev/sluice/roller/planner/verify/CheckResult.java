@@ -2,8 +2,10 @@
 package dev.sluice.roller.planner.verify;
 
 import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.snapshot.VerificationGap;
-import java.util.List;
+import java.util.Collection;
+import java.util.Optional;
 
 /**
  * The result of one {@link Check} at one observation. A cause is a clause that starts with "it".
@@ -31,21 +33,22 @@ sealed interface CheckResult {
   record ToleratedFailure(String cause) implements CheckResult {}
 
   /**
-   * The node has yet to meet the condition, and fails if it makes no progress.
+   * The node has yet to meet the condition, and the roll halts if the node makes no progress.
    *
    * @param remaining the work that is left, in a unit of the check's choice
+   * @param hint what such a halt adds to the condition, to name other possible causes
    */
-  record Pending(String condition, long remaining) implements CheckResult {}
+  record Pending(String condition, long remaining, Optional<String> hint) implements CheckResult {
 
-  /**
-   * The node has yet to meet the condition, but something other than the node can be the cause. If
-   * the node makes no progress, the roll halts without blaming it.
-   *
-   * @param remaining as for {@link Pending}
-   * @param suspectIds the other nodes that may be the cause, if any are known
-   */
-  record Inconclusive(String condition, long remaining, List<Integer> suspectIds)
-      implements CheckResult {}
+    Pending(String condition, long remaining) {
+      this(condition, remaining, Optional.empty());
+    }
+
+    static Pending onOtherNodes(String condition, long remaining, Collection<Integer> otherIds) {
+      String hint = "the cause may be this node or " + PlannerMessageFormat.nodes(otherIds);
+      return new Pending(condition, remaining, Optional.of(hint));
+    }
+  }
 
   /** The check has no answer yet. If it gets none, the roll halts without blaming the node. */
   record Unconfirmed(String condition) implements CheckResult {}
@@ -75,12 +78,17 @@ sealed interface CheckResult {
     }
   }
 
-  static CheckResult defect(String cause) {
+  static Failed defect(String cause) {
     return new Failed(Failure.Type.DEFECT, cause);
   }
 
-  default boolean isFailure() {
-    return this instanceof Failing || this instanceof Failed;
+  /** Returns how the check fails, as a clause that has its own subject. */
+  default Optional<String> failure() {
+    return switch (this) {
+      case Failing(String cause) -> Optional.of(cause);
+      case Failed failed -> Optional.of(failed.asClause());
+      default -> Optional.empty();
+    };
   }
 
   default boolean allowsNextCheck() {

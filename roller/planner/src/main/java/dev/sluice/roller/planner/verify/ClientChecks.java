@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Checks that clients can use a changed node as before. A <em>canary</em> is a client that the
  * roller runs, which keeps producing and consuming records on one partition for each broker.
  */
-public final class ClientChecks {
+public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
 
   /**
    * The fewest canary errors that can fail a node. Even a normal leader change makes one or two of
@@ -58,16 +58,6 @@ public final class ClientChecks {
    */
   private static final CheckResult WAS_DOWN =
       new CheckResult.NotVerifiable("it was not serving before the change");
-
-  private final NodeStatus node;
-  private final Change change;
-  private final RollPolicy policy;
-
-  ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
-    this.node = node;
-    this.change = change;
-    this.policy = policy;
-  }
 
   /** Returns whether the run that changed a controller could connect to it, and this run cannot. */
   static boolean hasLostConnection(NodeStatus node, Change change) {
@@ -91,8 +81,8 @@ public final class ClientChecks {
     if (report.isEmpty()) {
       return new CheckResult.Pending("its listeners are not verified yet", 0);
     }
-    Optional<String> lost = report.get().findLost(expected);
-    return lost.isPresent() ? new CheckResult.Failing(lost.get()) : CheckResult.passed();
+    Set<String> lost = report.get().findLost(expected);
+    return lost.isEmpty() ? CheckResult.passed() : new CheckResult.Failing(String.join("; ", lost));
   }
 
   /** Checks that no security setting is weaker than before, unless the operator has approved it. */
@@ -160,7 +150,7 @@ public final class ClientChecks {
     CheckResult overall = CheckResult.passed();
     for (CanaryStatus canary : node.checks().canaries()) {
       CheckResult result = checkCanary(canary, countsAfterChange(canary, startCounts));
-      if (result instanceof CheckResult.Inconclusive) {
+      if (result instanceof CheckResult.Pending) {
         overall = result; // Keep looking, because another canary may already have failed.
       } else if (!(result instanceof CheckResult.Passed)) {
         return result;
@@ -194,8 +184,7 @@ public final class ClientChecks {
     boolean servedByOtherBroker = canary.route() != CanaryStatus.Route.OWN_BROKER;
     if (usedOldConnection || (mustLead && servedByOtherBroker)) {
       // A reassignment may have made another broker the preferred leader of the partition.
-      return new CheckResult.Inconclusive(
-          "it has not served the canary as a leader yet", 0, List.of());
+      return new CheckResult.Pending("it has not served the canary as a leader yet", 0);
     }
     if (after.needsKey() && !before.needsKey()) {
       return CheckResult.defect(
@@ -249,12 +238,11 @@ public final class ClientChecks {
     }
     Optional<NodeChecks.HookResult> run = observedAfterChange(node.checks().hook().get());
     if (run.isEmpty()) {
-      return new CheckResult.Inconclusive("the verify hook has not passed yet", 0, List.of());
+      return new CheckResult.Pending("the verify hook has not passed yet", 0);
     }
     Optional<String> failure = run.get().failure();
     if (failure.isPresent() && run.get().temporary()) {
-      return new CheckResult.Inconclusive(
-          "the verify hook has not passed yet: " + failure.get(), 0, List.of());
+      return new CheckResult.Pending("the verify hook has not passed yet: " + failure.get(), 0);
     }
     if (failure.isPresent()) {
       return new CheckResult.Failing("its verify hook fails: " + failure.get());
@@ -327,7 +315,7 @@ public final class ClientChecks {
     return Optional.empty();
   }
 
-  static String describeFailure(CanaryStatus canary, int brokerId) {
+  public static String describeFailure(CanaryStatus canary, int brokerId) {
     return "the canary %s fails on the partition of node %d: %s"
         .formatted(canary.name(), brokerId, canary.error().orElseThrow());
   }

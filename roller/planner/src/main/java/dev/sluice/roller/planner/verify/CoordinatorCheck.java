@@ -41,7 +41,7 @@ final class CoordinatorCheck {
     if (!report.faults().isEmpty()) {
       int otherId = report.faults().getFirst().leaderId();
       String condition = describe("node " + otherId, otherId, faultsOf(otherId, report));
-      return new CheckResult.Inconclusive("healthy, but " + condition, 0, List.of(otherId));
+      return CheckResult.Pending.onOtherNodes("healthy, but " + condition, 0, List.of(otherId));
     }
     if (report.gap().isPresent()) {
       return new CheckResult.NotVerifiable(report.gap().get());

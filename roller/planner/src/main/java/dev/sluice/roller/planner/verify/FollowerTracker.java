@@ -2,10 +2,11 @@
 package dev.sluice.roller.planner.verify;
 
 import dev.sluice.roller.planner.journal.ClusterHealth;
-import dev.sluice.roller.planner.journal.RecentTrouble.FollowerStall;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.FollowerStatus;
 import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.Reassignments;
@@ -14,20 +15,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
- * Finds out whether followers are out of sync because they cannot reach a leader that the roll has
- * changed.
+ * Finds the followers that each changed leader has to wait for.
  *
- * <p>One follower outside the ISR says nothing about its leader, because the follower may have
- * paused or may be throttled. A broken inter-broker listener stops every follower. A leader is
- * therefore <em>cut off</em> only if every follower that is able to fetch has fetched nothing from
- * that leader for the check timeout, and there is at least one such follower.
+ * <p>It does not ask why a follower is missing, and takes no other partition as proof that the
+ * follower can fetch. Kafka keeps a follower in the ISR of an idle partition for as long as the end
+ * offsets are equal (ReplicaState.isCaughtUp).
  *
  * <p>An instance describes one snapshot. Not thread-safe.
  */
@@ -35,240 +34,110 @@ public final class FollowerTracker {
 
   private final ClusterSnapshot snapshot;
   private final RollHistory history;
-  private final Duration checkTimeout;
   private final PartitionTable table;
-  private final Reassignments reassignments;
-  private final ClusterHealth baseline;
 
-  /** By leader ID and then follower ID. Empty if no replica in the cluster is out of sync. */
-  private final Map<Integer, SortedMap<Integer, ReplicaCounts>> replicas = new TreeMap<>();
+  /** A throttled follower fetches only now and then, so any fetch since this time counts. */
+  private final Instant cutoff;
 
-  private final Map<Integer, Report> reports = new HashMap<>();
+  private final Map<Integer, Tally> talliesByLeader = new HashMap<>();
+  private final Map<Integer, Boolean> hasNewLagByFollower = new HashMap<>();
 
-  /** The replicas that one follower has of the partitions of one leader. */
-  private static final class ReplicaCounts {
-    int inSync;
-
-    /** Leaves out the replicas that were out of sync before, or that are being added. */
-    int lagging;
+  private static final class Tally {
+    final Set<Integer> awaitedIds = new TreeSet<>();
+    final Set<Integer> lostIds = new TreeSet<>();
+    final Set<String> names = new HashSet<>();
+    int count;
+    boolean cutOff;
   }
-
-  /** What a lagging follower shows about its leader. */
-  private enum Evidence {
-    /** Nothing, because the follower has trouble of its own. */
-    NONE,
-
-    /** The follower can reach the leader. */
-    FETCHES,
-
-    /** The follower has not been watched for long enough, or its progress cannot be read. */
-    UNDECIDED,
-
-    /** The follower has fetched nothing from the leader for the check timeout. */
-    STALLED
-  }
-
-  /**
-   * The followers of one leader that have left its ISRs during the roll.
-   *
-   * @param laggingReplicas the number of their out-of-sync replicas that the leader leads
-   * @param silentIds those that are able to fetch, but have not been seen to fetch from the leader
-   * @param cutOff whether the evidence shows that no follower can reach the leader
-   */
-  public record Report(
-      List<Integer> laggingIds, int laggingReplicas, List<Integer> silentIds, boolean cutOff) {}
 
   public FollowerTracker(ClusterSnapshot snapshot, RollHistory history, Duration checkTimeout) {
     this.snapshot = snapshot;
     this.history = history;
-    this.checkTimeout = checkTimeout;
-    this.table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
-    this.reassignments = snapshot.knownReassignments();
-    this.baseline = history.health().tolerated();
+    this.table = snapshot.knownPartitions();
+    this.cutoff = snapshot.now().minus(checkTimeout);
     if (table.hasOutOfSyncReplicas() && !history.nodes().isEmpty()) {
-      table.forEach(this::countReplicas);
+      table.forEach(this::count);
     }
   }
 
-  private void countReplicas(PartitionCursor partition) {
-    if (partition.isOffline()) {
+  public FollowerStatus statusOf(NodeStatus leader) {
+    Tally tally = talliesByLeader.getOrDefault(leader.id(), new Tally());
+    var partitions = new PartitionSet(tally.names, tally.count);
+    Set<Integer> stalledIds = new TreeSet<>(leader.checks().followerLag().keySet());
+    stalledIds.removeIf(id -> !isStalled(leader, id));
+    return new FollowerStatus(
+        tally.awaitedIds, tally.lostIds, partitions, stalledIds, tally.cutOff);
+  }
+
+  /** Returns whether any changed leader has to wait for the follower. */
+  boolean isAwaited(int followerId) {
+    return talliesByLeader.values().stream()
+        .anyMatch(tally -> tally.awaitedIds.contains(followerId));
+  }
+
+  private void count(PartitionCursor partition) {
+    if (partition.isOffline() || partition.isrSize() == partition.replicaCount()) {
       return;
     }
-    int leaderId = partition.replica(partition.leaderPosition());
-    var byFollower = replicas.computeIfAbsent(leaderId, _ -> new TreeMap<>());
-    for (int i = 0; i < partition.replicaCount(); i++) {
-      int followerId = partition.replica(i);
-      if (followerId == leaderId) {
+    NodeStatus leader = snapshot.nodes().get(partition.leaderId());
+    if (leader == null || !history.forNode(leader.id()).isChangedByRoll()) {
+      return;
+    }
+    List<Integer> awaitedIds = new ArrayList<>();
+    List<Integer> lostIds = new ArrayList<>();
+    for (int id : partition.missingReplicas()) {
+      if (!shouldBeInSync(partition, id)) {
         continue;
       }
-      ReplicaCounts counts = byFollower.computeIfAbsent(followerId, _ -> new ReplicaCounts());
-      if (partition.isInSync(i)) {
-        counts.inSync++;
-      } else if (shouldBeInSync(partition, followerId)) {
-        counts.lagging++;
+      if (snapshot.servesAllItsLogs(id)) {
+        if (partition.isShort() || !advances(leader, id)) {
+          awaitedIds.add(id);
+        }
+      } else if (partition.isrSize() == 1) {
+        lostIds.add(id);
       }
+    }
+    if (awaitedIds.isEmpty() && lostIds.isEmpty()) {
+      return;
+    }
+    Tally tally = talliesByLeader.computeIfAbsent(leader.id(), _ -> new Tally());
+    tally.awaitedIds.addAll(awaitedIds);
+    tally.lostIds.addAll(lostIds);
+    if (++tally.count <= PartitionSet.MAX_NAMES) {
+      tally.names.add(partition.name());
+    }
+    if (partition.rejectsWrites() && !awaitedIds.isEmpty()) {
+      tally.cutOff |= awaitedIds.stream().allMatch(id -> isStalled(leader, id));
     }
   }
 
   private boolean shouldBeInSync(PartitionCursor partition, int followerId) {
-    return baseline.activeNodes().contains(followerId)
-        && !baseline.outOfSync(followerId).contains(partition)
+    ClusterHealth before = history.health().tolerated();
+    Reassignments reassignments = snapshot.knownReassignments();
+    // If the follower lagged on too many partitions to record their names, only the count can tell.
+    boolean hasNewLag =
+        before.outOfSync(followerId).isComplete()
+            || hasNewLagByFollower.computeIfAbsent(
+                followerId, id -> !before.newlyOutOfSync(table, reassignments, id).isEmpty());
+    return hasNewLag
+        && before.activeNodes().contains(followerId)
+        && !before.outOfSync(followerId).contains(partition)
         && !reassignments.isAdding(partition, followerId);
   }
 
-  /** Describes a leader's followers. Only a leader that the roll has changed can be cut off. */
-  public Report report(int leaderId) {
-    return reports.computeIfAbsent(leaderId, this::createReport);
+  private boolean advances(NodeStatus leader, int followerId) {
+    ReplicaLag lag = leader.checks().followerLag().get(followerId);
+    return lag != null && lag.hasFetchedAfter(cutoff);
   }
 
-  private Report createReport(int leaderId) {
-    List<Integer> laggingIds = new ArrayList<>();
-    List<Integer> silentIds = new ArrayList<>();
-    int laggingReplicas = 0;
-    boolean mayBeReachable = false;
-    for (var follower : followersOf(leaderId).entrySet()) {
-      int followerId = follower.getKey();
-      int lagging = newlyLagging(followerId, follower.getValue());
-      if (lagging == 0) {
-        boolean inSync = follower.getValue().inSync > 0 && snapshot.servesRequests(followerId);
-        mayBeReachable |= inSync || hasJustFetched(leaderId, followerId);
-        continue;
-      }
-      laggingIds.add(followerId);
-      laggingReplicas += lagging;
-      Evidence evidence = findEvidence(leaderId, followerId);
-      if (evidence == Evidence.UNDECIDED || evidence == Evidence.STALLED) {
-        silentIds.add(followerId);
-      }
-      mayBeReachable |= evidence == Evidence.FETCHES || evidence == Evidence.UNDECIDED;
+  /** Returns whether the same two processes were measured for the check timeout without a fetch. */
+  private boolean isStalled(NodeStatus leader, int followerId) {
+    ReplicaLag lag = leader.checks().followerLag().get(followerId);
+    if (lag == null || lag.measuredSince().isAfter(cutoff) || lag.hasFetchedAfter(cutoff)) {
+      return false;
     }
-    boolean cutOff = !silentIds.isEmpty() && !mayBeReachable;
-    return new Report(laggingIds, laggingReplicas, silentIds, cutOff);
-  }
-
-  private SortedMap<Integer, ReplicaCounts> followersOf(int leaderId) {
-    return replicas.getOrDefault(leaderId, new TreeMap<>());
-  }
-
-  private int newlyLagging(int followerId, ReplicaCounts counts) {
-    if (counts.lagging == 0 || baseline.outOfSync(followerId).isComplete()) {
-      return counts.lagging;
-    }
-    // The follower lagged on too many partitions before the roll to record them by name. So count
-    // at most the number by which its lagging partitions have grown.
-    return Math.clamp(baseline.newlyOutOfSync(table, reassignments, followerId), 0, counts.lagging);
-  }
-
-  private Evidence findEvidence(int leaderId, int followerId) {
-    if (hasJustFetched(leaderId, followerId)) {
-      return Evidence.FETCHES;
-    }
-    if (hasTroubleOfItsOwn(followerId, leaderId)) {
-      return Evidence.NONE;
-    }
-    Optional<FollowerStall> stall = findOngoingStall(leaderId, followerId);
-    if (stall.isEmpty() || stall.get().since().plus(checkTimeout).isAfter(snapshot.now())) {
-      return Evidence.UNDECIDED;
-    }
-    // End offsets do not grow on a partition without writes. A follower that is still in the ISR of
-    // such a partition has fetched from this leader, or Kafka would have removed it
-    // (Replica.resetReplicaState). It may have stopped since, because Kafka keeps a follower in the
-    // ISR for as long as the end offsets are equal (ReplicaState.isCaughtUp).
-    return isStillInSomeIsr(stall.get()) ? Evidence.FETCHES : Evidence.STALLED;
-  }
-
-  /** Looks back for the check timeout, because a throttled follower fetches only now and then. */
-  private boolean hasJustFetched(int leaderId, int followerId) {
-    Optional<ReplicaLag> lag = lagOf(leaderId, followerId);
-    return lag.isPresent() && lag.get().hasFetchedAfter(snapshot.now().minus(checkTimeout));
-  }
-
-  private Optional<ReplicaLag> lagOf(int leaderId, int followerId) {
-    if (!snapshot.nodes().containsKey(leaderId)) {
-      return Optional.empty();
-    }
-    return Optional.ofNullable(snapshot.node(leaderId).checks().followerLag().get(followerId));
-  }
-
-  /** Returns whether a follower is down, has lost a disk, or mostly lags behind other leaders. */
-  private boolean hasTroubleOfItsOwn(int followerId, int leaderId) {
-    if (!snapshot.servesAllItsLogs(followerId)) {
-      return true;
-    }
-    int inSync = 0;
-    int lagging = 0;
-    for (var other : replicas.entrySet()) {
-      ReplicaCounts counts = other.getValue().get(followerId);
-      // Another leader that has yet to pass its change may be broken in the same way.
-      boolean mayBeBroken = history.forNode(other.getKey()).change().pending().isPresent();
-      if (counts != null && other.getKey() != leaderId && !mayBeBroken) {
-        inSync += counts.inSync;
-        lagging += newlyLagging(followerId, counts);
-      }
-    }
-    return lagging > inSync;
-  }
-
-  /** Returns the stall from the previous observation, unless this observation interrupts it. */
-  private Optional<FollowerStall> findOngoingStall(int leaderId, int followerId) {
-    Optional<ReplicaLag> lag = lagOf(leaderId, followerId);
-    if (lag.isEmpty()) {
-      return Optional.empty();
-    }
-    for (FollowerStall stall : history.health().recent().followerStalls()) {
-      if (stall.leaderId() == leaderId && stall.followerId() == followerId) {
-        Instant since = stall.since();
-        boolean restarted =
-            snapshot.node(leaderId).processChangedAfter(since)
-                || snapshot.node(followerId).processChangedAfter(since);
-        if (!restarted && !lag.get().hasFetchedAfter(since)) {
-          return Optional.of(stall);
-        }
-      }
-    }
-    return Optional.empty();
-  }
-
-  private boolean isStillInSomeIsr(FollowerStall stall) {
-    PartitionSet inSync =
-        PartitionSet.of(
-            table,
-            partition ->
-                partition.isLedBy(stall.leaderId())
-                    && stall.partitions().contains(partition)
-                    && !partition.lags(stall.followerId())
-                    && partition.hasReplica(id -> id == stall.followerId()));
-    return !inSync.isEmpty();
-  }
-
-  /** Returns the stalls that this snapshot continues or begins, behind the changed leaders. */
-  List<FollowerStall> trackStalls() {
-    List<FollowerStall> stalls = new ArrayList<>();
-    for (int leaderId : replicas.keySet()) {
-      if (!history.forNode(leaderId).isChangedByRoll()) {
-        continue;
-      }
-      for (int followerId : report(leaderId).laggingIds()) {
-        boolean stalled =
-            lagOf(leaderId, followerId).isPresent()
-                && !hasJustFetched(leaderId, followerId)
-                && !hasTroubleOfItsOwn(followerId, leaderId);
-        if (stalled) {
-          stalls.add(
-              findOngoingStall(leaderId, followerId)
-                  .orElseGet(() -> beginStall(leaderId, followerId)));
-        }
-      }
-    }
-    return stalls;
-  }
-
-  private FollowerStall beginStall(int leaderId, int followerId) {
-    PartitionSet shared =
-        PartitionSet.of(
-            table,
-            partition ->
-                partition.isLedBy(leaderId) && partition.hasReplica(id -> id == followerId));
-    return new FollowerStall(leaderId, followerId, snapshot.now(), shared);
+    return snapshot.servesAllItsLogs(followerId)
+        && !leader.processChangedAfter(cutoff)
+        && !snapshot.node(followerId).processChangedAfter(cutoff);
   }
 }

@@ -10,12 +10,7 @@ import dev.sluice.roller.planner.change.Progress;
 import dev.sluice.roller.planner.change.Target;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeState;
-import dev.sluice.roller.planner.policy.RollTimeouts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.Collections;
-import java.util.List;
 
 /**
  * Decides whether a node that has not passed its change may restart again. {@link ChangeVerifier}
@@ -24,25 +19,7 @@ import java.util.List;
  * <p>Such a restart is a <em>repair</em>. It is allowed only after the operator has corrected the
  * change or asked for a retry. Otherwise, the restart would fail in the same way.
  */
-public final class RepairRules {
-
-  /** If a repair is allowed, it is due once the node has made no progress for this long. */
-  public static final Duration REPAIR_DELAY = Duration.ofSeconds(30);
-
-  private final Change change;
-  private final boolean rollsForward;
-  private final boolean wasAlreadyDue;
-  private final Instant now;
-  private final Duration delay;
-
-  RepairRules(RollHistory history, int nodeId, Change change, Instant now, RollTimeouts timeouts) {
-    this.change = change;
-    this.rollsForward = history.direction().isForward();
-    this.wasAlreadyDue = history.forNode(nodeId).change() instanceof NodeChange.AwaitingRepair;
-    this.now = now;
-    // With a longer delay than the timeout, every retry would halt before its repair.
-    this.delay = Collections.min(List.of(REPAIR_DELAY, timeouts.restartProgressTimeout()));
-  }
+record RepairRules(ChangedNode node) {
 
   /**
    * Each correction of the desired state counts as one request to retry a node that has failed.
@@ -61,15 +38,15 @@ public final class RepairRules {
   /** Returns whether the roll is allowed to restart the node if the node is broken. */
   boolean isAllowed() {
     // During a rollback, a restart would load the bad config from the node's properties file.
-    if (change.isUpdate() && !rollsForward) {
+    if (node.change().isUpdate() && !node.history().direction().isForward()) {
       return false;
     }
-    return change.allowsRepair();
+    return node.change().allowsRepair();
   }
 
   /** Returns whether the node was started with a change that the operator has since corrected. */
   boolean runsSupersededChange() {
-    return change.isSuperseded() && !change.isUpdate();
+    return node.change().isSuperseded() && !node.change().isUpdate();
   }
 
   /** Returns whether to restart a node that fails a check now, instead of halting. */
@@ -89,6 +66,7 @@ public final class RepairRules {
     // A healthy node that is only being watched needs no repair. But a repair that is due stays due
     // until the node gets further than before. Otherwise, a node that looks healthy at every other
     // observation would never be repaired.
+    boolean wasAlreadyDue = node.previous() instanceof NodeChange.AwaitingRepair;
     boolean onlyWatched =
         state instanceof NodeState.CatchingUp(Check check, _, _)
             && check.compareTo(Check.READY_TIME) >= 0;
@@ -103,7 +81,8 @@ public final class RepairRules {
       return false;
     }
     boolean down = state instanceof NodeState.NotRunning || state instanceof NodeState.NotReady;
-    boolean stalled = progress.stalledFor(now).compareTo(delay) >= 0;
+    boolean stalled =
+        progress.stalledFor(node.now()).compareTo(node.policy().timeouts().repairDelay()) >= 0;
     return down || stalled;
   }
 }

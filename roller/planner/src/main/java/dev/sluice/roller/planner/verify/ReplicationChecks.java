@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.verify;
 
-import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.journal.ClusterHealth;
-import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.FollowerStatus;
 import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.SafetyRule;
-import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
@@ -19,9 +17,7 @@ import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
-import dev.sluice.roller.planner.snapshot.ReplicationStatus;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -34,56 +30,31 @@ import java.util.TreeSet;
  */
 final class ReplicationChecks {
 
+  private final ChangedNode changed;
   private final ClusterSnapshot snapshot;
-  private final RollHistory history;
-  private final RollPolicy policy;
-  private final ClusterHealth healthBeforeRoll;
   private final NodeStatus node;
-  private final Change change;
+
   private final PartitionTable table;
-  private final FollowerTracker.Report followers;
+  private final FollowerStatus followers;
 
-  /** The brokers that lead the partitions which this node follows. */
-  private final Set<Integer> leaderIds = new TreeSet<>();
-
-  /** The leaders behind which this node lags on at least one partition. */
+  /** The brokers that lead the partitions on which this node has not caught up. */
   private final Set<Integer> leadersAhead = new TreeSet<>();
-
-  /** Whether another follower is in sync on a partition on which this node lags. */
-  private boolean othersKeepUp;
 
   /** The number of partitions whose ISR this node has joined without having caught up. */
   private int catchingUp;
 
-  private final Set<Integer> catchingUpLeaderIds = new TreeSet<>();
-
   /** The number of partitions that prefer this node as their leader, but have another leader. */
   private int awaitingLeadership;
 
-  /** The number of partitions that this node leads with at least one follower in the ISR. */
-  private int ledWithFollowers;
+  private boolean leadsInSyncFollower;
 
-  /** The number of replicated partitions that this node leads without a follower in the ISR. */
-  private int ledAlone;
+  ReplicationChecks(ChangedNode changed) {
+    this.changed = changed;
+    this.snapshot = changed.snapshot();
+    this.node = changed.status();
 
-  ReplicationChecks(
-      ClusterSnapshot snapshot,
-      RollHistory history,
-      RollPolicy policy,
-      NodeStatus node,
-      Change change,
-      FollowerTracker.Report followers) {
-    this.followers = followers;
-    this.snapshot = snapshot;
-    this.history = history;
-    this.policy = policy;
-    this.healthBeforeRoll = history.health().tolerated();
-    this.node = node;
-    this.change = change;
-    this.table =
-        node.isBroker()
-            ? snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY)
-            : PartitionTable.EMPTY;
+    this.table = changed.partitions();
+    this.followers = changed.followers().statusOf(node);
     table.forEach(this::countPartition);
   }
 
@@ -92,41 +63,32 @@ final class ReplicationChecks {
     if (partition.isOffline() || !partition.hasReplica(id -> id == node.id())) {
       return;
     }
-    if (partition.isLedBy(node.id())) {
-      if (partition.isrSize() > 1) {
-        ledWithFollowers++;
-      } else if (partition.replicaCount() > 1) {
-        ledAlone++;
-      }
-      return;
-    }
+    leadsInSyncFollower |= partition.isLedBy(node.id()) && partition.isrSize() > 1;
     if (partition.awaitsPreferredLeader(node.id())) {
       awaitingLeadership++;
     }
-    if (snapshot.knownReassignments().isAdding(partition, node.id())) {
+    if (partition.isLedBy(node.id())
+        || snapshot.knownReassignments().isAdding(partition, node.id())) {
       return;
     }
-    int leaderId = partition.replica(partition.leaderPosition());
-    leaderIds.add(leaderId);
     if (partition.lags(node.id())) {
-      leadersAhead.add(leaderId);
-      othersKeepUp |= partition.isrSize() > 1;
+      leadersAhead.add(partition.leaderId());
     } else if (table.isCatchingUp(partition, node.id())) {
-      catchingUpLeaderIds.add(leaderId);
+      leadersAhead.add(partition.leaderId());
       catchingUp++;
     }
   }
 
   /** Checks that a controller has caught up with the quorum, and still votes if it did before. */
   CheckResult quorum() {
-    boolean wasVoter = change.baseline().voter();
+    boolean wasVoter = changed.change().baseline().voter();
     if (!node.isController() && !wasVoter) {
       return CheckResult.passed();
     }
     var notCaughtUp = new CheckResult.Pending("not yet caught up with the metadata quorum", 0);
     if (!(snapshot.quorum() instanceof Known<QuorumStatus>(QuorumStatus quorum, _))
         || quorum.leader().isEmpty()) {
-      if (change.isUpdate() || change.stoppedServingProcess()) {
+      if (changed.change().isUpdate() || changed.change().stoppedServingProcess()) {
         return notCaughtUp;
       }
       // This controller was down, and the quorum may need the roll to start other controllers too.
@@ -171,27 +133,29 @@ final class ReplicationChecks {
   CheckResult isr() {
     boolean partitionsUnknown =
         snapshot.partitions() instanceof Missing<?>
-            || HealthTracker.mayHidePartitions(table, node.id(), policy);
+            || changed.policy().mayHidePartitions(table, node.id());
     if (node.isBroker() && partitionsUnknown) {
       return new CheckResult.Unconfirmed("ISR membership unknown");
     }
     if (followers.cutOff()) {
       return CheckResult.defect(
-          "its followers dropped out of the ISR of %s that it leads, and none has fetched from it for %s; check that they can reach its inter-broker listener"
-              .formatted(
-                  partitions(ledAlone),
-                  PlannerMessageFormat.duration(policy.timeouts().checkTimeout())));
+          followers.describeCutOff(changed.policy().timeouts().checkTimeout()));
     }
-
-    int outOfSync =
+    ClusterHealth healthBeforeRoll = changed.history().health().tolerated();
+    PartitionSet outOfSync =
         healthBeforeRoll.newlyOutOfSync(table, snapshot.knownReassignments(), node.id());
-    if (outOfSync > 0) {
+    if (!outOfSync.isEmpty()) {
       String condition =
-          "not yet in the ISR of " + partitions(outOfSync) + describeLag(node.checks().lag());
-      if (lagPointsAtThisNode()) {
-        return new CheckResult.Pending(condition, outOfSync);
+          "not yet in the ISR of "
+              + partitions(outOfSync.count())
+              + describeLag(node.checks().lag());
+      String hint =
+          "check that it can reach the leaders of %s on %s, and log in to them"
+              .formatted(outOfSync.describe(), PlannerMessageFormat.nodes(leadersAhead));
+      if (!snapshot.hasActiveController()) {
+        hint = "Sluice sees no leader of the metadata quorum, without which no ISR can change";
       }
-      return new CheckResult.Inconclusive(condition, outOfSync, List.copyOf(leadersAhead));
+      return new CheckResult.Pending(condition, outOfSync.count(), Optional.of(hint));
     }
     if (catchingUp > 0) {
       // If the node led now, the current leaders would truncate the records that the node lacks.
@@ -199,7 +163,7 @@ final class ReplicationChecks {
           "in the ISR, but still copying "
               + partitions(catchingUp)
               + describeLag(node.checks().lag());
-      return new CheckResult.Inconclusive(condition, catchingUp, List.copyOf(catchingUpLeaderIds));
+      return CheckResult.Pending.onOtherNodes(condition, catchingUp, leadersAhead);
     }
     boolean comparedOnlyCounts = !healthBeforeRoll.outOfSync(node.id()).isComplete();
     if (comparedOnlyCounts && table.outOfSyncCount(node.id()) > 0) {
@@ -209,53 +173,37 @@ final class ReplicationChecks {
     return CheckResult.passed();
   }
 
-  /**
-   * Returns whether the node's lag is its own fault. A node that cannot fetch lags behind every one
-   * of its leaders. If it has only one leader, another follower must be in sync with that leader,
-   * because a leader that cannot be reached holds back every follower.
-   */
-  private boolean lagPointsAtThisNode() {
-    boolean leaderMayBeBroken =
-        leadersAhead.stream().anyMatch(id -> history.forNode(id).change().pending().isPresent());
-    boolean behindEveryLeader = leadersAhead.equals(leaderIds);
-    return behindEveryLeader && !leaderMayBeBroken && (leadersAhead.size() > 1 || othersKeepUp);
-  }
-
   /** Checks that the node's partitions have a leader, unless they had none before the roll. */
   CheckResult offlinePartitions() {
-    PartitionSet offline = PartitionSet.of(table, this::isOfflineBecauseOfThisNode);
-    int count = offline.minus(healthBeforeRoll.offline()).count();
+    PartitionSet before = changed.history().health().tolerated().offline();
+    int count = before.findNew(table, PartitionCursor::isOffline, this::dependsOnThisNode).count();
     if (count > 0) {
       return new CheckResult.Pending("no leader for " + partitions(count), count);
     }
     return CheckResult.passed();
   }
 
-  private boolean isOfflineBecauseOfThisNode(PartitionCursor partition) {
-    if (!partition.isOffline() || !partition.hasReplica(id -> id == node.id())) {
-      return false;
-    }
-    // If another replica is unavailable, the partition may be waiting for that replica's log.
-    return partition.allReplicasMatch(id -> id == node.id() || snapshot.servesAllItsLogs(id));
+  /** If another replica is unavailable, an offline partition may be waiting for that one's log. */
+  private boolean dependsOnThisNode(PartitionCursor partition) {
+    return partition.hasReplica(id -> id == node.id())
+        && partition.allReplicasMatch(id -> id == node.id() || snapshot.servesAllItsLogs(id));
   }
 
   /** Checks that the node leads the partitions that have it as their preferred leader. */
   CheckResult leadership() {
     // A config update takes no leadership away from the broker. Wait for an election only if the
     // canary's partition has another leader, because the canary would then not test this broker.
-    if (change.isUpdate() && !anotherBrokerServesCanary()) {
+    if (changed.change().isUpdate() && !anotherBrokerServesCanary()) {
       return CheckResult.passed();
     }
-    if (awaitingLeadership > 0 && policy.isExempt(node.id(), SafetyRule.LEADERSHIP)) {
+    if (awaitingLeadership > 0 && changed.policy().isExempt(node.id(), SafetyRule.LEADERSHIP)) {
       return new CheckResult.NotVerifiable("it is exempt");
     }
     if (awaitingLeadership == 0) {
       return CheckResult.passed();
     }
-    // The node is in sync, so only the controller can be holding up the election
-    // (PartitionChangeBuilder.isValidNewLeader).
     String condition = "not yet the leader of " + partitions(awaitingLeadership);
-    return new CheckResult.Inconclusive(condition, awaitingLeadership, List.of());
+    return new CheckResult.Pending(condition, awaitingLeadership);
   }
 
   private boolean anotherBrokerServesCanary() {
@@ -267,57 +215,51 @@ final class ReplicationChecks {
     return false;
   }
 
-  /**
-   * Checks that followers can fetch from the node. It does not wait for a follower that has trouble
-   * of its own, or that is catching up, as long as some follower is in sync.
-   */
+  /** Checks that the node has kept its followers; see {@link FollowerTracker}. */
   CheckResult followers() {
-    if (!followers.silentIds().isEmpty()) {
-      String condition =
-          "waiting for its out-of-sync followers on %s to fetch from it"
-              .formatted(PlannerMessageFormat.nodes(followers.silentIds()));
-      return new CheckResult.Inconclusive(
-          condition, followers.laggingReplicas(), followers.silentIds());
+
+    Set<Integer> ids = new TreeSet<>(followers.awaitedIds());
+    // Wait for a follower that is down only if no other follower has replicated a write from this
+    // leader. If the leader was down too, its followers may be waiting for the roll to start them.
+    boolean replicates = leadsInSyncFollower && table.replication(node.id()).advanced();
+    if (!replicates && changed.change().nodeServedBefore()) {
+      ids.addAll(followers.lostIds());
     }
-    // Without any follower in sync, nothing shows that the node replicates. A node that was down
-    // is the exception, because its followers may be down too, and waiting for the roll to start
-    // them.
-    List<Integer> laggingIds = followers.laggingIds();
-    if (ledWithFollowers > 0 || laggingIds.isEmpty() || !change.nodeServedBefore()) {
+    if (ids.isEmpty()) {
       return CheckResult.passed();
     }
     Optional<ReplicaLag> smallestLag =
         node.checks().followerLag().values().stream()
             .min(Comparator.comparingLong(ReplicaLag::records));
     String condition =
-        "waiting for a follower on "
-            + PlannerMessageFormat.nodes(laggingIds)
-            + " to rejoin the ISR"
-            + describeLag(smallestLag);
-    return new CheckResult.Inconclusive(condition, followers.laggingReplicas(), laggingIds);
+        "waiting for its followers on %s to rejoin the ISR of %s%s"
+            .formatted(
+                PlannerMessageFormat.nodes(ids),
+                followers.partitions().describe(),
+                describeLag(smallestLag));
+    return CheckResult.Pending.onOtherNodes(condition, followers.partitions().count(), ids);
   }
 
-  /** Checks that no high watermark is stuck, which shows a fault long before the ISR shrinks. */
-  CheckResult replication() {
-    if (table.replication(node.id()) == ReplicationStatus.STALLED) {
-      // One slow follower in the ISR is enough to hold back a high watermark. So is an ISR below
-      // min ISR (Partition.maybeIncrementLeaderHW).
-      return new CheckResult.Inconclusive(
-          "a follower does not fetch its new records", 0, inSyncFollowerIds());
+  /** Checks that the high watermarks keep up, which shows a fault long before the ISR shrinks. */
+  CheckResult highWatermarks() {
+    Set<String> heldBack = table.replication(node.id()).heldBack();
+    if (heldBack.isEmpty()) {
+      return CheckResult.passed();
     }
-    return CheckResult.passed();
-  }
-
-  private List<Integer> inSyncFollowerIds() {
-    Set<Integer> ids = new TreeSet<>();
+    Set<Integer> followerIds = new TreeSet<>();
     table.forEach(
         partition -> {
-          if (partition.isLedBy(node.id())) {
-            ids.addAll(partition.isr());
+          if (partition.isLedBy(node.id()) && heldBack.contains(partition.name())) {
+            followerIds.addAll(partition.isr());
           }
         });
-    ids.remove(node.id());
-    return List.copyOf(ids);
+    followerIds.remove(node.id());
+    String condition =
+        "waiting for its followers on %s to keep up with %s"
+            .formatted(
+                PlannerMessageFormat.nodes(followerIds),
+                new PartitionSet(heldBack, heldBack.size()).describe());
+    return CheckResult.Pending.onOtherNodes(condition, 0, followerIds);
   }
 
   /**
@@ -326,18 +268,19 @@ final class ReplicationChecks {
    * leader drops them after {@code replica.lag.time.max.ms} (Replica.resetReplicaState).
    */
   boolean isIdleLeader() {
-    if (change.isUpdate()) {
+    if (changed.change().isUpdate()) {
       return false; // An update closes none of the followers' connections.
     }
-    boolean idle = table.replication(node.id()) == ReplicationStatus.IDLE;
-    return idle && ledWithFollowers > 0 && !reachedUnchangedInterBrokerListener();
+    boolean idle = !table.replication(node.id()).advanced();
+    return idle && leadsInSyncFollower && !reachedUnchangedInterBrokerListener();
   }
 
   /** Returns whether the roller has connected to the node in the same way as a follower would. */
   private boolean reachedUnchangedInterBrokerListener() {
     Optional<String> endpoint =
         node.checks().listeners().toOptional().flatMap(ListenerReport::replicationEndpoint);
-    return endpoint.isPresent() && endpoint.equals(change.baseline().replicationEndpoint());
+    return endpoint.isPresent()
+        && endpoint.equals(changed.change().baseline().replicationEndpoint());
   }
 
   private static String partitions(int count) {

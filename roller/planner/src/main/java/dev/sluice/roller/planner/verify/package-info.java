@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Compares changed nodes with their baselines, and the cluster with its health before the roll. */
+/** Compares changed nodes with their baselines. */
 @NullMarked
 package dev.sluice.roller.planner.verify;
 

@@ -14,8 +14,8 @@ class PartitionSetTest {
 
   @Test
   void shouldFindNewPartitionsAlthoughOthersHaveRecovered() {
-    assertThat(range(2, 4).minus(range(0, 3))).isEqualTo(new PartitionSet(Set.of("t-3"), 1));
-    assertThat(range(1, 2).minus(range(0, 3)).isEmpty()).isTrue();
+    assertThat(findNew(range(0, 3), 2, 4)).isEqualTo(new PartitionSet(Set.of("t-3"), 1));
+    assertThat(findNew(range(0, 3), 1, 2).isEmpty()).isTrue();
   }
 
   @Test
@@ -29,22 +29,39 @@ class PartitionSetTest {
 
   @Test
   void shouldFindGrowthBeyondListedNames() {
-    assertThat(range(0, MANY).minus(range(0, PartitionSet.MAX_NAMES)).count())
+    assertThat(findNew(range(0, PartitionSet.MAX_NAMES), 0, MANY).count())
         .isEqualTo(MANY - PartitionSet.MAX_NAMES);
-    assertThat(range(0, MANY + 1).minus(range(0, MANY)).count()).isOne();
+    assertThat(findNew(range(0, MANY), 0, MANY + 1).count()).isOne();
   }
 
   @Test
   void shouldNotTakeUnlistedPartitionsForNewOnes() {
-    assertThat(range(1, MANY).minus(range(0, MANY)).isEmpty()).isTrue();
+    assertThat(findNew(range(0, MANY), 1, MANY).isEmpty()).isTrue();
+  }
+
+  @Test
+  void shouldFindRelevantPartitionAmongManyIrrelevantOnes() {
+    PartitionSet found =
+        range(0, MANY)
+            .findNew(table(MANY + 1), _ -> true, partition -> partition.partition() == MANY);
+
+    assertThat(found.count()).isOne();
+  }
+
+  private static PartitionSet findNew(PartitionSet earlier, int from, int to) {
+    return earlier.findNew(table(to), partition -> partition.partition() >= from, _ -> true);
   }
 
   private static PartitionSet range(int from, int to) {
+    return PartitionSet.of(table(to), partition -> partition.partition() >= from);
+  }
+
+  private static PartitionTable table(int partitions) {
     int[] replicas = {1};
     PartitionTable.Builder table = PartitionTable.builder().topic("t", 1);
-    IntStream.range(0, to)
+    IntStream.range(0, partitions)
         .forEach(
             partition -> table.partition(partition, replicas[0], replicas, replicas, new int[0]));
-    return PartitionSet.of(table.build(), partition -> partition.partition() >= from);
+    return table.build();
   }
 }

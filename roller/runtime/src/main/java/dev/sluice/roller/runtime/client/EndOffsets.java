@@ -8,6 +8,7 @@ import java.util.Map;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
@@ -50,26 +51,39 @@ public final class EndOffsets {
       ListOffsetsRequest.Builder request,
       Collection<TopicPartition> partitions)
       throws IOException {
-    Map<TopicPartition, ListOffsetsPartition> targets = new HashMap<>();
-    for (TopicPartition partition : partitions) {
-      var target = new ListOffsetsPartition().setPartitionIndex(partition.partition());
-      targets.put(partition, target.setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP));
-    }
-    request.setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets));
-    ListOffsetsResponse response = connection.send(request, ListOffsetsResponse.class);
-
     Map<TopicPartition, Long> offsets = new HashMap<>();
-    for (var topic : response.topics()) {
-      for (var partition : topic.partitions()) {
-        var name = new TopicPartition(topic.name(), partition.partitionIndex());
-        Errors error = Errors.forCode(partition.errorCode());
-        if (error == Errors.NONE) {
-          offsets.put(name, partition.offset());
-        } else if (error == Errors.OFFSET_NOT_AVAILABLE) {
-          offsets.put(name, WITHHELD);
-        }
+    for (var answer :
+        list(connection, request, partitions, ListOffsetsRequest.LATEST_TIMESTAMP).entrySet()) {
+      Errors error = Errors.forCode(answer.getValue().errorCode());
+      if (error == Errors.NONE) {
+        offsets.put(answer.getKey(), answer.getValue().offset());
+      } else if (error == Errors.OFFSET_NOT_AVAILABLE) {
+        offsets.put(answer.getKey(), WITHHELD);
       }
     }
     return offsets;
+  }
+
+  /** Sends ListOffsets for one timestamp, and returns every answer, including the errors. */
+  public static Map<TopicPartition, ListOffsetsPartitionResponse> list(
+      NodeConnection connection,
+      ListOffsetsRequest.Builder request,
+      Collection<TopicPartition> partitions,
+      long timestamp)
+      throws IOException {
+    Map<TopicPartition, ListOffsetsPartition> targets = new HashMap<>();
+    for (TopicPartition partition : partitions) {
+      var target = new ListOffsetsPartition().setPartitionIndex(partition.partition());
+      targets.put(partition, target.setTimestamp(timestamp));
+    }
+    request.setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(targets));
+
+    Map<TopicPartition, ListOffsetsPartitionResponse> answers = new HashMap<>();
+    for (var topic : connection.send(request, ListOffsetsResponse.class).topics()) {
+      for (var partition : topic.partitions()) {
+        answers.put(new TopicPartition(topic.name(), partition.partitionIndex()), partition);
+      }
+    }
+    return answers;
   }
 }

@@ -34,10 +34,9 @@ public final class JournalCodec {
 
   /**
    * Raise this with every change to the JSON of an entry, and extend {@link JournalMigration}.
-   * Version 1 is written only with a roll's request. A later version must be written with every
-   * entry, because a later build may resume a roll of version 1.
+   * Every entry carries its version, because a build may resume the roll of an earlier build.
    */
-  static final int VERSION = 1;
+  static final int VERSION = 2;
 
   static final String VERSION_FIELD = "version";
 
@@ -73,10 +72,7 @@ public final class JournalCodec {
 
   public static String encode(JournalEntry entry) {
     ObjectNode json = MAPPER.valueToTree(entry);
-    if (entry instanceof JournalEntry.Request) {
-      json.put(VERSION_FIELD, VERSION);
-    }
-    return json.toString();
+    return json.put(VERSION_FIELD, VERSION).toString();
   }
 
   public static String encode(ManagedConfigs configs) {

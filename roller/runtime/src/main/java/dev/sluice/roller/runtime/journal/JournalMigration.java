@@ -2,8 +2,10 @@
 package dev.sluice.roller.runtime.journal;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,10 +32,20 @@ final class JournalMigration {
   /** The first layout added the time to the reason, by which {@code roll exec} finds its roll. */
   private static final Pattern EXEC_REASON = Pattern.compile("(exec .+ #\\p{XDigit}{6}) at \\S+Z");
 
+  /** The checks whose failure version 1 could waive, apart from a loss of storage. */
+  private static final List<String> WAIVABLE =
+      List.of("VERSION", "LISTENERS", "COORDINATORS", "CANARY", "HOOK");
+
+  /** The rank of the milestone that version 2 has inserted for the check of remote storage. */
+  private static final int REMOTE_STORAGE_RANK = 14;
+
   private JournalMigration() {}
 
   /** Changes the entry in place. */
-  static void migrate(ObjectNode entry) {
+  static void migrate(ObjectNode entry, int version) {
+    if (version > 1) {
+      return;
+    }
     Matcher exec = EXEC_REASON.matcher(entry.path("reason").asText());
     if (exec.matches()) {
       entry.put("reason", exec.group(1));
@@ -42,7 +54,8 @@ final class JournalMigration {
     if (!checkpoint.path("type").asText().equals("checkpoint")) {
       return;
     }
-    for (JsonNode node : checkpoint.path("nodes")) {
+    for (var nodeById : checkpoint.path("nodes").properties()) {
+      JsonNode node = nodeById.getValue();
       if (node instanceof ObjectNode history && !history.has("host")) {
         addHost(history);
       }
@@ -52,6 +65,7 @@ final class JournalMigration {
           fields.remove("startOffset");
         }
       }
+      node.findParents("target").forEach(change -> migrateChange(change, nodeById.getKey()));
     }
   }
 
@@ -72,5 +86,40 @@ final class JournalMigration {
         gap.setValue(gaps.objectNode().put("reason", reason).put("isLimit", isLimit));
       }
     }
+  }
+
+  /** Version 1 had no check of remote storage, and wrote an unknown target as empty text. */
+  private static void migrateChange(JsonNode change, String nodeId) {
+    change.withObjectProperty("baseline").putArray("remotePartitions");
+    removeEmptyTexts(change.path("target"));
+    removeEmptyTexts(change.at("/target/correction"));
+    if (change.path("failure") instanceof ObjectNode failure) {
+      addWaiver(failure, change, nodeId);
+      if (failure.path("stalledAt") instanceof ObjectNode milestone
+          && milestone.path("rank").asInt() >= REMOTE_STORAGE_RANK) {
+        milestone.put("rank", milestone.path("rank").asInt() + 1);
+      }
+    }
+  }
+
+  private static void removeEmptyTexts(JsonNode json) {
+    json.properties()
+        .removeIf(field -> field.getValue().isTextual() && field.getValue().asText().isEmpty());
+  }
+
+  /** Version 1 had one waiver for the first failing check, and derived the ID that it printed. */
+  private static void addWaiver(ObjectNode failure, JsonNode change, String nodeId) {
+    ArrayNode waivers = failure.putArray("waivers");
+    String check = failure.path("check").asText();
+    if (!WAIVABLE.contains(check) && !failure.path("type").asText().equals("STORAGE_LOST")) {
+      return;
+    }
+    String startedAt = change.at("/restart/startedAt").asText(change.path("since").asText());
+    int hash = (startedAt + " " + failure.path("process").asText()).hashCode() & 0xffffff;
+    String id = "%s-%s-%06x".formatted(check.toLowerCase(Locale.ROOT), nodeId, hash);
+    ObjectNode waiver = waivers.addObject().put("id", id).put("check", check);
+    waiver.set("cause", failure.path("cause"));
+    waiver.putArray("listeners");
+    waiver.putObject("security");
   }
 }

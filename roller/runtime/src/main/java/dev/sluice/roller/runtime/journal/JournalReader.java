@@ -19,7 +19,9 @@ import java.util.stream.Stream;
  */
 public final class JournalReader {
   private final Consumer<JournalEntry> consumer;
-  private int version = JournalCodec.VERSION;
+
+  /** Version 1 wrote its version only with a request, which a journal may no longer have. */
+  private int version = 1;
 
   /** The request of the latest roll, until that roll ends. */
   private Optional<JournalEntry.Request> request = Optional.empty();
@@ -55,7 +57,7 @@ public final class JournalReader {
       version = json.path(JournalCodec.VERSION_FIELD).asInt(version);
       json.remove(JournalCodec.VERSION_FIELD);
       if (version <= JournalCodec.VERSION) {
-        JournalMigration.migrate(json);
+        JournalMigration.migrate(json, version);
         accept(JournalCodec.decode(json));
       } else {
         readNewer(json);

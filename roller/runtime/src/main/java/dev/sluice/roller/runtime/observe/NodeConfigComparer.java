@@ -121,7 +121,7 @@ final class NodeConfigComparer {
         voterIds,
         ConfigDiff.destructiveOnPeers(desired, peers, catalog),
         desired.findTypeErrors(catalog),
-        digest(desired));
+        Optional.of(digest(desired)));
   }
 
   /** Returns the desired config if there is one. {@link #compare} reports an unreadable file. */

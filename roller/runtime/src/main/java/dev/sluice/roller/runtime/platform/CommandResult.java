@@ -100,8 +100,17 @@ public record CommandResult(int exitCode, String output) {
     }
   }
 
-  /** Omits the arguments, which may contain secrets. */
+  /**
+   * Names the program, which for {@code sh -c SCRIPT} is the first word of the operator's script.
+   * Omits arguments and variable assignments, because they may contain secrets.
+   */
   private static String quote(List<String> command) {
+    if (command.size() == 3 && command.subList(0, 2).equals(List.of("sh", "-c"))) {
+      String[] words = command.getLast().strip().split("\\s+", 2);
+      if (words[0].matches("[\\w./-]+")) {
+        return "'" + words[0] + (words.length > 1 ? " ...'" : "'");
+      }
+    }
     return "'" + command.getFirst() + "'";
   }
 }

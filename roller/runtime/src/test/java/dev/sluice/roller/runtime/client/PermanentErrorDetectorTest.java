@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.FollowerStatus;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.RequiredAction;
@@ -76,11 +77,12 @@ class PermanentErrorDetectorTest {
             Optional.empty(),
             0,
             false,
+            false,
             new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
             Optional.empty(),
-            false);
+            FollowerStatus.IN_SYNC);
     history =
         history.after(
             new RollDecision.Execute(

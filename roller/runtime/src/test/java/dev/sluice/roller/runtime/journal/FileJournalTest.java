@@ -93,7 +93,14 @@ class FileJournalTest {
           Check.STORAGE,
           "lost its storage",
           NOW,
-          Optional.of(Progress.Milestone.STARTING));
+          Optional.of(Progress.Milestone.STARTING),
+          List.of(
+              new Failure.Waiver(
+                  "storage-1-abcdef",
+                  Check.STORAGE,
+                  "lost its storage",
+                  List.of(new ListenerProperty("CLIENT", ListenerProperty.Kind.CONNECTS, "")),
+                  Map.of("ssl.client.auth", "none"))));
   private static final Change CHANGE =
       new Change(
           Optional.of(RESTART),
@@ -112,8 +119,9 @@ class FileJournalTest {
               new TreeMap<>(Map.of("app.properties", new CanaryStatus.Counts(5, 1, true))),
               true,
               Map.of("ssl.client.auth", "required"),
-              true),
-          new Target("b", "digest", true, Optional.empty()),
+              true,
+              List.of("tiered-0")),
+          new Target(Optional.of("b"), Optional.of("digest"), true, Optional.empty()),
           Optional.of(ShutdownReport.uncontrolled("it was killed")),
           Optional.of(FAILURE),
           true,

@@ -63,6 +63,11 @@ class StoredRollsTest {
       stored.removeIf(value -> value.contains("/startOffset=") || value.startsWith("/version="));
       stored.replaceAll(value -> value.replaceFirst("(/unverified/\\w+)=", "$1/reason="));
       stored.replaceAll(value -> value.replaceFirst("^(/reason=\"exec .*) at .*", "$1\""));
+      if (JournalCodec.parse(lines.getFirst()).path("version").asInt() < 2) {
+        // Version 1 wrote an unknown part of a target as empty text, and had one check fewer.
+        stored.replaceAll(value -> value.replace("/stalledAt/rank=16", "/stalledAt/rank=17"));
+        stored.removeIf(value -> value.matches(".*/target/[\\w/]+=\"\""));
+      }
       assertThat(today).containsAll(stored);
     }
   }

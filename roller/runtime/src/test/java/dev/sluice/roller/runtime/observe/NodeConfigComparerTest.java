@@ -17,6 +17,7 @@ import dev.sluice.roller.planner.config.CurrentConfigEntry.Source;
 import dev.sluice.roller.planner.config.DesiredConfig;
 import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.FollowerStatus;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.RequiredAction;
@@ -348,11 +349,12 @@ class NodeConfigComparerTest {
             Optional.of(startedAt),
             0,
             false,
+            false,
             new NodeChange.Untouched(),
             ServerInfo.UNKNOWN,
             NodeChecks.NONE,
             Optional.empty(),
-            false));
+            FollowerStatus.IN_SYNC));
   }
 
   private List<Action> actions() {

@@ -26,14 +26,21 @@ class CommandVerifyHookTest {
   void shouldGiveLastLineAsReasonForNotYet() throws Exception {
     assertThat(run("echo asking; echo 'lag is 1200'; echo; exit 75"))
         .isEqualTo(HookResult.notYet("lag is 1200"));
-    assertThat(run("exit 75")).isEqualTo(HookResult.notYet("'sh' exited with status 75"));
+    assertThat(run("exit 75")).isEqualTo(HookResult.notYet("'exit ...' exited with status 75"));
   }
 
   @Test
   void shouldFailOnAnyOtherStatusThanZero() throws Exception {
     assertThat(run("echo broken; exit 1"))
-        .isEqualTo(HookResult.failed("'sh' exited with status 1: broken"));
+        .isEqualTo(HookResult.failed("'echo ...' exited with status 1: broken"));
     assertThat(run("echo fine")).isEqualTo(HookResult.PASSED);
+  }
+
+  @Test
+  void shouldNameOperatorsProgramButNoSecret() throws Exception {
+    assertThat(run("false --password=secret").failure())
+        .contains("'false ...' exited with status 1");
+    assertThat(run("TOKEN=secret false").failure()).contains("'sh' exited with status 1");
   }
 
   private static HookResult run(String script) throws Exception {

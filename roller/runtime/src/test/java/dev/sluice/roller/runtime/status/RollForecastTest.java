@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.FollowerStatus;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
@@ -192,10 +193,11 @@ class RollForecastTest {
         Optional.empty(),
         0,
         false,
+        false,
         new NodeChange.Untouched(),
         ServerInfo.UNKNOWN,
         NodeChecks.NONE,
         Optional.empty(),
-        false);
+        FollowerStatus.IN_SYNC);
   }
 }

@@ -56,6 +56,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   private final Optional<Canary> canary;
   private final Optional<VerifyHookMonitor> hook;
 
+  private final RemoteStorageMonitor remoteStorage = new RemoteStorageMonitor();
   private final LagTracker lag = new LagTracker();
 
   private Optional<Observation> latest = Optional.empty();
@@ -155,6 +156,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     Set<Integer> changedBrokerIds = findChangedBrokers(snapshot, history);
     changedBrokerIds.forEach(id -> reconnectCanary(snapshot.node(id), history));
     storage.refresh(observation, brokers, history, policy, nextBatchIds);
+    remoteStorage.refresh(snapshot, brokers, history, nextBatchIds, changedBrokerIds);
     nextBatchIds = Set.of();
     listeners.refresh(observation, history, policy);
     Set<String> reassigning = snapshot.knownReassignments().byPartition().keySet();
@@ -234,7 +236,8 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
         lag.lagOf(node.id()),
         lag.lagBehind(node.id()),
         coordinatorsLoaded,
-        coordinatorReport);
+        coordinatorReport,
+        remoteStorage.reads(node.id()));
   }
 
   /** Returns the latest result of the verify hook, or empty if no hook is configured. */

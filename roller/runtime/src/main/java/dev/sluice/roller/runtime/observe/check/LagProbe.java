@@ -49,8 +49,14 @@ final class LagProbe {
   /** Returns the position of each out-of-sync replica whose broker serves and reports it. */
   static List<Position> probe(ClusterSnapshot snapshot, Brokers brokers)
       throws InterruptedException {
+    if (!snapshot.hasActiveController()) {
+      // A leader only proposes an ISR change, and the active controller commits it
+      // (ReplicationControlManager.alterPartition). Without a controller, a follower that has
+      // caught up stays out of the ISR, and would look stalled.
+      return List.of();
+    }
     Map<Integer, List<LaggingReplica>> byFollower = new HashMap<>();
-    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
+    PartitionTable table = snapshot.knownPartitions();
     if (table.hasOutOfSyncReplicas() || table.hasCatchingUpReplicas()) {
       table.forEach(partition -> addLaggingReplicas(partition, table, snapshot, byFollower));
     }

@@ -56,7 +56,7 @@ final class LagTracker {
     for (Position position : positions) {
       long previousEnd = previousEnds.getOrDefault(position.replica(), position.endOffset());
       for (Group group : groupsOf(position)) {
-        GroupHistory history = groups.computeIfAbsent(group, _ -> new GroupHistory());
+        GroupHistory history = groups.computeIfAbsent(group, _ -> new GroupHistory(now));
         if (position.endOffset() > previousEnd) {
           history.fetchedAt = Optional.of(now);
         }
@@ -111,8 +111,13 @@ final class LagTracker {
 
   /** The recent measurements of one group. */
   private static final class GroupHistory {
+    private final Instant measuredSince;
     private final Deque<Sample> samples = new ArrayDeque<>();
     private Optional<Instant> fetchedAt = Optional.empty();
+
+    GroupHistory(Instant measuredSince) {
+      this.measuredSince = measuredSince;
+    }
 
     void add(Sample sample) {
       Instant windowStart = sample.time().minus(RATE_WINDOW);
@@ -123,7 +128,8 @@ final class LagTracker {
     }
 
     ReplicaLag toLag() {
-      return new ReplicaLag(samples.getLast().records(), fetchedAt, estimateTimeLeft());
+      return new ReplicaLag(
+          samples.getLast().records(), measuredSince, fetchedAt, estimateTimeLeft());
     }
 
     /** Extrapolates when the lag reaches zero. Returns empty if the lag is not shrinking. */

@@ -184,7 +184,7 @@ final class ListenerMonitor implements AutoCloseable {
     }
     boolean predatesChange = observedAt.isBefore(change.get().since());
     boolean isOld = observedAt.plus(REPEAT_INTERVAL).isBefore(now);
-    boolean isFailing = report.findLost(change.get().baseline().listeners()).isPresent();
+    boolean isFailing = !report.findLost(change.get().baseline().listeners()).isEmpty();
     return predatesChange || isOld || isFailing;
   }
 

@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.observe.check;
 
 import dev.sluice.roller.planner.change.Check;
+import dev.sluice.roller.planner.change.Progress;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.snapshot.NodeChecks.HookResult;
 import dev.sluice.roller.planner.snapshot.Observed;
@@ -59,7 +60,10 @@ final class VerifyHookMonitor implements AutoCloseable {
   private static boolean rollWaitsForHook(
       NodeHistory history, @Nullable Known<HookResult> lastResult) {
     if (history.change().pending().isPresent()) {
-      return history.progress().hasReached(Check.HOOK);
+      // Also run it while an earlier check fails, so that the halt can list both failures.
+      Progress progress = history.progress();
+      return progress.hasReached(Check.CANARY)
+          || (progress.failingSince().isPresent() && progress.watch().isPresent());
     }
     // A failure before the change blocks the roll until the hook passes again.
     return lastResult != null && lastResult.value().failure().isPresent();

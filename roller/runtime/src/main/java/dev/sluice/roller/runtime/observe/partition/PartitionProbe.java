@@ -36,6 +36,7 @@ import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +97,8 @@ public final class PartitionProbe {
     }
   }
 
-  private record TopicConfigs(ConfigEntry minIsr, @Nullable ConfigEntry uncleanElection) {}
+  private record TopicConfigs(
+      ConfigEntry minIsr, @Nullable ConfigEntry uncleanElection, boolean tiered) {}
 
   private PartitionProbe(AdminClients clients, Scope scope, Duration timeout) {
     this.clients = clients;
@@ -256,7 +258,9 @@ public final class PartitionProbe {
       if (config.isPresent()) {
         ConfigEntry minIsr = config.get().get(MinIsrProbe.MIN_ISR_CONFIG);
         ConfigEntry uncleanElection = config.get().get(UncleanElectionProbe.CONFIG);
-        configsByTopic.put(topic, new TopicConfigs(minIsr, uncleanElection));
+        ConfigEntry remoteStorage = config.get().get(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG);
+        boolean tiered = remoteStorage != null && Boolean.parseBoolean(remoteStorage.value());
+        configsByTopic.put(topic, new TopicConfigs(minIsr, uncleanElection, tiered));
       }
     }
     return configsByTopic;
@@ -285,6 +289,9 @@ public final class PartitionProbe {
   private void addTopic(String name, TopicConfigs configs, List<TopicPartitionInfo> infos)
       throws ExecutionException, InterruptedException {
     builder.topic(name, possibleValues(name, configs.minIsr()));
+    if (configs.tiered()) {
+      builder.tiered();
+    }
     if (infos.stream().anyMatch(PartitionProbe::hasOnlyOutOfSyncFollowers)) {
       builder.uncleanElections(uncleanElections.mayBeEnabled(configs.uncleanElection()));
     }

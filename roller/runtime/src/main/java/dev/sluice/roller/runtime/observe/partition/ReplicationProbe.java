@@ -6,10 +6,13 @@ import dev.sluice.roller.planner.snapshot.ReplicationStatus;
 import dev.sluice.roller.runtime.client.EndOffsets;
 import dev.sluice.roller.runtime.client.NodeConnection;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
@@ -23,11 +26,19 @@ import org.apache.kafka.common.TopicPartition;
 public final class ReplicationProbe {
   private static final int MAX_PARTITIONS = 1_000;
 
+  /** A high watermark that moves must also reach the log end of this long ago. */
+  private static final Duration MAX_DELAY = Duration.ofSeconds(3);
+
   private final CatchUpProbe catchUp = new CatchUpProbe();
-  private Map<TopicPartition, Offsets> previous = Map.of();
+
+  /** The newest sample that is at least {@link #MAX_DELAY} old, if any, and all later ones. */
+  private final List<Sample> samples = new ArrayList<>();
+
   private boolean advanced;
 
   record Offsets(long highWatermark, long logEnd) {}
+
+  private record Sample(long nanos, Map<TopicPartition, Offsets> offsets) {}
 
   /** Returns the probe for the partitions that the same process follows. */
   CatchUpProbe catchUp() {
@@ -40,9 +51,10 @@ public final class ReplicationProbe {
     List<TopicPartition> partitions = new ArrayList<>();
     table.forEach(
         partition -> {
-          if (partition.isLedBy(broker.id())
-              && partition.isrSize() > 1
-              && partitions.size() < MAX_PARTITIONS) {
+          // Below min ISR, Kafka 3.7 and later hold the high watermark back
+          // (Partition.maybeIncrementLeaderHW).
+          boolean replicates = partition.isrSize() > 1 && !partition.isUnderMinIsr();
+          if (partition.isLedBy(broker.id()) && replicates && partitions.size() < MAX_PARTITIONS) {
             partitions.add(new TopicPartition(partition.topic(), partition.partition()));
           }
         });
@@ -53,34 +65,42 @@ public final class ReplicationProbe {
       var offsets =
           NodeConnection.exchange(
               broker, clientConfig, timeoutMs, connection -> fetchOffsets(connection, partitions));
-      return offsets.isPresent() ? compare(offsets.get()) : ReplicationStatus.IDLE;
+      return offsets.isPresent()
+          ? compare(offsets.get(), System.nanoTime())
+          : ReplicationStatus.IDLE;
     } catch (IOException | KafkaException _) {
       // IDLE is no evidence that followers fetch, so the planner watches the broker for longer.
       return ReplicationStatus.IDLE;
     }
   }
 
-  /** Compares a sample with the previous sample. A single stalled partition decides the result. */
-  public ReplicationStatus compare(Map<TopicPartition, Offsets> current) {
-    boolean stalled = false;
+  /** Compares a sample with the previous sample, and with the one from {@link #MAX_DELAY} ago. */
+  ReplicationStatus compare(Map<TopicPartition, Offsets> current, long nowNanos) {
+    long cutoffNanos = nowNanos - MAX_DELAY.toNanos();
+    while (samples.size() > 1 && samples.get(1).nanos() - cutoffNanos <= 0) {
+      samples.removeFirst();
+    }
+    Map<TopicPartition, Offsets> previous =
+        samples.isEmpty() ? Map.of() : samples.getLast().offsets();
+    boolean hasOldSample = !samples.isEmpty() && samples.getFirst().nanos() - cutoffNanos <= 0;
+    Map<TopicPartition, Offsets> old = hasOldSample ? samples.getFirst().offsets() : Map.of();
+    samples.add(new Sample(nowNanos, current));
+
+    Set<String> heldBack = new HashSet<>();
     for (var entry : current.entrySet()) {
+      long highWatermark = entry.getValue().highWatermark();
       Offsets before = previous.get(entry.getKey());
       if (before == null) {
         continue;
       }
-      long highWatermark = entry.getValue().highWatermark();
-      if (highWatermark > before.highWatermark()) {
-        advanced = true;
-      } else if (highWatermark < before.logEnd()) {
-        // The followers have not fetched records that the leader already had at the last sample.
-        stalled = true;
+      boolean moved = highWatermark > before.highWatermark();
+      advanced |= moved;
+      Offsets target = moved ? old.get(entry.getKey()) : before;
+      if (target != null && highWatermark < target.logEnd()) {
+        heldBack.add(entry.getKey().toString());
       }
     }
-    previous = current;
-    if (stalled) {
-      return ReplicationStatus.STALLED;
-    }
-    return advanced ? ReplicationStatus.ADVANCING : ReplicationStatus.IDLE;
+    return new ReplicationStatus(advanced, heldBack);
   }
 
   private static Map<TopicPartition, Offsets> fetchOffsets(

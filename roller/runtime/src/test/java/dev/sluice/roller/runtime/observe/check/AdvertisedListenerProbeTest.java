@@ -119,7 +119,9 @@ class AdvertisedListenerProbeTest {
           new ListenerReport(
               probe(after.port(), SecurityProtocol.SASL_SSL), Optional.empty(), Optional.empty());
 
-      assertThat(report.findLost(expected.get()).orElseThrow())
+      assertThat(report.findLost(expected.get()))
+          .singleElement()
+          .asString()
           .contains("no longer completes a TLS handshake");
       assertThat(after.logins()).isEmpty();
     }

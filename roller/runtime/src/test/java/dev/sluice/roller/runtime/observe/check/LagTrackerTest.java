@@ -27,7 +27,8 @@ class LagTrackerTest {
     update(10, follower(2, 300, 800));
 
     assertThat(tracker.lagOf(2))
-        .contains(new ReplicaLag(800, atSecond(10), Optional.of(Duration.ofSeconds(41))));
+        .contains(
+            new ReplicaLag(800, Instant.EPOCH, atSecond(10), Optional.of(Duration.ofSeconds(41))));
   }
 
   @Test
@@ -36,7 +37,8 @@ class LagTrackerTest {
     update(10, follower(2, 5, 2_000));
     update(20, follower(2, 5, 3_000));
 
-    assertThat(tracker.lagOf(2)).contains(new ReplicaLag(3_000, atSecond(10), Optional.empty()));
+    assertThat(tracker.lagOf(2))
+        .contains(new ReplicaLag(3_000, Instant.EPOCH, atSecond(10), Optional.empty()));
   }
 
   @Test
@@ -59,7 +61,9 @@ class LagTrackerTest {
 
     update(30, follower(2, 50, 50));
 
-    assertThat(tracker.lagOf(2)).contains(new ReplicaLag(50, Optional.empty(), Optional.empty()));
+    assertThat(tracker.lagOf(2))
+        .contains(
+            new ReplicaLag(50, Instant.ofEpochSecond(30), Optional.empty(), Optional.empty()));
   }
 
   @Test
@@ -70,7 +74,7 @@ class LagTrackerTest {
     tracker.update(adding, Set.of("orders-0", "small-1"), Instant.ofEpochSecond(20));
 
     assertThat(tracker.lagOfReassignments())
-        .contains(new ReplicaLag(70, atSecond(10), Optional.empty()));
+        .contains(new ReplicaLag(70, Instant.EPOCH, atSecond(10), Optional.empty()));
     assertThat(tracker.lagOf(2)).isEmpty();
   }
 

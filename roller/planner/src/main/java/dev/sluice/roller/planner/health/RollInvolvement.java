@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.sluice.roller.planner.verify;
+package dev.sluice.roller.planner.health;
 
+import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Decides whether the roll has a part in a problem of the cluster. Such a problem halts the roll,
@@ -27,7 +29,6 @@ final class RollInvolvement {
 
   private final ClusterSnapshot snapshot;
   private final RollHistory history;
-  private final FollowerTracker followers;
   private final Set<Integer> involvedIds = new HashSet<>();
 
   /**
@@ -35,21 +36,10 @@ final class RollInvolvement {
    */
   private final boolean changesVoter;
 
-  /** Whether the roll has a part in an outage. */
-  enum Part {
-    YES,
-    NO,
-
-    /** A changed leader may have cut off its followers, which {@link FollowerTracker} will show. */
-    UNDECIDED
-  }
-
-  RollInvolvement(
-      ClusterSnapshot snapshot, RollHistory history, FollowerTracker followers, Hosts hosts) {
-    this.snapshot = snapshot;
-    this.history = history;
-    this.followers = followers;
-
+  RollInvolvement(ClusterAssessment cluster) {
+    this.snapshot = cluster.snapshot();
+    this.history = cluster.history();
+    Hosts hosts = cluster.hosts();
     boolean voterPending = false;
     for (NodeStatus node : snapshot.nodes().values()) {
       NodeHistory nodeHistory = history.forNode(node.id());
@@ -70,42 +60,33 @@ final class RollInvolvement {
     return involvedIds.contains(nodeId) || !snapshot.nodes().containsKey(nodeId);
   }
 
-  /** Judges a partition that is offline or below min ISR. */
-  Part inOutageOf(PartitionCursor partition) {
+  /** Returns whether the roll has a part in the outage of a partition, or may have one. */
+  boolean inOutageOf(PartitionCursor partition) {
     List<Integer> missingIds = missingReplicas(partition);
     if (missingIds.isEmpty()) {
-      return Part.NO;
+      return false;
     }
     if (changesVoter || missingIds.stream().anyMatch(this::involves)) {
-      return Part.YES;
+      return true;
     }
-    if (partition.isOffline()) {
-      return Part.NO;
-    }
-    int leaderId = partition.replica(partition.leaderPosition());
-    boolean leaderMayBeCause =
-        history.forNode(leaderId).isChangedByRoll()
-            && !Collections.disjoint(missingIds, followers.report(leaderId).silentIds());
-    return leaderMayBeCause ? Part.UNDECIDED : Part.NO;
+    // A follower that is up may be unable to fetch from a changed leader.
+    return !partition.isOffline()
+        && history.forNode(partition.leaderId()).isChangedByRoll()
+        && missingIds.stream().anyMatch(snapshot::servesAllItsLogs);
   }
 
   /**
    * Returns the replicas that a partition lacks, apart from those that a reassignment is adding.
    */
   List<Integer> missingReplicas(PartitionCursor partition) {
-    List<Integer> missingIds = new ArrayList<>();
-    for (int i = 0; i < partition.replicaCount(); i++) {
-      int nodeId = partition.replica(i);
-      boolean available = partition.isInSync(i) && !partition.isOffline();
-      if (!available && !snapshot.knownReassignments().isAdding(partition, nodeId)) {
-        missingIds.add(nodeId);
-      }
-    }
+    List<Integer> missingIds = partition.missingReplicas();
+    missingIds.removeIf(id -> snapshot.knownReassignments().isAdding(partition, id));
     return missingIds;
   }
 
   /** Returns whether the roll has a part in the loss of the quorum's leader, or may have one. */
-  boolean inLossOf(QuorumStatus quorum) {
+  boolean inQuorumLoss() {
+    QuorumStatus quorum = snapshot.quorum().toOptional().orElseThrow();
     List<Integer> downIds = new ArrayList<>();
     for (QuorumStatus.Replica voter : quorum.voters()) {
       if (!snapshot.servesRequests(voter.id())) {
@@ -114,5 +95,18 @@ final class RollInvolvement {
     }
     boolean explainedByDownVoters = 2 * downIds.size() >= quorum.voters().size();
     return changesVoter || !explainedByDownVoters || downIds.stream().anyMatch(this::involves);
+  }
+
+  /**
+   * Returns the partitions that have a problem in which the roll has no part, except known ones.
+   */
+  PartitionSet findUnrelated(Predicate<PartitionCursor> hasProblem, PartitionSet known) {
+    if (!known.isComplete()) {
+      // The baseline has too many such partitions to store their names, so it cannot tell new ones
+      // from those that it has counted already.
+      return PartitionSet.EMPTY;
+    }
+    return known.findNew(
+        snapshot.knownPartitions(), hasProblem, partition -> !inOutageOf(partition));
   }
 }

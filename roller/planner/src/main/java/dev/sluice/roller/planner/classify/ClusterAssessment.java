@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.planner.classify;
+
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.Hosts;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * A snapshot with the state and required action of each node. Tracking the cluster's health and
+ * planning the next step both begin here.
+ *
+ * @param snapshot lacks the observations that are too old, or that predate the last action
+ * @param policy the policy for the roll's direction
+ */
+public record ClusterAssessment(
+    ClusterSnapshot snapshot,
+    RollHistory history,
+    RollPolicy policy,
+    List<NodeAssessment> nodes,
+    Hosts hosts) {
+
+  public static ClusterAssessment of(
+      ClusterSnapshot observed, RollHistory history, RollPolicy configured) {
+    RollPolicy policy = history.direction().adjust(configured);
+    Instant cutoff = observed.now().minus(policy.timeouts().maxObservationAge());
+    if (history.lastActionAt().isPresent()) {
+      cutoff = Collections.max(List.of(cutoff, history.lastActionAt().get().plusNanos(1)));
+    }
+    ClusterSnapshot snapshot = observed.expireBefore(cutoff);
+    Hosts hosts = Hosts.of(snapshot);
+    List<NodeAssessment> nodes = new NodeClassifier(snapshot, history, policy, hosts).assess();
+    return new ClusterAssessment(snapshot, history, policy, nodes, hosts);
+  }
+
+  public SortedMap<Integer, NodeAssessment> nodesById() {
+    SortedMap<Integer, NodeAssessment> byId = new TreeMap<>();
+    nodes.forEach(node -> byId.put(node.nodeId(), node));
+    return byId;
+  }
+}
