@@ -326,6 +326,19 @@
                   <stripVersion>true</stripVersion>
                 </configuration>
               </execution>
+              <execution>
+                <!-- Not a dependency: brokers load Kafka's LocalTieredStorage from this JAR. -->
+                <id>copy-tiered-storage</id>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <artifact>org.apache.kafka:kafka-storage:${kafka.version}:jar:test-fixtures</artifact>
+                  <outputDirectory>${project.build.directory}/tiered-storage</outputDirectory>
+                  <stripVersion>true</stripVersion>
+                </configuration>
+              </execution>
             </executions>
           </plugin>
           <plugin>

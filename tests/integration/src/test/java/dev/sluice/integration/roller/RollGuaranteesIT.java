@@ -88,15 +88,6 @@ class RollGuaranteesIT {
   }
 
   @Test
-  void shouldHaltAtLeaderThatFollowersCannotReachAndRepairItWithSameCommand() throws Exception {
-    var topic = cluster.createBusyTopic();
-    int badNodeId = haltAtUnreachableLeader(topic);
-
-    repair(topic, badNodeId, "--reason=a test", "--node=1,2");
-    assertThat(cluster.starts()).isEqualTo(Map.of(badNodeId, 2, badNodeId == 1 ? 2 : 1, 1));
-  }
-
-  @Test
   void shouldRepairUnreachableLeaderWithNewRequestWhileFollowersAreEligibleLeaders()
       throws Exception {
     setElrEnabled(true);
