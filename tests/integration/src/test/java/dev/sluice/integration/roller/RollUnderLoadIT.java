@@ -41,6 +41,8 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
@@ -312,10 +314,14 @@ class RollUnderLoadIT {
     await()
         .atMost(ROLL_TIMEOUT)
         .pollInterval(Duration.ofMillis(500))
-        .ignoreExceptionsInstanceOf(ExecutionException.class)
+        .ignoreExceptionsMatching(
+            e -> e instanceof ExecutionException || e instanceof TimeoutException)
         .untilAsserted(
             () -> {
-              for (var topic : admin.describeTopics(topics).allTopicNames().get().values()) {
+              // A call that goes to the frozen broker can hang for a minute. The freeze would then
+              // outlast max.block.ms, and fail the commit of a transaction.
+              var described = admin.describeTopics(topics).allTopicNames();
+              for (var topic : described.get(3, TimeUnit.SECONDS).values()) {
                 assertThat(topic.partitions()).as(topic.name()).allMatch(condition);
               }
             });
