@@ -300,7 +300,7 @@ public sealed interface HaltReason {
   record UpToDateNodeDown(int nodeId, NodeState state) implements HaltReason {
     @Override
     public String message() {
-      return "node %d is down although it is up to date, so other nodes may also fail if restarted; it is %s"
+      return "node %d is down although it is up to date, so other nodes may also fail if restarted; it is %s. This roll will not start it"
           .formatted(nodeId, state.message());
     }
   }

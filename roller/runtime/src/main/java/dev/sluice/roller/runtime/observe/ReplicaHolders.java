@@ -32,6 +32,10 @@ final class ReplicaHolders {
   private static final String LACKS_LISTENER =
       "it has in-sync replicas, but Kafka does not list it for the listener that Sluice uses; set the bootstrap servers to a listener that every broker has";
 
+  /** The roll cannot repair a broker that it cannot check, so the remedy comes first. */
+  private static final String LOST_LISTENER =
+      "it lost Sluice's listener; undo the change and restart the node yourself. If you removed that listener on purpose, set the bootstrap servers to a listener that every broker has";
+
   /** A configured broker counts as a holder until a complete list of partitions shows otherwise. */
   private final Set<Integer> holderIds = new HashSet<>();
 
@@ -124,8 +128,8 @@ final class ReplicaHolders {
    * rules for it. If the roll's own change has hidden it, the probe's result lets that change fail.
    */
   private static NodeStatus asHiddenBroker(NodeStatus node, RollHistory history) {
-    Observed<Boolean> unknown = Observed.missing(LACKS_LISTENER);
     boolean changedByRoll = history.forNode(node.id()).change().pending().isPresent();
+    Observed<Boolean> unknown = Observed.missing(changedByRoll ? LOST_LISTENER : LACKS_LISTENER);
     boolean keepsProbeResult = changedByRoll && node.responsive() instanceof Known<Boolean>;
     return node.asBroker(keepsProbeResult ? node.responsive() : unknown, unknown);
   }

@@ -3,6 +3,8 @@ package dev.sluice.roller.runtime.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.planner.change.Baseline;
+import dev.sluice.roller.planner.change.NodeEvent;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.NodeRole;
@@ -31,6 +33,8 @@ class ReplicaHoldersTest {
   private static final Observed<PartitionTable> UNKNOWN = Observed.missing("timed out");
 
   private final Map<Integer, Node> brokers = new HashMap<>(Map.of(1, new Node(1, "kafka-1", 9092)));
+  private RollHistory history = RollHistory.EMPTY;
+  private Observed<Boolean> responsive = Observed.known(true, NOW);
 
   @Test
   void shouldCountInSyncReplicaAsBrokerInUnknownState() {
@@ -39,6 +43,17 @@ class ReplicaHoldersTest {
     assertThat(node.roles()).containsExactly(NodeRole.BROKER, NodeRole.CONTROLLER);
     assertThat(node.fenced()).isInstanceOf(Observed.Missing.class);
     assertThat(node.responsive().toString()).contains("a listener that every broker has");
+  }
+
+  /** A resumed roll does not know the broker's address, so it can neither check nor repair it. */
+  @Test
+  void shouldAskForManualRestartOfBrokerThatChangeHasHidden() {
+    history = history.after(3, new NodeEvent.UpdateBegan(NOW, Baseline.NONE));
+    responsive = Observed.missing("no address");
+
+    NodeStatus node = track(configuredAs(NodeRole.BROKER), partition(ids(1, 3), ids(1, 3)));
+
+    assertThat(node.responsive().toString()).contains("restart the node yourself");
   }
 
   @Test
@@ -98,7 +113,7 @@ class ReplicaHoldersTest {
             Set.of(NodeRole.CONTROLLER),
             Observed.missing("not probed"),
             Observed.missing("not probed"),
-            Observed.known(true, NOW),
+            responsive,
             Observed.known(false, NOW),
             Observed.missing("not probed"),
             ServerInfo.UNKNOWN,
@@ -111,6 +126,6 @@ class ReplicaHoldersTest {
             partitions,
             Observed.missing("not probed"),
             Obstacles.NONE);
-    return holders.track(snapshot, Observed.known(brokers, NOW), RollHistory.EMPTY).node(3);
+    return holders.track(snapshot, Observed.known(brokers, NOW), history).node(3);
   }
 }
