@@ -158,7 +158,7 @@ final class RollPlatformOptions {
     moveToHost(hooks, MaintenanceStep.ROLLBACK, rollback);
     return new Commands(
         Optional.of(units.stop()),
-        units.start(),
+        reboot ? units.startAfterBoot() : units.start(),
         units.status(),
         loaded.revision(),
         Optional.empty(),

@@ -108,7 +108,8 @@ class CoordinatorCheckTest {
             checks.followerLag(),
             checks.coordinatorsLoaded(),
             report,
-            checks.remoteReads());
+            checks.remoteReads(),
+            checks.temporaryDirs());
     var nodes = new TreeMap<>(snapshot.nodes());
     nodes.put(1, snapshot.node(1).withChecks(withReport));
     return new ClusterSnapshot(

@@ -116,6 +116,7 @@ public final class MockCluster {
     boolean fallsBehind;
     final Map<Integer, Instant> laggingSince = new TreeMap<>();
     Observed<List<RemoteRead>> remoteReads = Observed.known(List.of(), START);
+    List<String> temporaryDirs = List.of();
     boolean coordinatorsLoaded = true;
   }
 
@@ -594,6 +595,11 @@ public final class MockCluster {
     return this;
   }
 
+  MockCluster temporaryDirs(int id, String... paths) {
+    node(id).temporaryDirs = List.of(paths);
+    return this;
+  }
+
   MockCluster remoteReads(int id, Observed<List<RemoteRead>> reads) {
     node(id).remoteReads = reads;
     return this;
@@ -832,7 +838,8 @@ public final class MockCluster {
         followerLag(node),
         Observed.known(node.coordinatorsLoaded, now),
         CoordinatorReport.EMPTY,
-        node.remoteReads);
+        node.remoteReads,
+        node.temporaryDirs);
   }
 
   private Optional<ReplicaLag> lag(MockNode node) {

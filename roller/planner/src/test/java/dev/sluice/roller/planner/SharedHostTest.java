@@ -19,6 +19,7 @@ import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.policy.VerifyPolicy;
 import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartTrigger;
 import java.time.Duration;
 import java.util.List;
@@ -103,6 +104,18 @@ class SharedHostTest {
 
     assertThat(decide().message())
         .contains("orders-0", "exempt nodes 1, 3 from the rule 'min-isr'");
+  }
+
+  @Test
+  void shouldRebootNoHostIfOneWouldLoseItsLogsUnlessStorageIsEphemeral() {
+    cluster.temporaryDirs(102, "/tmp/kraft-logs");
+
+    assertThat(decide().message())
+        .startsWith("halted: Cannot reboot host kafka-2")
+        .contains("/tmp/kraft-logs of node 102");
+
+    policy = TestPolicies.withVerify(policy, new VerifyPolicy(Duration.ZERO, Set.of(), true));
+    assertThat(beginBatch()).containsExactly(1, 101);
   }
 
   @Test

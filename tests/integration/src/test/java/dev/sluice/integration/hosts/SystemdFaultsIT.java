@@ -137,6 +137,16 @@ class SystemdFaultsIT {
   }
 
   @Test
+  void shouldStartDeadBrokerWhoseUnitRemainsActive() throws Exception {
+    configureUnit(host, "RemainAfterExit=yes");
+    host.run(
+        "systemctl kill kafka; until systemctl show kafka | grep -q SubState=exited; do sleep 0.2; done");
+    setPolicy(operator, "startupTimeout: 15s, blockedTimeout: 45s");
+
+    assertThat(operator.run(RUN)).contains("OK in");
+  }
+
+  @Test
   void shouldResetStartLimitOrNameMissingPermission() throws Exception {
     configureUnit(
         host,
@@ -154,6 +164,11 @@ class SystemdFaultsIT {
   @Test
   void shouldNameEachMissingPermissionInPlan() throws Exception {
     assertThat(operator.run(PLAN)).doesNotContain("sudoers");
+
+    host.run("echo Defaults requiretty >> /etc/sudoers.d/kafka");
+    assertThat(operator.run(PLAN, 1))
+        .contains("Defaults:sluice !requiretty (node 2)")
+        .doesNotContain("systemctl stop");
 
     host.run("rm /etc/sudoers.d/kafka");
     assertThat(operator.run(PLAN, 1))

@@ -158,6 +158,22 @@ public final class HostChecks {
         return Optional.of(new BlockReason.HostUnknown(id));
       }
     }
+    if (reboots(stage, node)) {
+      return findErasableStorage(hosts.nodesOnHostOf(node.nodeId()))
+          .map(BlockReason.ForbiddenByPlatform::new);
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> findErasableStorage(List<Integer> nodeIds) {
+    for (int id : nodeIds) {
+      List<String> dirs = node(id).checks().temporaryDirs();
+      if (!dirs.isEmpty() && !policy.verify().ephemeralStorage()) {
+        return Optional.of(
+            "the directory %s of node %d is under /tmp or on a tmpfs, where a reboot can erase it. Move it or, if the node is meant to come back empty, pass --ephemeral-storage."
+                .formatted(dirs.getFirst(), id));
+      }
+    }
     return Optional.empty();
   }
 
@@ -303,7 +319,7 @@ public final class HostChecks {
           "%1$s would have too few in-sync replicas without %2$s. Spread the replicas over more hosts or, to accept the outage, exempt %2$s from the rule 'min-isr' in policy.exemptions."
               .formatted(partitions.describe(), PlannerMessageFormat.nodes(brokerIds)));
     }
-    return Optional.empty();
+    return findErasableStorage(nodeIds);
   }
 
   /** Describes each host on which a whileStopped hook could take down nodes that nothing checks. */

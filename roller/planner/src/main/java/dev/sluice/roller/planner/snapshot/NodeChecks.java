@@ -27,6 +27,8 @@ import java.util.TreeMap;
  * @param coordinators what the loading has resulted in
  * @param remoteReads just before a change, a sample of the tiered partitions that prefer the broker
  *     as their leader. After the change, those of the baseline that the broker leads.
+ * @param temporaryDirs in a roll that reboots hosts, the log and metadata directories that a reboot
+ *     can erase
  */
 public record NodeChecks(
     Observed<ListenerReport> listeners,
@@ -38,7 +40,8 @@ public record NodeChecks(
     Map<Integer, ReplicaLag> followerLag,
     Observed<Boolean> coordinatorsLoaded,
     CoordinatorReport coordinators,
-    Observed<List<RemoteRead>> remoteReads) {
+    Observed<List<RemoteRead>> remoteReads,
+    List<String> temporaryDirs) {
 
   /** For an observation that precedes no change, and so needs no checks. */
   public static final NodeChecks NONE =
@@ -77,7 +80,8 @@ public record NodeChecks(
         followerLag,
         coordinatorsLoaded,
         CoordinatorReport.EMPTY,
-        Observed.known(List.of(), Instant.EPOCH));
+        Observed.known(List.of(), Instant.EPOCH),
+        List.of());
   }
 
   /**

@@ -60,6 +60,17 @@ public interface Platform {
     return Map.of();
   }
 
+  /**
+   * Returns those of a node's directories that a reboot can erase. Many systems empty {@code /tmp}
+   * when they boot, and Kafka's sample configuration keeps its logs there.
+   *
+   * @param logDirs absolute paths, as Kafka reports them
+   */
+  default List<String> findTemporaryDirs(RollNode node, List<String> logDirs)
+      throws IOException, InterruptedException {
+    return logDirs.stream().filter(dir -> (dir + "/").startsWith("/tmp/")).toList();
+  }
+
   /** Returns why {@link #storageIds} has omitted a directory, if the operator can change that. */
   default Optional<String> explainMissingStorageId(String logDir) {
     return Optional.empty();

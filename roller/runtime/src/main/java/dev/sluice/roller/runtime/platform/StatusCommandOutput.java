@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 /**
  * The parsed output of a status command.
  *
- * <p>Only {@code key=value} lines are read. The keys are either those printed by {@code systemctl
- * show --timestamp=unix -p
+ * <p>Only {@code key=value} lines are read. The keys are either those printed by {@code TZ=UTC
+ * systemctl show -p
  * ActiveState,SubState,ExecMainStartTimestamp,ExecMainExitTimestamp,ExecMainCode,ExecMainStatus,Result},
  * or {@code state} ({@code running}, {@code starting}, {@code stopping}, {@code stopped}, {@code
  * failed}), {@code since} (ISO 8601 or epoch seconds), {@code ready}, {@code reason} and {@code
@@ -133,7 +133,8 @@ record StatusCommandOutput(
       throws IOException {
     String state = fields.getOrDefault("state", fields.getOrDefault("ActiveState", ""));
     return switch (state) {
-      case "running", "active", "reloading" -> ProcessState.RUNNING;
+      case "running", "reloading" -> ProcessState.RUNNING;
+      case "active" -> hasOutlivedKafka(fields) ? ProcessState.ABSENT : ProcessState.RUNNING;
       case "stopping", "deactivating" -> ProcessState.STOPPING;
       case "starting", "activating" -> {
         if (fields.getOrDefault("SubState", "").startsWith("auto-restart")) {
@@ -150,6 +151,21 @@ record StatusCommandOutput(
                   + output.strip().lines().findFirst().orElse("")
                   + "'");
     };
+  }
+
+  /**
+   * Returns whether Kafka is gone although its unit is active, as with RemainAfterExit=yes
+   * (systemd.service(5)). The unit's state alone proves nothing, because the main process may have
+   * been a script that left Kafka running as a daemon. Such a script exits with 0.
+   */
+  private static boolean hasOutlivedKafka(Map<String, String> fields) {
+    if (!"exited".equals(fields.get("SubState"))) {
+      return false;
+    }
+    if (fields.containsKey("processes")) {
+      return fields.get("processes").equals("0");
+    }
+    return !fields.getOrDefault("ExecMainStatus", "0").equals("0");
   }
 
   private static boolean hasMainProcess(Map<String, String> fields) {
@@ -274,7 +290,7 @@ record StatusCommandOutput(
       throw new IOException(
           "invalid timestamp '"
               + text
-              + "' from the status command; use epoch seconds or ISO 8601 in UTC (for systemctl show, pass --timestamp=unix or set TZ=UTC)",
+              + "' from the status command; use epoch seconds or ISO 8601 in UTC (for systemctl show, set TZ=UTC)",
           e);
     }
   }

@@ -77,6 +77,7 @@ public final class SystemdPlatform implements Platform {
     SortedMap<Integer, Map<String, String>> deniedByNode = new ConcurrentSkipListMap<>();
     SortedMap<Integer, UnitFiles> unitFilesByNode = new ConcurrentSkipListMap<>();
     SortedMap<Integer, String> wrongUnits = new ConcurrentSkipListMap<>();
+    SortedMap<Integer, String> bootJobs = new ConcurrentSkipListMap<>();
     boolean rebootsWithSystemctl = reboot.isPresent() && reboot.get().template().isRemote();
     List<String> extraRights = rebootsWithSystemctl ? List.of("reboot") : List.of();
     commandPlatform.verify(
@@ -89,6 +90,7 @@ public final class SystemdPlatform implements Platform {
                 node.id(), StatusCommandOutput.parsePairs(ask(node, "permissions", extraRights)));
             unitFilesByNode.put(node.id(), status.unitFiles());
             findWrongUnit(node).ifPresent(problem -> wrongUnits.put(node.id(), problem));
+            findBootJobs(node).ifPresent(jobs -> bootJobs.put(node.id(), jobs));
           }
           return status;
         });
@@ -96,6 +98,17 @@ public final class SystemdPlatform implements Platform {
       throw new IOException(
           "Sluice would stop the wrong process, because %s. Check --systemd-unit and --controller-systemd-unit, and the node's host."
               .formatted(wrongUnits.firstEntry().getValue()));
+    }
+    if (!bootJobs.isEmpty()) {
+      throw new IOException(
+          "The host of node %d has not finished booting (running jobs: %s), and with --reboot, Sluice starts no node on such a host. Wait, or fix the job that 'systemctl list-jobs' shows there."
+              .formatted(bootJobs.firstKey(), bootJobs.firstEntry().getValue()));
+    }
+    List<String> ttyExemptions = describeDenied(deniedByNode, "tty");
+    if (!ttyExemptions.isEmpty()) {
+      throw new IOException(
+          "sudo refuses to run without a terminal, which Sluice's SSH sessions lack. Add to sudoers:\n  "
+              + String.join("\n  ", ttyExemptions));
     }
     List<String> required = describeDenied(deniedByNode, "stop", "start", "reboot");
     List<String> optional = describeDenied(deniedByNode, "journal");
@@ -110,6 +123,15 @@ public final class SystemdPlatform implements Platform {
               + String.join("\n  ", required));
     }
     checkUnitFiles(unitFilesByNode);
+  }
+
+  /** A job that hangs at every boot would leave the host's nodes stopped after the reboot. */
+  private Optional<String> findBootJobs(RollNode node) throws IOException, InterruptedException {
+    if (reboot.isEmpty()) {
+      return Optional.empty();
+    }
+    String output = ask(node, "boot_jobs", List.of());
+    return Optional.ofNullable(StatusCommandOutput.parsePairs(output).get("jobs"));
   }
 
   /** Describes a unit that is known to run another node, whose stop would be unchecked. */
@@ -206,6 +228,21 @@ public final class SystemdPlatform implements Platform {
       }
     }
     return ids;
+  }
+
+  /** Also follows links, and finds the directories on a tmpfs. */
+  @Override
+  public List<String> findTemporaryDirs(RollNode node, List<String> logDirs)
+      throws IOException, InterruptedException {
+    Map<String, String> byIndex =
+        StatusCommandOutput.parsePairs(ask(node, "temporary_directories", logDirs));
+    List<String> temporary = new ArrayList<>();
+    for (int i = 0; i < logDirs.size(); i++) {
+      if (byIndex.containsKey(Integer.toString(i))) {
+        temporary.add(logDirs.get(i));
+      }
+    }
+    return temporary;
   }
 
   @Override

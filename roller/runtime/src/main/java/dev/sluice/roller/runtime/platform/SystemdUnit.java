@@ -28,6 +28,13 @@ public record SystemdUnit(
       List.of("ConnectTimeout=5", "ServerAliveInterval=15", "LogLevel=ERROR");
   private static final String SELECT_SUDO = "sudo=\"sudo -n\"; [ \"$(id -u)\" = 0 ] && sudo=; ";
 
+  /** Prints in every round, so that the loop ends with SIGPIPE once a timeout has killed ssh. */
+  private static final String AWAIT_BOOT =
+      "until systemctl is-system-running | grep -qxE \"running|degraded\"; do echo waiting for the boot to finish: $(systemctl list-jobs --no-legend | grep \" running\") || exit; sleep 2; done; ";
+
+  private static final String START =
+      "$sudo systemctl reset-failed \"$1\" 2>/dev/null; $sudo systemctl start \"$1\"";
+
   public SystemdUnit {
     checkName(name);
     checkName(controllerName);
@@ -71,8 +78,15 @@ public record SystemdUnit(
    * limit, systemd refuses a start even though the error has been corrected.
    */
   public CommandTemplate start() {
-    String script = "$sudo systemctl reset-failed \"$1\" 2>/dev/null; $sudo systemctl start \"$1\"";
-    return ssh(unit -> shell(SELECT_SUDO + script, unit));
+    return ssh(unit -> shell(SELECT_SUDO + START, unit));
+  }
+
+  /**
+   * Like {@link #start}, but first waits until the host has booted, because sshd can be up before
+   * Kafka's disks are mounted. A boot in which a unit has failed is finished too, as "degraded".
+   */
+  public CommandTemplate startAfterBoot() {
+    return ssh(unit -> shell(AWAIT_BOOT + SELECT_SUDO + START, unit));
   }
 
   /**

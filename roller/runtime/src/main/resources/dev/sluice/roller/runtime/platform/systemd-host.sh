@@ -24,6 +24,10 @@ status() {
   if [ "$(property NeedDaemonReload)" = yes ]; then
     systemctl show init.scope -p NeedDaemonReload | sed 's/^/AllUnits/'
   fi
+  # A oneshot unit is in this state even while the daemon that it has started runs.
+  if [ "$(property SubState)" = exited ]; then
+    echo "processes=$({ unit_processes; kafka_in_user_sessions; } 2>/dev/null | grep -c -v '^0$')"
+  fi
   log_recovery 2>/dev/null
   date +now=%s
   read -r boot_id </proc/sys/kernel/random/boot_id && echo "bootId=$boot_id"
@@ -41,6 +45,11 @@ unit_processes() {
   [ -n "$group" ] || return
   # The first path is for cgroup v2, and the second for v1.
   find "/sys/fs/cgroup$group" "/sys/fs/cgroup/systemd$group" -name cgroup.procs -exec cat {} +
+}
+
+# If a unit starts Kafka with su, pam_systemd moves Kafka out of the unit's cgroup.
+kafka_in_user_sessions() {
+  grep -l -z -x 'kafka[.]Kafka' /proc/[0-9]*/cmdline | sed 's/cmdline$/cgroup/' | xargs -r grep -l /user.slice/
 }
 
 # Kafka loads its logs on threads named log-recovery-DIRECTORY-N (KIP-831). Prints their CPU time,
@@ -82,6 +91,29 @@ directory_ids() {
   done
 }
 
+# Prints the jobs that keep the boot from finishing, or nothing if it has finished.
+boot_jobs() {
+  case $(systemctl is-system-running) in
+    running | degraded) ;;
+    *) echo "jobs=$(systemctl list-jobs --no-legend | awk '$4 == "running" { printf "%s ", $2 }')" ;;
+  esac
+}
+
+# Takes log directories, and prints INDEX=temporary for each one that is under /tmp or in memory.
+temporary_directories() {
+  index=0
+  for directory; do
+    case $directory/ in /tmp/*) echo "$index=temporary" ;; esac # It may be a link to a disk.
+    # The mount table needs no access to the directory. Of two mounts on one path, the later one counts.
+    path=$(readlink -m "$directory") awk -v key="$index" '
+      { mount = $2; gsub(/\\040/, " ", mount); sub(/\/?$/, "/", mount) }
+      index(ENVIRON["path"] "/", mount) == 1 && length(mount) >= longest { longest = length(mount); type = $3 }
+      END { if (type ~ /^(tmpfs|ramfs)$/ || index(ENVIRON["path"] "/", "/tmp/") == 1) print key "=temporary" }
+    ' /proc/self/mounts || return
+    index=$((index + 1))
+  done
+}
+
 # The guide's sudoers example allows exactly this command. One start of Kafka logs about 1,000 lines.
 journal_options='-n 2000 -o cat --no-pager'
 
@@ -111,6 +143,10 @@ log() {
 # reboots the host.
 permissions() {
   [ "$(id -u)" != 0 ] || return 0
+  if sudo -n -l 2>&1 >/dev/null | grep -q 'must have a tty'; then
+    echo "tty=Defaults:$(id -un) !requiretty"
+    return
+  fi
   sudo_allows systemctl stop "$unit" || needs stop systemctl stop "$unit"
   sudo_allows systemctl start "$unit" || needs start systemctl start "$unit"
   [ "${1:-}" != reboot ] || sudo_allows systemctl reboot || needs reboot systemctl reboot

@@ -161,6 +161,20 @@ class CommandPlatformTest {
   }
 
   @Test
+  void shouldTreatExitedUnitAsStoppedUnlessItMayHaveLeftDaemon() throws IOException {
+    String exited = "ActiveState=active\nSubState=exited\nExecMainStartTimestamp=@1700000000\n";
+
+    assertThat(StatusCommandOutput.parse(exited + "processes=0").processState())
+        .isEqualTo(ProcessState.ABSENT);
+    assertThat(StatusCommandOutput.parse(exited + "ExecMainStatus=143").processState())
+        .isEqualTo(ProcessState.ABSENT);
+    assertThat(StatusCommandOutput.parse(exited + "processes=1").processState())
+        .isEqualTo(ProcessState.RUNNING);
+    assertThat(StatusCommandOutput.parse(exited + "ExecMainStatus=0").processState())
+        .isEqualTo(ProcessState.RUNNING);
+  }
+
+  @Test
   void shouldTreatActivatingUnitWithKafkaProcessAsRunning() throws IOException {
     var status =
         StatusCommandOutput.parse(

@@ -237,7 +237,8 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
         lag.lagBehind(node.id()),
         coordinatorsLoaded,
         coordinatorReport,
-        remoteStorage.reads(node.id()));
+        remoteStorage.reads(node.id()),
+        storage.temporaryDirs(node.id()));
   }
 
   /** Returns the latest result of the verify hook, or empty if no hook is configured. */

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -52,6 +53,9 @@ final class StorageMonitor implements AutoCloseable {
 
   /** By node ID, the directory that holds its metadata log. Written by the probes. */
   private final Map<Integer, String> metadataPaths = new ConcurrentHashMap<>();
+
+  /** By node ID, the directories that a reboot can erase. Written by the probes. */
+  private final Map<Integer, List<String>> temporaryDirs = new ConcurrentHashMap<>();
 
   /** The latest report on the process that started at the given time. */
   private record Entry(Instant processStartedAt, Observed<StorageReport> report) {}
@@ -102,12 +106,31 @@ final class StorageMonitor implements AutoCloseable {
       boolean retriesFailedProbe = change.isEmpty() && entries.containsKey(id);
       boolean readsBaseline = aboutToChange || retriesFailedProbe;
       Callable<StorageReport> probe =
-          status.isBroker()
-              ? () -> probeBroker(node, brokers, change, readsBaseline, snapshot)
-              : () -> probeController(node);
+          () -> {
+            StorageReport report =
+                status.isBroker()
+                    ? probeBroker(node, brokers, change, readsBaseline, snapshot)
+                    : probeController(node);
+            if (history.rebootsHosts()) {
+              temporaryDirs.put(id, platform.findTemporaryDirs(node, pathsOf(id, report)));
+            }
+            return report;
+          };
       probes.put(id, runner.submit("storage of " + id, deadlineNanos, probe));
     }
     awaitReports(probes, snapshot);
+  }
+
+  /** A broker's metadata log can have a directory that is not among its log directories. */
+  private List<String> pathsOf(int nodeId, StorageReport report) {
+    Set<String> paths = new TreeSet<>();
+    report.directories().forEach(directory -> paths.add(directory.path()));
+    Optional.ofNullable(metadataPaths.get(nodeId)).ifPresent(paths::add);
+    return List.copyOf(paths);
+  }
+
+  List<String> temporaryDirs(int nodeId) {
+    return temporaryDirs.getOrDefault(nodeId, List.of());
   }
 
   private void forgetEarlierProcess(int nodeId, Instant processStartedAt) {
