@@ -288,6 +288,7 @@ final class HostCluster implements AutoCloseable {
       host.run(setUp);
       host.as(OPERATOR).write(".ssh/authorized_keys", publicKey + "\n");
       host.write("/etc/sudoers.d/" + node.unit(), sudoers.replace("kafka", node.unit()) + "\n");
+      host.run("cd /usr/local/lib/sluice; " + GuidePage.findBlock(MAINTENANCE, "install "));
       host.write("/etc/sudoers.d/reboot", GuidePage.findBlock(MAINTENANCE, "NOPASSWD") + "\n");
     }
   }

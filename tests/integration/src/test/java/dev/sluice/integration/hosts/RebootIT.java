@@ -70,6 +70,8 @@ class RebootIT {
           + " -c roll.yaml --ssh --systemd-unit kafka --controller-systemd-unit kafka-controller --reason patch";
   private static final String RUN = "exec sluice roll run" + OPTIONS;
 
+  private static final String PATCH_OPTIONS = "--while-stopped 'sudo -n patch-host' --reboot";
+
   /** A roller that was killed keeps its lock in Kafka for a while. */
   private static final String RUN_WITHOUT_LOCK = RUN + " --no-lock";
 
@@ -121,9 +123,13 @@ class RebootIT {
   }
 
   @Test
-  void shouldRebootEachHostOnceWithGuidesCommand() throws Exception {
+  void shouldPatchAndRebootEachHostOnceWithGuidesCommand() throws Exception {
+    assertThat(GuidePage.findBlock("README.md", "--reboot")).contains(PATCH_OPTIONS);
+    for (int id = 1; id <= 3; id++) {
+      new AptRepository(cluster.host(id)).offerUpdates();
+    }
     String command =
-        GuidePage.findBlock(HostCluster.MAINTENANCE, "--reboot").strip() + " -c roll.yaml";
+        GuidePage.findBlock(HostCluster.MAINTENANCE, PATCH_OPTIONS).strip() + " -c roll.yaml";
     var starts = cluster.startCounts();
 
     assertThat(operator.run(command.replace("roll run", "roll plan")))
@@ -142,6 +148,66 @@ class RebootIT {
     assertThat(reboots()).containsExactly(1, 1, 1);
     assertThat(cluster.startsSince(starts))
         .isEqualTo(Map.of(1, 1, 2, 1, 3, 1, 101, 1, 102, 1, 103, 1));
+    for (int id = 1; id <= 3; id++) {
+      assertThat(new AptRepository(cluster.host(id)).installed()).isEqualTo(AptRepository.UPDATED);
+    }
+  }
+
+  @Test
+  void shouldStartNoUnitUntilBootHasFinished() throws Exception {
+    HostShell host = cluster.host(2);
+    host.write(
+        "/etc/systemd/system/slow-disk.service",
+        "[Service]\nType=oneshot\nExecStart=/bin/cat /gate\nExecStart=/bin/touch /run/disk\n[Install]\nWantedBy=multi-user.target\n");
+    host.write(
+        "/etc/systemd/system/kafka.service.d/disk.conf",
+        "[Service]\nExecStartPre=/bin/test -e /run/disk\n");
+    host.run("mkfifo /gate; systemctl enable slow-disk; systemctl disable kafka");
+    String startLog = "cat .local/state/sluice/rolls/*/node-2/start.log || true";
+    try (var roll = operator.start(RUN + " --node 2 --reboot")) {
+      await()
+          .atMost(HostCluster.TIMEOUT)
+          .until(
+              () ->
+                  roll.exitsWithin(Duration.ZERO)
+                      || operator.run(startLog).contains("slow-disk.service"));
+      String plan = "sluice roll plan --reboot" + OPTIONS.replace("patch", "another");
+      assertThat(operator.run("XDG_STATE_HOME=$PWD/other " + plan + " || true"))
+          .contains("has not finished booting (running jobs: slow-disk.service");
+      host.run("echo > /gate");
+
+      assertThat(roll.awaitExit(HostCluster.TIMEOUT)).as(roll::output).isZero();
+    } finally {
+      host.run(
+          """
+          rm /etc/systemd/system/kafka.service.d/disk.conf
+          systemctl disable slow-disk; systemctl enable --now kafka
+          """);
+    }
+    assertThat(reboots()).containsExactly(0, 1, 0);
+  }
+
+  @Test
+  void shouldRefuseToRebootHostWhoseLogsAreInMemory() throws Exception {
+    HostShell host = cluster.host(3);
+    String restart = "systemctl stop kafka; %s; systemctl start kafka";
+    host.run(restart.formatted("mv /var/lib/kafka /run; ln -s /run/kafka /var/lib/kafka"));
+    try {
+      await()
+          .atMost(HostCluster.TIMEOUT)
+          .untilAsserted(
+              () ->
+                  assertThat(operator.run("sluice roll plan" + OPTIONS))
+                      .containsPattern("\n *3 .* ready "));
+      var starts = cluster.startCounts();
+
+      assertThat(operator.run(RUN + " --reboot --node 3", HALTED))
+          .contains("Cannot reboot host kafka-3", "/var/lib/kafka of node 3");
+      assertThat(cluster.startsSince(starts)).isEmpty();
+      operator.run("sluice roll plan --reboot --node 3 --ephemeral-storage" + OPTIONS);
+    } finally {
+      host.run(restart.formatted("rm /var/lib/kafka; mv /run/kafka /var/lib"));
+    }
   }
 
   @Test
