@@ -294,6 +294,16 @@ class RebootIT {
       host.powerOn();
     }
     operator.write("roll.yaml", RollTestHarness.POLICY);
+    // A controller rejects SCRAM logins until it has loaded the metadata. A run that begins
+    // meanwhile halts for that instead.
+    String plan = "XDG_STATE_HOME=$PWD/other sluice roll plan" + OPTIONS + " || true";
+    await()
+        .atMost(HostCluster.TIMEOUT)
+        .untilAsserted(
+            () ->
+                assertThat(operator.run(plan))
+                    .containsPattern("10" + first + " +controller .* ready ")
+                    .doesNotContain("Cannot connect"));
 
     assertThat(operator.run(command, HALTED))
         .contains("node " + first + " failed", "meta.properties");
