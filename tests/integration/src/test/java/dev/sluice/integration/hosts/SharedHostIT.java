@@ -39,7 +39,7 @@ import org.junit.jupiter.api.TestInstance;
 @OnHosts
 @Order(2)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class RebootIT {
+class SharedHostIT {
   private static final int HALTED = 3;
   private static final List<HostNode> NODES =
       List.of(
