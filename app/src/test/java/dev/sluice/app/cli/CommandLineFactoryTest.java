@@ -540,7 +540,11 @@ class CommandLineFactoryTest {
         Files.createDirectory(directory.resolve(clusterId)).resolve("journal.jsonl"),
         JournalCodec.encode(
                 new JournalEntry.Request(
-                    Instant.EPOCH, Optional.of(clusterId), Set.of(), Optional.empty()))
+                    Instant.EPOCH,
+                    Optional.of(clusterId),
+                    Set.of(),
+                    Optional.empty(),
+                    Optional.empty()))
             + "\n");
   }
 }

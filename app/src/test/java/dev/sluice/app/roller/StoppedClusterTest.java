@@ -144,7 +144,7 @@ class StoppedClusterTest {
     try (var journal = store.openJournal()) {
       journal.append(
           new JournalEntry.Request(
-              Instant.EPOCH, Optional.of("patch"), Set.of(), Optional.empty()));
+              Instant.EPOCH, Optional.of("patch"), Set.of(), Optional.empty(), Optional.empty()));
       var steps = new Steps(List.of(step), Steps.Status.FAILED, Instant.EPOCH, "a test");
       var node = NodeHistory.EMPTY.with(new NodeChange.Preparing(steps, Optional.empty()));
       journal.checkpoint(

@@ -55,7 +55,7 @@ final class RollExecutionOptions {
       split = ",",
       paramLabel = "ID",
       description =
-          "Continue despite the failed check that halted an earlier run. Give the ID that the halt printed. It covers only that failure, so a new failure halts the roll again.")
+          "Continue despite the failed check that halted an earlier run, or despite the mark of a journal that is gone. Give the ID that Sluice printed. It covers only that failure, so a new failure halts the roll again.")
   private List<String> waivers = List.of();
 
   @Mixin private final NoLockOption noLock = new NoLockOption();

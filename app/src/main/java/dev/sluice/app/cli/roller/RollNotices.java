@@ -80,6 +80,10 @@ final class RollNotices {
     if (!begunIds.isEmpty()) {
       notice += " An earlier run began the restart of " + describe(begunIds) + ".";
     }
+    if (roll.request().selection().isPresent()) {
+      notice +=
+          " --only-if chose the hosts when the roll began, and is asked again only by the next roll.";
+    }
     return notice;
   }
 
@@ -88,6 +92,9 @@ final class RollNotices {
   }
 
   static String unchanged(RollOptions options) {
+    if (options.onlyIf().isPresent()) {
+      return "No node was restarted, because --only-if has selected no host.";
+    }
     return "No node was restarted or reconfigured. "
         + (options.reason().isEmpty()
             ? "To restart nodes that have no detected changes, pass --reason."

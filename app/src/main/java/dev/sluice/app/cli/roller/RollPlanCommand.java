@@ -53,12 +53,13 @@ final class RollPlanCommand implements Callable<Integer> {
             : requestOptions.reason();
     var options =
         new RollOptions(
-            reason,
-            requestOptions.nodeIds(),
-            requestOptions.maxParallel(),
-            Optional.empty(),
-            RollOptions.Resume.ALWAYS,
-            false);
+                reason,
+                requestOptions.nodeIds(),
+                requestOptions.maxParallel(),
+                Optional.empty(),
+                RollOptions.Resume.ALWAYS,
+                false)
+            .withOnlyIf(requestOptions.onlyIf());
     return plan(config, options, output, terminal);
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.app.roller.config.RollConfig.PlatformConfig;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.runtime.platform.CommandPlatform.Commands;
+import dev.sluice.roller.runtime.platform.CommandTemplate;
 import dev.sluice.roller.runtime.platform.StepCommand;
 import dev.sluice.roller.runtime.platform.SystemdUnit;
 import java.time.Duration;
@@ -25,6 +26,9 @@ import picocli.CommandLine.Spec.Target;
 
 /** Options that configure the platform for systemd units that are reached over SSH. */
 final class RollPlatformOptions {
+
+  /** As long as a hook may take by default, because the command may wait for a package manager. */
+  private static final Duration ONLY_IF_TIMEOUT = Duration.ofMinutes(30);
 
   @Spec(Target.MIXEE)
   private CommandSpec commandSpec = CommandSpec.create();
@@ -70,7 +74,7 @@ final class RollPlatformOptions {
       names = "--while-stopped",
       paramLabel = "COMMAND",
       description =
-          "With --ssh, a shell command to run on each node's host while the node is stopped.")
+          "With --ssh, a shell command to run once on each host while all of its nodes are stopped. --node and --max-parallel then select and count hosts.")
   private @Nullable String whileStopped;
 
   @Option(
@@ -78,6 +82,13 @@ final class RollPlatformOptions {
       description =
           "Reboot each host once, after stopping all of its nodes and running --while-stopped. --node and --max-parallel then select and count hosts.")
   private boolean reboot;
+
+  @Option(
+      names = "--only-if",
+      paramLabel = "COMMAND",
+      description =
+          "A shell command that runs once for each host when a roll begins: with --ssh on that host, otherwise on this machine. Status 0 selects the host's nodes, 99 leaves them alone, and any other result refuses the roll. 'plan' runs it too.")
+  private @Nullable String onlyIf;
 
   @Option(
       names = "--after-ready",
@@ -148,6 +159,20 @@ final class RollPlatformOptions {
     return config.withPlatform(new PlatformConfig.Systemd(systemdUnit(), commands));
   }
 
+  Optional<StepCommand> onlyIf() {
+    if (onlyIf == null) {
+      return Optional.empty();
+    }
+    if (onlyIf.isBlank()) {
+      throw usageError("--only-if needs a command.");
+    }
+    CommandTemplate command =
+        ssh
+            ? systemdUnit().condition(onlyIf, ONLY_IF_TIMEOUT)
+            : new CommandTemplate(List.of("sh", "-c", onlyIf));
+    return Optional.of(new StepCommand(command, ONLY_IF_TIMEOUT));
+  }
+
   /** Moves the commands that the options define to the nodes' hosts. */
   private Commands overSsh(Commands loaded) {
     SystemdUnit units = systemdUnit();
@@ -188,6 +213,9 @@ final class RollPlatformOptions {
 
   /** Without a reason, the hooks and reboots would silently skip every node that is up to date. */
   void checkHooksHaveReason(Optional<String> reason) {
+    if (onlyIf != null && reason.isEmpty()) {
+      throw usageError("--only-if requires --reason, such as --reason 'OS patch'.");
+    }
     if (reboot && reason.isEmpty()) {
       throw usageError("--reboot requires --reason, such as --reason 'OS patch'.");
     }

@@ -304,7 +304,7 @@ public final class RollProgressPrinter implements RollListener {
    * Returns whether the node only waits for the steps of other nodes on its host, which say more.
    */
   private static boolean waitsForOtherNodes(NodeAssessment node, RollDecision.Wait wait) {
-    if (node.change().awaitedReboot().isEmpty() || node.change().steps().isRunning()) {
+    if (node.change().awaitedHost().isEmpty() || node.change().steps().isRunning()) {
       return false;
     }
     return wait.nodes().stream().anyMatch(other -> other.change().steps().isRunning());

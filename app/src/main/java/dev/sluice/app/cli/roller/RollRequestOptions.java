@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.roller.runtime.platform.StepCommand;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +54,10 @@ final class RollRequestOptions {
 
   Optional<String> reason() {
     return Optional.ofNullable(reason);
+  }
+
+  Optional<StepCommand> onlyIf() {
+    return platformOptions.onlyIf();
   }
 
   Set<Integer> nodeIds() {

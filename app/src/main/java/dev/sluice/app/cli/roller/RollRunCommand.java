@@ -105,11 +105,13 @@ final class RollRunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var options =
-        execution.toOptions(
-            requestOptions.reason(),
-            requestOptions.nodeIds(),
-            requestOptions.maxParallel(),
-            Optional.ofNullable(until).map(this::nextOccurrence));
+        execution
+            .toOptions(
+                requestOptions.reason(),
+                requestOptions.nodeIds(),
+                requestOptions.maxParallel(),
+                Optional.ofNullable(until).map(this::nextOccurrence))
+            .withOnlyIf(requestOptions.onlyIf());
     var config = requestOptions.loadConfig(terminal);
     if (config.platform() instanceof RollConfig.PlatformConfig.None) {
       throw new ParameterException(

@@ -31,7 +31,12 @@ final class RollRunHelp {
               "--min-ready-time",
               "--until"),
           Group.of(
-              "Hooks and reboots", "--before-stop", "--while-stopped", "--reboot", "--after-ready"),
+              "Hooks and reboots",
+              "--only-if",
+              "--before-stop",
+              "--while-stopped",
+              "--reboot",
+              "--after-ready"),
           Group.of(
               "Verification and rollback",
               "--canary",

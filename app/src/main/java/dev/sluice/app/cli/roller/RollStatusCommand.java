@@ -17,10 +17,12 @@ import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.planner.journal.JournalEntry;
+import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.RollProgress;
 import dev.sluice.roller.runtime.journal.FileRollStore;
 import dev.sluice.roller.runtime.journal.JournalCodec;
+import dev.sluice.roller.runtime.lock.RollMark;
 import dev.sluice.roller.runtime.session.RollSession;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,8 +45,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "status",
     description = {
-      "Show the progress of the running or latest roll, and who holds the lock.",
-      "Exit status: 3 if the roll halted or was rolled back, 1 if it was stopped early or cannot be read, and otherwise 0."
+      "Show the progress of the running or latest roll, who holds the lock, and the mark of any roll that has halted elsewhere.",
+      "Exit status: 3 if the roll halted or was rolled back, or if a roll with another journal has left its mark, 1 if it was stopped early or cannot be read, and otherwise 0."
     },
     footer = {
       "",
@@ -83,6 +85,8 @@ final class RollStatusCommand implements Callable<Integer> {
   /** The expiry of each owner's lock in Kafka; absent if it was not read. */
   private Optional<Map<String, Instant>> locks = Optional.empty();
 
+  private List<RollMark> marks = List.of();
+
   RollStatusCommand(Terminal terminal) {
     this.terminal = terminal;
   }
@@ -108,6 +112,11 @@ final class RollStatusCommand implements Callable<Integer> {
       format(status).forEach(terminal.out()::println);
     } else {
       terminal.out().println(output.serialize(status));
+    }
+    boolean hasForeignMark =
+        status.path("marks").valueStream().anyMatch(mark -> !mark.path("own").asBoolean());
+    if (hasForeignMark && status.path("locks").isEmpty()) {
+      return ExitStatus.HALTED_FOR_SAFETY;
     }
     return switch (stateOf(status)) {
       case JournalEntry.Outcome.HALTED, JournalEntry.Outcome.ROLLED_BACK ->
@@ -143,6 +152,7 @@ final class RollStatusCommand implements Callable<Integer> {
   private ObjectNode readLastRoll() throws IOException, InterruptedException {
     var config = clusterOptions.loadConfig(terminal);
     var entries = new ArrayList<JournalEntry>();
+    var replay = new JournalReplay();
     if (clusterId == null) {
       clusterId = discoverClusterId(config);
     }
@@ -150,6 +160,7 @@ final class RollStatusCommand implements Callable<Integer> {
         new ConfiguredRollEnvironment(config),
         clusterId,
         entry -> {
+          replay.accept(entry);
           if (entry instanceof JournalEntry.Request) {
             entries.clear();
           }
@@ -178,6 +189,16 @@ final class RollStatusCommand implements Callable<Integer> {
       for (var lock : locks.get().entrySet()) {
         array.addObject().put("owner", lock.getKey()).put("expiresAt", lock.getValue().toString());
       }
+      var markArray = node.putArray("marks");
+      for (RollMark mark : marks) {
+        boolean own = replay.latestHistory().markId().filter(mark::belongsTo).isPresent();
+        markArray
+            .addObject()
+            .put("id", mark.id())
+            .put("own", own)
+            .put("journal", mark.journal())
+            .put("message", mark.describe());
+      }
     }
     return node;
   }
@@ -185,6 +206,7 @@ final class RollStatusCommand implements Callable<Integer> {
   /** The journal is worth showing even if the principal may not read the lock. */
   private void readLocks(RollSession session) throws InterruptedException {
     try {
+      marks = session.readMarks();
       locks = Optional.of(session.lockInspector().owners());
     } catch (IOException e) {
       terminal.err().println("Cannot read the lock: " + e.getMessage());
@@ -259,6 +281,15 @@ final class RollStatusCommand implements Callable<Integer> {
       lines.add(
           "%s holds the lock until %s, unless it renews it. If that roller was killed, run 'sluice roll unlock'."
               .formatted(lock.path("owner").asText(), formatTime(lock.path("expiresAt"))));
+    }
+    for (var mark : status.path("marks")) {
+      String id = mark.path("id").asText();
+      if (!mark.path("own").asBoolean()) {
+        lines.add(mark.path("message").asText() + " Its mark in Kafka is " + id + ".");
+      } else if (status.path("runEnded").asBoolean()) {
+        lines.add(
+            "This roll has left %s in Kafka, so a run with another journal refuses.".formatted(id));
+      }
     }
     return lines;
   }

@@ -107,7 +107,10 @@ public final class RollTable {
   }
 
   static String formatUnfinished(RollRequest request, RollOptions options) {
-    String nodes = request.nodeIds().isEmpty() ? "all nodes" : "nodes " + request.nodeIds();
+    String nodes =
+        request.includesAll()
+            ? "all nodes"
+            : "nodes " + request.selection().orElse(request.nodeIds());
     String reason = request.reason().map(text -> "reason: " + text).orElse("no reason");
     String effect =
         options.resumes(request)

@@ -194,6 +194,10 @@ public final class KubernetesRollContext implements AutoCloseable {
     return "kubernetes/" + api.namespace() + "/";
   }
 
+  String describeJournal(String clusterId) {
+    return "the ConfigMap " + api.namespace() + "/" + ResourceNames.forCluster(clusterId);
+  }
+
   public ConfigMapJournal openJournal(String clusterId) throws IOException {
     return ConfigMapJournal.open(api, clusterId);
   }

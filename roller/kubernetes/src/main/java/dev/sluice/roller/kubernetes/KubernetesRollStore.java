@@ -49,6 +49,11 @@ public final class KubernetesRollStore implements RollStore {
   }
 
   @Override
+  public String describeJournal() {
+    return cluster.describeJournal(clusterId);
+  }
+
+  @Override
   public ConfigMapJournal openJournal() throws IOException {
     return cluster.openJournal(clusterId);
   }

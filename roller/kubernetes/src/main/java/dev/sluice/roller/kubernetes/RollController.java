@@ -8,6 +8,7 @@ import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.runtime.RemedyFormat;
 import dev.sluice.roller.runtime.RollListener;
+import dev.sluice.roller.runtime.lock.ForeignMarkException;
 import dev.sluice.roller.runtime.lock.LockHeldException;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import dev.sluice.roller.runtime.session.RollCancellation;
@@ -135,7 +136,7 @@ public final class RollController {
         owners = kubernetes.readOwners();
         runner.refreshNodes();
         reconcile();
-      } catch (LockHeldException e) {
+      } catch (LockHeldException | ForeignMarkException e) {
         LOG.info(e.getMessage());
         health.reportLeading("waiting: " + e.getMessage());
       } catch (IOException | UncheckedIOException e) {

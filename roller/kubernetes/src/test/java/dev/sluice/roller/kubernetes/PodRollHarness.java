@@ -120,7 +120,8 @@ final class PodRollHarness {
       var unfinished = journal.unfinishedRoll();
       if (unfinished.isEmpty()) {
         journal.append(
-            new JournalEntry.Request(Instant.now(), Optional.empty(), Set.of(), Optional.empty()));
+            new JournalEntry.Request(
+                Instant.now(), Optional.empty(), Set.of(), Optional.empty(), Optional.empty()));
       }
       return loop.run(journal.replay().historyFor(true, Resolution.RETRY, Set.of()), POLICY);
     }

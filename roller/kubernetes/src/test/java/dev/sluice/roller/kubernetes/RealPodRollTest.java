@@ -133,13 +133,14 @@ class RealPodRollTest {
     other.tryAcquire(lossReasons::add).orElseThrow().close();
 
     var request =
-        new JournalEntry.Request(Instant.EPOCH, Optional.empty(), Set.of(), Optional.empty());
+        new JournalEntry.Request(
+            Instant.EPOCH, Optional.empty(), Set.of(), Optional.empty(), Optional.empty());
     ConfigMapJournal.open(cluster.api(), "c").append(request);
     var firstJournal = ConfigMapJournal.open(cluster.api(), "c");
     var secondJournal = ConfigMapJournal.open(cluster.api(), "c");
     firstJournal.append(
         new JournalEntry.Request(
-            Instant.EPOCH, Optional.of("another"), Set.of(), Optional.empty()));
+            Instant.EPOCH, Optional.of("another"), Set.of(), Optional.empty(), Optional.empty()));
     assertThatThrownBy(() -> secondJournal.append(request))
         .isInstanceOf(UncheckedIOException.class);
   }

@@ -429,7 +429,8 @@ class RollControllerHaltTest {
       runs++;
       if (unfinished.isEmpty()) {
         journal.append(
-            new JournalEntry.Request(now, options.reason(), options.nodeIds(), Optional.empty()));
+            new JournalEntry.Request(
+                now, options.reason(), options.nodeIds(), Optional.empty(), Optional.empty()));
       }
       var config =
           new RollLoopConfig(

@@ -3,6 +3,7 @@ package dev.sluice.roller.planner;
 
 import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.health.HealthTracker;
+import dev.sluice.roller.planner.host.HostGroups;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
@@ -43,8 +45,8 @@ import java.util.TreeSet;
  *   <li>A node stops only if {@link SafetyChecks#checkStop} allows it: it is not in log recovery,
  *       every partition keeps min ISR or at least a leader, and the quorum keeps a majority, also
  *       under the configuration that the restart loads. A missing observation blocks.
- *   <li>A host reboots, or runs a whileStopped hook, only if those rules allow all of its nodes to
- *       stop. See {@code HostChecks}.
+ *   <li>A host reboots, or runs a whileStopped hook, only while all of its nodes are stopped, and
+ *       nodes whose units depend on each other stop together. See the package {@code host}.
  *   <li>The next node stops only after {@link ChangeVerifier} has found the previous ones at least
  *       as good as their baselines. A node that it rejects halts the roll, and is the first that a
  *       later run restarts.
@@ -154,6 +156,17 @@ public final class Planner {
               .formatted(new TreeSet<>(nodeIds), snapshot.nodes().keySet()));
     }
     return StopChecker.of(ClusterAssessment.of(snapshot, RollHistory.EMPTY, policy)).check(nodeIds);
+  }
+
+  /** Returns the given nodes, and the nodes that must restart together with them. */
+  public static SortedSet<Integer> withWholeHosts(
+      Set<Integer> nodeIds, ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
+    HostGroups groups = ClusterAssessment.of(snapshot, history, policy).groups();
+    SortedSet<Integer> all = new TreeSet<>();
+    for (int id : nodeIds) {
+      all.addAll(snapshot.nodes().containsKey(id) ? groups.groupOf(id) : List.of(id));
+    }
+    return all;
   }
 
   /** Returns the state and required action of each node. */

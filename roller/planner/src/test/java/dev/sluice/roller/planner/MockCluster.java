@@ -85,6 +85,7 @@ public final class MockCluster {
     Optional<LogRecoveryStatus> recovery = Optional.of(LogRecoveryStatus.NOT_RECOVERING);
     Optional<Duration> recoveryCpuTime = Optional.empty();
     Optional<String> bootId = Optional.empty();
+    List<String> dependents = List.of();
     boolean platformUnavailable;
     boolean responsive = true;
     boolean fenced;
@@ -566,6 +567,11 @@ public final class MockCluster {
     return this;
   }
 
+  MockCluster dependents(int id, String... units) {
+    node(id).dependents = List.of(units);
+    return this;
+  }
+
   MockCluster bootId(String bootId, int... ids) {
     updateNodes(ids, node -> node.bootId = Optional.of(bootId));
     return this;
@@ -772,7 +778,8 @@ public final class MockCluster {
                     Optional.empty(),
                     node.since,
                     node.recoveryCpuTime,
-                    node.bootId),
+                    node.bootId,
+                    Optional.of(new PlatformStatus.Unit("unit-" + node.id, node.dependents))),
                 now),
         node.recovery
             .map(status -> Observed.known(status, now))

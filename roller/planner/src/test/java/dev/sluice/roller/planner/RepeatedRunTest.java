@@ -99,7 +99,10 @@ class RepeatedRunTest {
       RollHistory history =
           begin(false, Set.of())
               .after(id, new NodeEvent.RestartBegan(restart, Baseline.NONE))
-              .after(id, new NodeEvent.RollbackBegan(MockCluster.START, List.of(), "it failed"));
+              .after(
+                  id,
+                  new NodeEvent.RollbackBegan(
+                      MockCluster.START, List.of(), "it failed", Baseline.NONE));
       end(history, JournalEntry.Outcome.ROLLED_BACK);
     }
     end(begin(false, Set.of()), JournalEntry.Outcome.FINISHED); // It restarts no node.

@@ -8,8 +8,12 @@ import static dev.sluice.roller.planner.change.MaintenanceStep.STOP;
 import static dev.sluice.roller.planner.change.MaintenanceStep.WHILE_STOPPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.planner.change.Baseline;
+import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.NodeEvent;
+import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.journal.HostMaintenance;
@@ -23,8 +27,10 @@ import dev.sluice.roller.planner.policy.VerifyPolicy;
 import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartTrigger;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +43,9 @@ class SharedHostTest {
   private static final List<MaintenanceStep> HOOK_AND_REBOOT =
       List.of(STOP, WHILE_STOPPED, REBOOT, START);
 
+  private static final HookCommands SAME_COMMANDS =
+      new HookCommands(Map.of(WHILE_STOPPED, Map.of(1, 0, 101, 0)));
+
   private final MockCluster cluster =
       MockCluster.create()
           .brokers(1, 2, 3)
@@ -44,7 +53,7 @@ class SharedHostTest {
           .activeController(102)
           .topic("orders", 2, replicas(1, 2, 3), 1, 2, 3)
           .requestRestart(RestartTrigger.ROLL, "patch", 1, 2, 3, 101, 102, 103);
-  private RollHistory history = RollHistory.EMPTY.withSteps(HOOK_AND_REBOOT);
+  private RollHistory history = historyWith(HOOK_AND_REBOOT);
   private RollPolicy policy = RollPolicy.DEFAULT;
 
   @BeforeEach
@@ -69,7 +78,7 @@ class SharedHostTest {
 
   @Test
   void shouldNotRunHookOfControllerWhileClusterNeedsBrokerOnItsHost() {
-    history = RollHistory.EMPTY.withSteps(HOOK);
+    history = historyWith(HOOK);
     cluster.isr("orders", 1, 2).recovering(3, 5, 5);
 
     assertThat(decide().message())
@@ -79,7 +88,7 @@ class SharedHostTest {
 
   @Test
   void shouldCheckOnlyNodeAndWarnIfHookRunsOnHostThatIsNeverSpared() {
-    history = RollHistory.EMPTY.withSteps(HOOK);
+    history = historyWith(HOOK);
     cluster.bootId("boot-1", 103);
 
     assertThat(plan().warnings())
@@ -87,6 +96,7 @@ class SharedHostTest {
         .asString()
         .contains("all nodes on host kafka-1 together");
     assertThat(beginBatch()).containsExactly(101);
+    assertThat(steps(101).remaining()).contains(WHILE_STOPPED);
   }
 
   @Test
@@ -147,7 +157,7 @@ class SharedHostTest {
     finishStop(101);
     assertThat(steps(1).remaining()).containsExactly(WHILE_STOPPED, REBOOT, START);
     assertThat(steps(1).isRunning()).isTrue();
-    assertThat(steps(101).remaining()).containsExactly(REBOOT, START);
+    assertThat(steps(101).isRunning()).isFalse();
   }
 
   @Test
@@ -213,35 +223,116 @@ class SharedHostTest {
   }
 
   @Test
-  void shouldLeaveNodeStoppedIfFailedHookCannotRunAgain() {
-    history = RollHistory.EMPTY.withSteps(HOOK);
-    assertThat(beginBatch()).containsExactly(101);
-    finishStop(101);
-    end(101, new StepResult.Failed("exited with status 100"));
-    cluster.isr("orders", 1, 2);
+  void shouldRunSameCommandOnceAndStartNodesOnlyAfterIt() {
+    history = historyWith(HOOK);
+    stopFirstHost();
+    assertThat(runningSteps()).isEqualTo(Map.of(1, WHILE_STOPPED));
 
-    history = history.afterRetry();
-    history = history.after(decide());
-    cluster.advanceTime(policy.timeouts().checkTimeout());
-
-    assertThat(decide().message())
-        .contains("cannot run again", "node 101 was left stopped")
-        .doesNotContain("yourself");
+    end(1, new StepResult.Succeeded());
+    assertThat(runningSteps()).isEqualTo(Map.of(1, START, 101, START));
   }
 
   @Test
-  void shouldAskOperatorToStartCrashedBrokerThatFailedHookWaitsFor() {
-    history = RollHistory.EMPTY.withSteps(HOOK);
-    beginBatch();
-    finishStop(101);
+  void shouldRunDistinctCommandsInTurnAndRepeatOnlyFailedOne() {
+    history = historyWith(HOOK).withHookCommands(HookCommands.ALL_DIFFERENT);
+    stopFirstHost();
+    end(1, new StepResult.Succeeded());
+    assertThat(runningSteps()).isEqualTo(Map.of(101, WHILE_STOPPED));
+
     end(101, new StepResult.Failed("exited with status 100"));
-    cluster.notRunning("crashed", 3).unresponsive(3).isr("orders", 1, 2);
+    assertThat(decide().message()).startsWith("halted").contains("has stopped nodes 1, 101 there");
 
-    history = history.afterRetry();
-    history = history.after(decide());
-    cluster.advanceTime(policy.timeouts().checkTimeout());
+    // Even if the operator now gives both nodes one command, the failed hook has yet to succeed.
+    history = history.afterRetry().withHookCommands(SAME_COMMANDS);
+    decide();
+    assertThat(runningSteps()).isEqualTo(Map.of(101, WHILE_STOPPED));
+  }
 
-    assertThat(decide().message()).contains("cannot run again", "start node 3 yourself");
+  @Test
+  void shouldRestartOnlyNodeThatStartedDuringHookAndNotAllowNewRollBefore() {
+    history = historyWith(HOOK);
+    stopFirstHost();
+    cluster.restart(1);
+    end(1, new StepResult.Succeeded());
+
+    assertThat(runningSteps()).isEqualTo(Map.of(101, START));
+    assertThat(steps(1).remaining()).containsExactly(STOP, START);
+    assertThat(unfinishedRoll().canBeAbandoned()).isFalse();
+  }
+
+  @Test
+  void shouldGiveHostItsTurnAfterStoppedNodeHasStartedAlone() {
+    history = historyWith(HOOK);
+    cluster.notRunning("stopped", 3).unresponsive(3);
+
+    assertThat(beginBatch()).containsExactly(3);
+    assertThat(steps(3).remaining()).containsExactly(STOP, START);
+    assertThat(history.forNode(3).host()).isEqualTo(HostMaintenance.POSTPONED);
+  }
+
+  @Test
+  void shouldStopWholeHostBeforeRepeatingHookForWhichOnlyItsNodeWasStopped() {
+    var restart =
+        new Restart(cluster.now, Optional.empty(), List.of(), true, false, HOOK, Optional.empty());
+    history =
+        historyWith(HOOK)
+            .after(101, new NodeEvent.RestartBegan(restart, Baseline.NONE))
+            .after(101, new NodeEvent.StepEnded(cluster.now, new StepResult.Succeeded()))
+            .after(101, new NodeEvent.StepEnded(cluster.now, new StepResult.Failed("failed")))
+            .afterRetry();
+    cluster.notRunning("stopped", 101).unresponsive(101).isr("orders", 1, 2);
+
+    assertThat(decide().message())
+        .startsWith("waiting")
+        .contains("node 101 shares its host with node 1");
+    assertThat(runningSteps()).isEmpty();
+
+    cluster.isr("orders", 1, 2, 3);
+    assertThat(beginBatch()).containsExactly(1, 101);
+    assertThat(steps(101).remaining()).contains(WHILE_STOPPED);
+  }
+
+  @Test
+  void shouldGroupOnlyHostWhoseUnitsDependOnEachOther() {
+    history = historyWith(List.of(STOP, START));
+    cluster.dependents(101, "unit-1", "exporter.service");
+
+    assertThat(plan().steps())
+        .map(step -> step.targets().keySet().toString())
+        .containsExactly("[1, 101]", "[103]", "[102]", "[2]", "[3]");
+    assertThat(plan().warnings())
+        .singleElement()
+        .asString()
+        .contains("also stop exporter.service,");
+
+    // The controller's stop would take down a broker that has started again.
+    beginBatch();
+    finishStop(1);
+    assertThat(runningSteps()).isEqualTo(Map.of(101, STOP));
+  }
+
+  @Test
+  void shouldRefuseDependentUnitsThatClusterCanNeverSpare() {
+    history = historyWith(List.of(STOP, START));
+    cluster.bootId("boot-1", 103).dependents(101, "unit-103");
+
+    assertThat(decide().message())
+        .startsWith("halted: Cannot stop the nodes of host kafka-1 together");
+  }
+
+  @Test
+  void shouldRunNoHookWhileUnselectedVoterCouldBeOnAnyHost() {
+    history = historyWith(HOOK);
+    policy = policy.withSkippedNodes(Set.of(1, 2, 3, 101, 102, 103));
+    cluster
+        .brokers(4)
+        .bootId("boot-4", 4)
+        .requestRestart(RestartTrigger.ROLL, "patch", 4)
+        .platformUnavailable(103);
+
+    assertThat(decide().message())
+        .startsWith("waiting")
+        .contains("status of node 103 shows a boot ID");
   }
 
   @Test
@@ -258,6 +349,83 @@ class SharedHostTest {
         .contains("without --reboot");
     assertThat(history.withoutNodes(Set.of(1)).forNode(1).host())
         .isEqualTo(HostMaintenance.REBOOTED);
+  }
+
+  @Test
+  void shouldVerifyControllerOnlyAfterRepairOfBrokerOnItsHost() {
+    history = historyWith(List.of(STOP, REBOOT, START));
+    cluster.withVerifyHook();
+    stopFirstHost();
+    cluster.bootId("new", 1, 101);
+    decide();
+    cluster.restart(101).hookFails(true, 101);
+    end(101, new StepResult.Succeeded());
+    end(1, new StepResult.Succeeded());
+    cluster.restart(1).notRunning("crashed", 1).unresponsive(1);
+    assertThat(decideUntil(RollDecision.Halt.class).message())
+        .contains("node 1 ")
+        .doesNotContain("101");
+
+    history = history.afterRetry();
+    decideUntil(RollDecision.Execute.class);
+    assertThat(history.forNode(1).change().steps().remaining()).containsExactly(START);
+    assertThat(history.forNode(101).change()).isInstanceOf(NodeChange.Verifying.class);
+
+    cluster.restart(1);
+    end(1, new StepResult.Succeeded());
+    assertThat(decideUntil(RollDecision.Halt.class).message())
+        .contains("node 101 failed verification: its verify hook");
+  }
+
+  @Test
+  void shouldRestartProcessThatStartedDuringHookAlthoughItFailsVerifyHook() {
+    history = historyWith(HOOK);
+    cluster.withVerifyHook();
+    stopFirstHost();
+    cluster.restart(1).hookFails(true, 1);
+    end(1, new StepResult.Succeeded());
+    cluster.restart(101).hookFails(true, 101);
+    end(101, new StepResult.Succeeded());
+
+    assertThat(decideUntil(RollDecision.Execute.class).targets()).containsOnlyKeys(1);
+    assertThat(steps(1).remaining()).containsExactly(STOP, START);
+  }
+
+  @Test
+  void shouldNotStopUnitWhoseDependentMayBeUnreadableNode() {
+    history = historyWith(List.of(STOP, START));
+    policy = policy.withSkippedNodes(Set.of(1, 2, 3, 102, 103));
+    cluster.dependents(101, "unit-1").platformUnavailable(1);
+
+    assertThat(decide().message())
+        .startsWith("waiting")
+        .contains("status of node 1 shows a boot ID");
+  }
+
+  /** Returns the first decision that is not a wait, which must have the given type. */
+  private <T extends RollDecision> T decideUntil(Class<T> type) {
+    RollDecision decision;
+    do {
+      decision = decide();
+      history = history.after(decision);
+      assertThat(cluster.now).isBefore(MockCluster.START.plus(Duration.ofHours(1)));
+    } while (decision instanceof RollDecision.Wait);
+    assertThat(decision).as(decision.message()).isInstanceOf(type);
+    return type.cast(decision);
+  }
+
+  private static RollHistory historyWith(List<MaintenanceStep> steps) {
+    return RollHistory.EMPTY.withSteps(steps).withHookCommands(SAME_COMMANDS);
+  }
+
+  private Map<Integer, MaintenanceStep> runningSteps() {
+    Map<Integer, MaintenanceStep> running = new TreeMap<>();
+    for (int id : history.inMaintenance().keySet()) {
+      if (steps(id).isRunning()) {
+        running.put(id, steps(id).current());
+      }
+    }
+    return running;
   }
 
   private UnfinishedRoll unfinishedRoll() {

@@ -3,10 +3,12 @@ package dev.sluice.roller.planner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.planner.change.Baseline;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeEvent;
 import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.change.Steps;
+import dev.sluice.roller.planner.journal.HostMaintenance;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.RollRequest;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
@@ -47,11 +49,12 @@ class StepSchedulerTest {
   }
 
   @Test
-  void shouldNotRunHookIfNodeWasStartedByHand() {
+  void shouldPostponeHookIfNodeWasStartedByHand() {
     cluster.startedNow(0);
+    decide();
 
-    assertThat(decide().message()).startsWith("halted").contains("started outside this roll");
-    assertThat(node().remaining()).isEqualTo(STEPS);
+    assertThat(node().isEmpty()).isTrue();
+    assertThat(history.forNode(0).host()).isEqualTo(HostMaintenance.POSTPONED);
   }
 
   @Test
@@ -145,7 +148,8 @@ class StepSchedulerTest {
 
   @Test
   void shouldAllowNewRollIfRollbackWouldNeverRetryFailedStop() {
-    cluster.startedNow(0);
+    history = history.after(decide());
+    cluster.advanceTime(Duration.ofMinutes(10));
     history = history.after(decide());
     var request = new RollRequest(MockCluster.START, Optional.empty(), Set.of());
     var forward = new UnfinishedRoll(request, history, cluster.now, Optional.empty());
@@ -155,7 +159,9 @@ class StepSchedulerTest {
     history =
         history
             .withNodes(Map.of(1, history.forNode(0)), Optional.empty())
-            .after(1, new NodeEvent.RollbackBegan(cluster.now, steps, "node 1 is faulty"))
+            .after(
+                1,
+                new NodeEvent.RollbackBegan(cluster.now, steps, "node 1 is faulty", Baseline.NONE))
             .after(1, new NodeEvent.StepEnded(cluster.now, new StepResult.Succeeded()));
     var rollback = new UnfinishedRoll(request, history, cluster.now, Optional.empty());
 

@@ -4,7 +4,6 @@ package dev.sluice.roller.runtime;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
-import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
@@ -25,10 +24,10 @@ final class ExternalRestartDetector {
    * Returns a copy of the snapshot that reports any external restart within the cooldown period.
    */
   ClusterSnapshot detect(ClusterSnapshot snapshot, RollHistory history, Duration cooldown) {
-    Hosts hosts = Hosts.of(snapshot);
+
     for (NodeStatus node : snapshot.nodes().values()) {
       if (node.platform() instanceof Known<PlatformStatus>(var process, _) && process.isRunning()) {
-        boolean causedByRoll = history.explainsRestartOf(node.id(), hosts);
+        boolean causedByRoll = history.forNode(node.id()).hasPendingRestart();
         recordStartTime(node.id(), process.since(), snapshot.now(), causedByRoll);
       }
     }

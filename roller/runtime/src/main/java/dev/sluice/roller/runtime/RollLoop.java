@@ -217,7 +217,10 @@ public final class RollLoop {
       int nodeId = rollback.getKey();
       if (!before.direction().rollsBack(nodeId)) {
         listener.onRollbackStarted(nodeId, rollback.getValue());
-        if (logMayExplainFailure(nodeId, after)) {
+        // A healthy node is rolled back with its host, and has nothing in its log.
+        boolean hasFailed =
+            after.forNode(nodeId).hasFailed() || before.forNode(nodeId).hasPendingRestart();
+        if (hasFailed && logMayExplainFailure(nodeId, after)) {
           rolledBackLogs.put(nodeId, executor.logTail(nodeId));
         }
       }

@@ -132,6 +132,12 @@ final class StepRunner {
       }
     } else if (event instanceof NodeEvent.FoundRunning(_, StepResult result)) {
       report(nodeId, previousSteps.describe(nodeId, result.message()), now);
+    } else if (event instanceof NodeEvent.StartedDuringHook) {
+      reportOnHost(
+          nodeId,
+          "node %d was started before the whileStopped hook had ended, so it will be restarted once more"
+              .formatted(nodeId),
+          now);
     } else if (event instanceof NodeEvent.HostRebooted) {
       reportReboot(nodeId, before.forNode(nodeId).pendingRestart().orElseThrow(), now);
     }
@@ -143,7 +149,7 @@ final class StepRunner {
     if (restart.rebootRequest().isPresent()) {
       // The host may have come back earlier, while no roller was running.
       Duration elapsed = Duration.between(restart.rebootRequest().get().time(), now);
-      String host = restart.reboot().orElseThrow().host();
+      String host = restart.hostRestart().orElseThrow().host();
       reportOnHost(
           nodeId,
           "%s has rebooted, and was away for at most %s"

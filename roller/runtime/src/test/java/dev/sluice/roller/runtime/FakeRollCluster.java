@@ -132,6 +132,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
                     Optional.empty(),
                     reportsHostTime ? startTime(id) : startTime(id).minus(clockLag),
                     Optional.empty(),
+                    Optional.empty(),
                     Optional.empty()),
                 now),
             Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),

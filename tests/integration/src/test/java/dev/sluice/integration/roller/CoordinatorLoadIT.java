@@ -48,7 +48,14 @@ class CoordinatorLoadIT {
 
       // For a roll with another journal, the partitions were broken before it began.
       var laterRoll = harness.withDirectory(Files.createDirectory(directory.resolve("later")));
-      assertThat(laterRoll.withoutLock().roll(RESTART))
+      String markId;
+      try (var refused = laterRoll.startRoll(RESTART)) {
+        assertThat(refused.awaitExit(RollTestHarness.ROLL_TIMEOUT)).as(refused.output()).isOne();
+        assertThat(refused.output())
+            .contains("node 1 failed or unchecked", directory.resolve("state").toString());
+        markId = refused.output().replaceFirst("(?s).*--waive (\\S+).*", "$1");
+      }
+      assertThat(laterRoll.withoutLock().roll("--node=1", "--reason=test", "--waive=" + markId))
           .contains("__consumer_offsets-0, __share_group_state-0 did not work before the roll");
 
       logs.replaceCopies(1, topics, 0);

@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.RollMarks;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.CommandPlatformConfig;
@@ -88,6 +89,7 @@ class RollFailureIT {
     }
     kafka.awaitReady(LocalCluster.START_TIMEOUT);
     getResult(admin.deleteTopics(getResult(admin.listTopics().names())).all());
+    RollMarks.clear(admin);
     harness = harness.withDirectory(dir).withoutLock();
     initialStarts = harness.startCounts();
   }

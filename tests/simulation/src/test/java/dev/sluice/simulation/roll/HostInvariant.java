@@ -7,15 +7,21 @@ import java.util.function.Supplier;
 /** The properties of a roll whose nodes share hosts. */
 enum HostInvariant {
   /**
-   * Whatever a stop, a hook or a reboot takes down leaves min ISR and the quorum's majority, and is
-   * not in log recovery.
+   * Whatever a stop takes down, including dependent units, leaves min ISR and the quorum's
+   * majority, and is not in log recovery.
    */
   CLUSTER_CAN_SPARE_WHAT_STOPS,
+  /** A whileStopped hook begins only while every node on the host is stopped. */
+  HOOK_FOLLOWS_STOPS,
+  /** A host runs one whileStopped or rollback command at a time, and repeats none without need. */
+  EACH_COMMAND_RUNS_ONCE,
+  /** A bad patch reaches no further batch, and its rollback restarts every node on the host. */
+  BAD_PATCH_IS_ROLLED_BACK,
   /** The reboot command runs only after the hook, and while every node on the host is stopped. */
   REBOOT_FOLLOWS_STOPS_AND_HOOK,
   /** A roll reboots no host twice, however often the roller is killed. */
   NO_SECOND_REBOOT,
-  /** A roll that completes has run every hook, and has rebooted every host if it was asked to. */
+  /** A roll that completes has restarted every node after the hooks and the reboot of its host. */
   SUCCESS_MEANS_MAINTAINED,
   /** Without faults, a roll never halts, and never takes its own hook for another tool's roll. */
   HEALTHY_ROLL_RUNS_THROUGH,

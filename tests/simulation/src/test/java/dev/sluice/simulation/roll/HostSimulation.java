@@ -12,12 +12,12 @@ import dev.sluice.roller.planner.journal.Resolution;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.RollRequest;
 import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.StepDecision;
 import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
-import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartRequest;
@@ -38,20 +38,15 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
- * Simulates one {@code roll run} on hosts that have several nodes, with {@code --reboot} or with a
- * hook that reboots. Other nodes crash, pause and lag meanwhile, and the roller is killed. After a
- * halt, the operator repairs the hosts, starts the nodes that the halt says to start, waives any
- * outage, and repeats the command.
+ * Simulates one {@code roll run} on hosts that have several nodes, with or without a whileStopped
+ * hook and {@code --reboot}. Other nodes crash, pause and lag meanwhile, and the roller is killed.
+ * After a halt, the operator repairs the hosts, waives any outage, and repeats the command.
  */
 final class HostSimulation implements Simulation {
   private static final Duration FAULT_PHASE = Duration.ofMinutes(30);
   private static final Duration CONVERGENCE_TIMEOUT = Duration.ofHours(6);
-  private static final Pattern START_ADVICE = Pattern.compile("start nodes? ([\\d, ]+) yourself");
-
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
   private final JournalReplay journal = new JournalReplay();
@@ -78,8 +73,7 @@ final class HostSimulation implements Simulation {
     policy = topology.policy();
     calm = random.oneIn(5);
     injectsFaults = !calm;
-    hosts =
-        new SimHosts(cluster, /* reboots= */ !random.oneIn(3), injectsFaults && random.oneIn(2));
+    hosts = new SimHosts(cluster, calm);
     requests = List.of(new RestartRequest(RestartTrigger.ROLL, "OS patch", time.now()));
     trace.append(hosts.steps + " " + cluster.partitions);
   }
@@ -114,7 +108,6 @@ final class HostSimulation implements Simulation {
       HostInvariant.ROLL_CONVERGES.require(
           time.runNext(deadline), () -> cluster.nodes + " " + cluster.partitions);
     }
-    hosts.checkComplete();
   }
 
   private void scheduleTrouble() {
@@ -144,7 +137,8 @@ final class HostSimulation implements Simulation {
 
   private void startRun(Resolution resolution) {
     RollHistory history = journal.historyFor(/* resumes= */ true, resolution, Set.of());
-    new Run(planner.recover(history.withSteps(hosts.steps))).poll();
+    new Run(planner.recover(history.withSteps(hosts.steps).withHookCommands(hosts.hookCommands())))
+        .poll();
   }
 
   private RollHistory journaled() {
@@ -195,7 +189,7 @@ final class HostSimulation implements Simulation {
           Instant previous = startTimes.put(node.id(), process.get().since());
           boolean restarted = previous != null && !previous.equals(process.get().since());
           HostInvariant.HEALTHY_ROLL_RUNS_THROUGH.require(
-              !restarted || history.explainsRestartOf(node.id(), Hosts.of(snapshot)),
+              !restarted || history.forNode(node.id()).hasPendingRestart(),
               () -> "node " + node.id() + " seems restarted outside the roll");
         }
       }
@@ -223,6 +217,7 @@ final class HostSimulation implements Simulation {
         trace.append(time.now() + " " + step + " of node " + nodeId + " " + result.message());
         outcomes.add(step + " " + result.getClass().getSimpleName());
       }
+      outcomes.add(event.getClass().getSimpleName());
       history = history.after(nodeId, event);
       save();
     }
@@ -253,6 +248,7 @@ final class HostSimulation implements Simulation {
       if (decision instanceof RollDecision.Halt halt) {
         onHalt(halt);
       } else if (decision instanceof RollDecision.Done) {
+        hosts.checkComplete();
         done = true;
       } else {
         time.schedule(random.durationMs(1_500, 9_000), this::poll);
@@ -277,6 +273,12 @@ final class HostSimulation implements Simulation {
     }
 
     private void onHalt(RollDecision.Halt halt) {
+      if (halt.reason() instanceof HaltReason.RolledBack) {
+        outcomes.add("RolledBack");
+        hosts.checkRolledBack();
+        done = true;
+        return;
+      }
       HostInvariant.HEALTHY_ROLL_RUNS_THROUGH.require(!calm, halt::message);
       journal.accept(
           new JournalEntry.Outcome(time.now(), JournalEntry.Outcome.HALTED, halt.message()));
@@ -285,19 +287,15 @@ final class HostSimulation implements Simulation {
           () -> {
             if (!random.oneIn(3)) {
               hosts.repair();
-              startNodesAsAdvised(halt);
+              if (halt.reason() instanceof HaltReason.RollbackIncomplete) {
+                hosts.startCrashedNodes();
+                if (halt.reason().condition() instanceof HaltReason.ClusterDegraded) {
+                  hosts.restoreNodesByHand();
+                }
+              }
             }
             startRun(new Resolution(true, journaled().waivable().keySet()));
           });
-    }
-
-    private void startNodesAsAdvised(RollDecision.Halt halt) {
-      Matcher advice = START_ADVICE.matcher(halt.message());
-      if (advice.find()) {
-        Pattern.compile(", ")
-            .splitAsStream(advice.group(1))
-            .forEach(id -> cluster.startIfDown(cluster.nodes.get(Integer.parseInt(id))));
-      }
     }
 
     private boolean maybeCrash() {

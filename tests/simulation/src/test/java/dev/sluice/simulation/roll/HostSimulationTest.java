@@ -3,10 +3,14 @@ package dev.sluice.simulation.roll;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.planner.change.HookCommands;
+import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.change.NodeEvent;
 import dev.sluice.roller.planner.journal.HostMaintenance;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockReason;
+import dev.sluice.roller.planner.model.StepDecision;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
@@ -56,8 +60,10 @@ class HostSimulationTest {
             "REBOOT Postponed",
             "REBOOT Failed",
             "REBOOT Lost",
-            BlockReason.SharedHost.class.getSimpleName(),
-            BlockReason.HookAftermath.class.getSimpleName());
+            "WHILE_STOPPED Shared",
+            "StartedDuringHook",
+            "RolledBack",
+            BlockReason.SharedHost.class.getSimpleName());
   }
 
   @Test
@@ -77,12 +83,31 @@ class HostSimulationTest {
     return List.of(
         new Mutant<>(
             "gives each broker a host of its own for a hook",
-            HostInvariant.CLUSTER_CAN_SPARE_WHAT_STOPS,
+            HostInvariant.HOOK_FOLLOWS_STOPS,
             input -> input.history().rebootsHosts() ? input : separateHosts(input)),
         new Mutant<>(
             "gives each broker a host of its own for a reboot",
             HostInvariant.REBOOT_FOLLOWS_STOPS_AND_HOOK,
-            HostSimulationTest::separateHosts),
+            input -> input.history().rebootsHosts() ? separateHosts(input) : input),
+        new Mutant<>(
+            "ignores dependent units",
+            HostInvariant.CLUSTER_CAN_SPARE_WHAT_STOPS,
+            input ->
+                input.history().steps().stream().anyMatch(MaintenanceStep::affectsHost)
+                    ? input
+                    : separateHosts(input)),
+        new Mutant<>(
+            "runs the same command for each node",
+            HostInvariant.EACH_COMMAND_RUNS_ONCE,
+            input ->
+                new Input(
+                    input.snapshot(),
+                    input.history().withHookCommands(HookCommands.ALL_DIFFERENT),
+                    input.policy())),
+        new Mutant<>(
+            "accepts a process that started during the hook",
+            HostInvariant.SUCCESS_MEANS_MAINTAINED,
+            acceptsEarlyProcess()),
         new Mutant<>(
             "forgets a reboot on resuming",
             HostInvariant.NO_SECOND_REBOOT,
@@ -91,6 +116,27 @@ class HostSimulationTest {
             "forgets a postponed hook on resuming",
             HostInvariant.SUCCESS_MEANS_MAINTAINED,
             forgetsOnResume(HostMaintenance.POSTPONED)));
+  }
+
+  private static PlannerUnderTest acceptsEarlyProcess() {
+    return new PlannerUnderTest() {
+      @Override
+      public Input mutate(Input input) {
+        return input;
+      }
+
+      @Override
+      public Optional<StepDecision> nextStep(Input input) {
+        Optional<StepDecision> step = REAL.nextStep(input);
+        if (step.isPresent()
+            && step.get().event() instanceof NodeEvent.StartedDuringHook(var time, _)) {
+          return Optional.of(
+              new StepDecision(
+                  step.get().node(), new NodeEvent.HostHooksEnded(time), step.get().observed()));
+        }
+        return step;
+      }
+    };
   }
 
   private static Input separateHosts(Input input) {
@@ -124,7 +170,8 @@ class HostSimulationTest {
                         status.forbiddenReason(),
                         status.localSince(),
                         status.recoveryCpuTime(),
-                        status.bootId().map(bootId -> bootId + " of node " + node.id())));
+                        status.bootId().map(bootId -> bootId + " of node " + node.id()),
+                        status.unit()));
     return new NodeStatus(
         node.id(),
         node.roles(),

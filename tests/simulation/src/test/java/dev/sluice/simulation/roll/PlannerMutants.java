@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.simulation.roll;
 
+import dev.sluice.roller.planner.change.Baseline;
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
@@ -441,10 +442,12 @@ final class PlannerMutants {
                             history.blockedSince(),
                             history.managedConfigs(),
                             history.steps(),
+                            history.hookCommands(),
                             RollDirection.FORWARD,
                             history.actionFailures(),
                             history.health(),
-                            List.of()))),
+                            List.of(),
+                            history.markId()))),
         new Mutant<>(
             "forgets the original configs",
             Set.of(RollInvariant.ROLLBACK_RESTORES_CONFIGS),
@@ -570,7 +573,8 @@ final class PlannerMutants {
   private static RollHistory withRollbackHookPending(RollHistory history, int nodeId) {
     var steps = List.of(MaintenanceStep.ROLLBACK, MaintenanceStep.RESTART);
     return history
-        .after(nodeId, new NodeEvent.RollbackBegan(Instant.EPOCH, steps, "it failed"))
+        .after(
+            nodeId, new NodeEvent.RollbackBegan(Instant.EPOCH, steps, "it failed", Baseline.NONE))
         .after(nodeId, new NodeEvent.StepEnded(Instant.EPOCH, new StepResult.Lost()));
   }
 

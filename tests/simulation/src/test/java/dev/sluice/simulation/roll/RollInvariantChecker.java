@@ -289,7 +289,9 @@ final class RollInvariantChecker {
       case RestartReason.Repair _ -> outcomeChecker.isUnderRepair(node.id);
       case RestartReason.Rollback _ -> outcomeChecker.isUnderRepair(node.id);
       // Each node has a host of its own, and no roll reboots it.
-      case RestartReason.Reboot _, RestartReason.PostponedHook _ -> false;
+      case RestartReason.HostRestart host ->
+          host.nodeIds().equals(List.of(node.id)) && !host.reboots();
+      case RestartReason.StartedDuringHook _ -> !node.processStartedAt.isBefore(node.hookBeganAt);
     };
   }
 

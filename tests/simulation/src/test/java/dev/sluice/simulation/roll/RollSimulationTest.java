@@ -47,7 +47,6 @@ class RollSimulationTest {
    */
   private static final Set<Class<?>> EXCLUDED_FROM_COVERAGE =
       Set.of(
-          BlockReason.HookAftermath.class,
           BlockReason.HostUnknown.class,
           BlockReason.OnlyCopy.class,
           BlockReason.SharedHost.class,

@@ -112,6 +112,9 @@ final class SimCommands {
   void start(SimNode node, MaintenanceStep step, Instant since, boolean wasActive) {
     Host host = hosts.get(node.id);
     checkOrder(node, host, step);
+    if (step == WHILE_STOPPED) {
+      node.hookBeganAt = cluster.time.now();
+    }
     String command = step + " " + since;
     host.command = command;
     host.result = Optional.empty();
@@ -137,7 +140,7 @@ final class SimCommands {
       case START -> cluster.startIfDown(node);
       case WHILE_STOPPED -> {
         if (random.oneIn(4)) {
-          cluster.startIfDown(node); // The hook reboots the host.
+          cluster.startIfDown(node);
           host.hooks.add(step);
         }
       }

@@ -2,6 +2,7 @@
 package dev.sluice.simulation.roll;
 
 import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Restart;
@@ -13,6 +14,7 @@ import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,8 +23,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Hosts with several nodes, and the commands that a roll runs on them. A command can fail, and a
- * reboot can be slow, have no effect, or never end. Checks each command against the actual cluster.
+ * Hosts with several nodes, and the commands that a roll runs on them. A command can fail, a hook
+ * can start a node, and a reboot can be slow, have no effect, or never end. On some hosts, the
+ * brokers' units require the controller's. Checks each command against the actual cluster.
  */
 final class SimHosts {
   /** A fault may be this old, and still not show in the observation that allowed a command. */
@@ -30,13 +33,23 @@ final class SimHosts {
 
   private static final Duration REBOOT_TIMEOUT = Duration.ofMinutes(5);
 
+  private static final Set<MaintenanceStep> HOST_HOOKS =
+      Set.of(MaintenanceStep.WHILE_STOPPED, MaintenanceStep.ROLLBACK);
+
   final List<MaintenanceStep> steps = new ArrayList<>();
   private final SimKafkaCluster cluster;
   private final SeededRandom random;
   private final VirtualTime time;
   private final List<Host> hosts = new ArrayList<>();
   private final Map<Integer, Command> commands = new HashMap<>();
-  private final Set<Integer> hookedIds = new HashSet<>();
+  private final Instant rollBeganAt;
+
+  /** Whether the hooks have the same command for all nodes, as opposed to one with {id}. */
+  private final boolean sameCommands;
+
+  private final boolean hookStartsNodes;
+  private final boolean patchIsBad;
+  private final boolean calm;
   private boolean mayFail;
   private Instant lastFaultAt = Instant.MIN;
 
@@ -50,6 +63,14 @@ final class SimHosts {
     boolean rebooting;
 
     boolean needsRepair;
+
+    /** The whileStopped and rollback commands that have succeeded. */
+    final Set<String> succeeded = new HashSet<>();
+
+    /** When the latest of those commands ends, or has ended. */
+    Instant commandEndsAt = Instant.MIN;
+
+    Instant succeededAt = Instant.MIN;
   }
 
   private static final class Command {
@@ -61,58 +82,75 @@ final class SimHosts {
     }
   }
 
-  /**
-   * Spreads the cluster's nodes over hosts.
-   *
-   * @param reboots whether the roll has a reboot command; otherwise its hook reboots the host
-   */
-  SimHosts(SimKafkaCluster cluster, boolean reboots, boolean mayFail) {
+  /** Spreads the cluster's nodes over hosts, and chooses the steps of the roll. */
+  SimHosts(SimKafkaCluster cluster, boolean calm) {
     this.cluster = cluster;
     this.random = cluster.random;
     this.time = cluster.time;
-    this.mayFail = mayFail;
+    this.rollBeganAt = time.now();
+    this.mayFail = !calm && random.oneIn(2);
+    this.sameCommands = !random.oneIn(3);
+    // The next command of the host would find a node running, and would be postponed every time.
+    this.hookStartsNodes = (sameCommands || !calm) && random.oneIn(3);
+    this.calm = calm;
+
+    steps.addAll(List.of(MaintenanceStep.STOP, MaintenanceStep.START));
+    if (random.oneIn(2)) {
+      steps.addAll(List.of(MaintenanceStep.BEFORE_STOP, MaintenanceStep.AFTER_READY));
+    }
+    boolean reboots = random.oneIn(2);
+    if (reboots) {
+      steps.add(MaintenanceStep.REBOOT);
+    }
+    boolean hasHook = !random.oneIn(3);
+    if (hasHook) {
+      steps.add(MaintenanceStep.WHILE_STOPPED);
+    }
+    this.patchIsBad = hasHook && random.oneIn(4);
+    if (patchIsBad) {
+      steps.add(MaintenanceStep.ROLLBACK);
+    }
+    Collections.sort(steps);
+
     for (SimNode node : cluster.nodes) {
       if (node.controller || random.oneIn(3)) {
         hosts.add(new Host());
-        hosts.getLast().startsUnitsAtBoot = !reboots || !random.oneIn(3);
+        hosts.getLast().startsUnitsAtBoot = !random.oneIn(3);
         hosts.getLast().nodes.add(node);
       } else {
         random.oneOf(hosts).nodes.add(node);
       }
     }
     for (Host host : hosts) {
-      boolean oneName = !reboots || random.oneIn(2);
+      boolean oneName = random.oneIn(2);
       for (SimNode node : host.nodes) {
         node.hostName = Optional.of("h" + (oneName ? host.nodes.getFirst().id : node.id));
+      }
+      if (random.oneIn(hasHook || reboots ? 4 : 2)) {
+        host.nodes.getFirst().dependents.addAll(host.nodes.subList(1, host.nodes.size()));
       }
       assignBootId(host);
       // The roll would refuse a host that the cluster could never spare.
       int mask = host.nodes.stream().mapToInt(SimNode::bit).sum();
       cluster.partitions.removeIf(partition -> Integer.bitCount(partition.replicas & mask) > 1);
-      cluster.trace.append("host with " + host.nodes);
+      cluster.trace.append(
+          "host with " + host.nodes + ", dependents " + host.nodes.getFirst().dependents);
     }
-    if (!reboots) {
-      // A hook announces no outage for the other nodes on its host, so such an outage halts the
-      // roll.
-      cluster.partitions.removeIf(
-          partition -> !partition.hasSpareReplica(SimKafkaCluster.ALL_NODES));
-    }
-    steps.addAll(
-        List.of(
-            MaintenanceStep.BEFORE_STOP,
-            MaintenanceStep.STOP,
-            MaintenanceStep.WHILE_STOPPED,
-            MaintenanceStep.REBOOT,
-            MaintenanceStep.START,
-            MaintenanceStep.AFTER_READY));
-    if (random.oneIn(2)) {
-      steps.removeAll(List.of(MaintenanceStep.BEFORE_STOP, MaintenanceStep.AFTER_READY));
-    }
-    if (!reboots) {
-      steps.remove(MaintenanceStep.REBOOT);
-    } else if (random.oneIn(3)) {
-      steps.remove(MaintenanceStep.WHILE_STOPPED);
-    }
+  }
+
+  HookCommands hookCommands() {
+    Map<Integer, Integer> commandIds = new HashMap<>();
+    cluster.nodes.forEach(node -> commandIds.put(node.id, commandIdOf(node)));
+    return new HookCommands(
+        Map.of(MaintenanceStep.WHILE_STOPPED, commandIds, MaintenanceStep.ROLLBACK, commandIds));
+  }
+
+  private int commandIdOf(SimNode node) {
+    return sameCommands ? 0 : node.id;
+  }
+
+  private boolean hasRun(MaintenanceStep hook, SimNode node) {
+    return hostOf(node).succeeded.contains(hook + " " + commandIdOf(node));
   }
 
   private void assignBootId(Host host) {
@@ -144,11 +182,27 @@ final class SimHosts {
     }
   }
 
+  /** A rollback starts no node that has crashed on another host, so the operator does. */
+  void startCrashedNodes() {
+    cluster.nodes.stream().filter(node -> !node.stoppedByCommand).forEach(cluster::startIfDown);
+  }
+
+  /** A rollback leaves the other hosts alone, so the operator restores their nodes. */
+  void restoreNodesByHand() {
+    onFault();
+    for (SimNode node : cluster.nodes) {
+      cluster.revertFiles(node);
+      if (node.state == State.DOWN || node.defect != SimNode.Defect.NONE) {
+        cluster.restart(node);
+      }
+    }
+  }
+
   /** Some commands die together with the roller. */
   void onRollerCrashed() {
     for (Command command : commands.values()) {
       if (command.result.isEmpty()
-          && command.steps.current() != MaintenanceStep.WHILE_STOPPED
+          && !HOST_HOOKS.contains(command.steps.current())
           && random.oneIn(2)) {
         command.result = Optional.of(new StepResult.Lost());
       }
@@ -178,8 +232,8 @@ final class SimHosts {
     }
     boolean fails = host.rebooting || (mayFail && random.oneIn(12));
     Duration duration = random.durationMs(5_000, 12_000);
-    if (step == MaintenanceStep.WHILE_STOPPED) {
-      duration = fails ? duration : runHook(node, host);
+    if (HOST_HOOKS.contains(step)) {
+      duration = runHook(step, node, fails);
     } else if (!host.rebooting && (!fails || random.oneIn(2))) {
       stopOrStart(node, step);
     }
@@ -195,35 +249,79 @@ final class SimHosts {
 
   private void stopOrStart(SimNode node, MaintenanceStep step) {
     if (step == MaintenanceStep.STOP) {
-      checkSpared(List.of(node));
-      cluster.stopForRoll(node, node.isServing());
+      List<SimNode> stopping = new ArrayList<>(node.runningDependents());
+      stopping.add(node);
+      checkSpared(stopping);
+      stopping.forEach(other -> cluster.stopForRoll(other, other.isServing()));
     } else if (step == MaintenanceStep.START) {
-      cluster.startIfDown(node);
+      startUnit(node);
     }
   }
 
-  /**
-   * Returns how long the hook takes. Without a reboot command, it reboots the host and awaits it.
-   */
-  private Duration runHook(SimNode node, Host host) {
-    hookedIds.add(node.id);
-    if (steps.contains(MaintenanceStep.REBOOT)) {
-      return random.durationMs(1_000, 240_000);
+  /** systemd also starts the unit that the node's unit requires. */
+  private void startUnit(SimNode node) {
+    SimNode first = hostOf(node).nodes.getFirst();
+    if (first.dependents.contains(node)) {
+      cluster.startIfDown(first);
     }
-    checkSpared(host.nodes);
-    host.rebooting = true;
-    host.nodes.forEach(other -> cluster.stopForRoll(other, other.isServing()));
-    time.schedule(Duration.ofSeconds(6), () -> goAway(host));
-    Duration bootsAfter = random.durationMs(10_000, 200_000);
-    time.schedule(bootsAfter, () -> boot(host));
-    return bootsAfter.plusSeconds(2);
+    cluster.startIfDown(node);
+  }
+
+  /** Begins a whileStopped or rollback command, and returns how long it takes. */
+  private Duration runHook(MaintenanceStep hook, SimNode node, boolean fails) {
+    Host host = hostOf(node);
+    // After a fault, a repair may need the whileStopped hook again.
+    boolean mayRepeat = !calm && hook == MaintenanceStep.WHILE_STOPPED;
+    HostInvariant.EACH_COMMAND_RUNS_ONCE.require(
+        !time.now().isBefore(host.commandEndsAt) && (mayRepeat || !hasRun(hook, node)),
+        () -> hook + " on " + node);
+    Duration duration = random.durationMs(5_000, 240_000);
+    host.commandEndsAt = time.now().plus(duration);
+
+    if (hook == MaintenanceStep.WHILE_STOPPED) {
+      HostInvariant.HOOK_FOLLOWS_STOPS.require(
+          host.nodes.stream().allMatch(other -> other.state == State.DOWN), host.nodes::toString);
+      HostInvariant.BAD_PATCH_IS_ROLLED_BACK.require(
+          !calm
+              || !patchIsBad
+              || !isBroker(host)
+              || hosts.stream()
+                  .noneMatch(
+                      other -> other != host && isBroker(other) && !other.succeeded.isEmpty()),
+          () -> "patched " + host.nodes);
+      if (hookStartsNodes && random.oneIn(2) && (sameCommands || mayFail)) {
+        time.schedule(duration.dividedBy(2), () -> startUnit(random.oneOf(host.nodes)));
+      }
+    }
+    if (!fails) {
+      time.schedule(duration, () -> onHookSucceeded(hook, node));
+    }
+    return duration;
+  }
+
+  private static boolean isBroker(Host host) {
+    return host.nodes.stream().anyMatch(node -> node.broker);
+  }
+
+  private void onHookSucceeded(MaintenanceStep hook, SimNode node) {
+    Host host = hostOf(node);
+    host.succeeded.add(hook + " " + commandIdOf(node));
+    host.succeededAt = time.now();
+    for (SimNode changed : sameCommands ? host.nodes : List.of(node)) {
+      if (hook == MaintenanceStep.ROLLBACK) {
+        cluster.revertFiles(changed);
+      } else if (patchIsBad && changed.broker) {
+        changed.defectAtNextStart = SimNode.Defect.OFFLINE_LOG_DIR;
+      }
+    }
   }
 
   private void reboot(Host host, String expectedBootId) {
     if (host.rebooting || !host.nodes.getFirst().bootId.orElseThrow().equals(expectedBootId)) {
       return;
     }
-    boolean hookRan = host.nodes.stream().anyMatch(node -> hookedIds.contains(node.id));
+    boolean hookRan =
+        host.nodes.stream().allMatch(node -> hasRun(MaintenanceStep.WHILE_STOPPED, node));
     HostInvariant.REBOOT_FOLLOWS_STOPS_AND_HOOK.require(
         host.nodes.stream().allMatch(node -> node.state == State.DOWN)
             && (hookRan || !steps.contains(MaintenanceStep.WHILE_STOPPED)),
@@ -302,12 +400,28 @@ final class SimHosts {
   }
 
   void checkComplete() {
-    for (Host host : hosts) {
-      boolean maintained = host.rebootsByRoll == 1;
-      if (!steps.contains(MaintenanceStep.REBOOT)) {
-        maintained = host.nodes.stream().allMatch(node -> hookedIds.contains(node.id));
+    HostInvariant.BAD_PATCH_IS_ROLLED_BACK.require(!patchIsBad, cluster.nodes::toString);
+    for (SimNode node : cluster.nodes) {
+      Host host = hostOf(node);
+      HostInvariant.SUCCESS_MEANS_MAINTAINED.require(
+          (host.rebootsByRoll == 1 || !steps.contains(MaintenanceStep.REBOOT))
+              && (hasRun(MaintenanceStep.WHILE_STOPPED, node)
+                  || !steps.contains(MaintenanceStep.WHILE_STOPPED))
+              && node.processStartedAt.isAfter(rollBeganAt)
+              && !node.processStartedAt.isBefore(host.succeededAt),
+          node::toString);
+    }
+  }
+
+  void checkRolledBack() {
+    for (SimNode node : cluster.nodes) {
+      Host host = hostOf(node);
+      if (host.nodes.stream().anyMatch(other -> hasRun(MaintenanceStep.ROLLBACK, other))) {
+        HostInvariant.BAD_PATCH_IS_ROLLED_BACK.require(
+            hasRun(MaintenanceStep.ROLLBACK, node)
+                && !node.processStartedAt.isBefore(host.succeededAt),
+            node::toString);
       }
-      HostInvariant.SUCCESS_MEANS_MAINTAINED.require(maintained, host.nodes::toString);
     }
   }
 }

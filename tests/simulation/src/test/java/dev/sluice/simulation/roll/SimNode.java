@@ -4,6 +4,7 @@ package dev.sluice.simulation.roll;
 import dev.sluice.roller.planner.snapshot.NodeRole;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -157,6 +158,12 @@ final class SimNode {
 
   Optional<String> hostName = Optional.empty();
 
+  /** The nodes whose systemd units require this node's unit. */
+  final List<SimNode> dependents = new ArrayList<>();
+
+  /** When its latest whileStopped hook began. */
+  Instant hookBeganAt = Instant.MAX;
+
   SimNode(int id, boolean broker, boolean controller, Instant now) {
     this.id = id;
     this.broker = broker;
@@ -170,6 +177,13 @@ final class SimNode {
     this.platformDownUntil = oneHourAgo;
     this.platformDownSince = oneHourAgo;
     this.lastFaultAt = oneHourAgo;
+  }
+
+  /** Returns the nodes that the stop command would take down with this one. */
+  List<SimNode> runningDependents() {
+    return dependents.stream()
+        .filter(other -> state != State.DOWN && other.state != State.DOWN)
+        .toList();
   }
 
   int bit() {

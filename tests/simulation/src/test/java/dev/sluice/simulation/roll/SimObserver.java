@@ -251,8 +251,15 @@ final class SimObserver {
             Optional.empty(),
             node.processStartedAt,
             recoveryCpuTime(node, now),
-            node.bootId),
+            node.bootId,
+            Optional.of(unitOf(node))),
         now);
+  }
+
+  private static PlatformStatus.Unit unitOf(SimNode node) {
+    List<String> dependents =
+        node.runningDependents().stream().map(other -> "unit-" + other.id).toList();
+    return new PlatformStatus.Unit("unit-" + node.id, dependents);
   }
 
   /** Every other host hides its threads. */

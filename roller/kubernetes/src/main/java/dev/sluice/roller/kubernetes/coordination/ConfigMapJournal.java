@@ -209,7 +209,8 @@ public final class ConfigMapJournal implements RollJournal {
             change.incidents(),
             change.direction(),
             change.actionFailures(),
-            change.waivers()));
+            change.waivers(),
+            change.markId()));
   }
 
   @Override

@@ -46,7 +46,8 @@ class ConfigMapJournalTest {
 
   private static final Instant NOW = Instant.parse("2026-01-01T10:00:00Z");
   private static final JournalEntry.Request REQUEST =
-      new JournalEntry.Request(NOW, Optional.of("new disks"), Set.of(1, 2), Optional.empty());
+      new JournalEntry.Request(
+          NOW, Optional.of("new disks"), Set.of(1, 2), Optional.empty(), Optional.empty());
   private static final JournalEntry BATCH =
       new JournalEntry.Batch(NOW, RollStage.BROKER, Map.of(1, "restart"), List.of(), Map.of());
   private static final ClusterHealth BASELINE =

@@ -141,7 +141,7 @@ public record Change(
     return withRestart(Optional.of(restart.orElseThrow().withRebootRequest(request)));
   }
 
-  private Change withRestart(Optional<Restart> updated) {
+  Change withRestart(Optional<Restart> updated) {
     return new Change(updated, since, baseline, target, shutdown, failure, retried, waived);
   }
 

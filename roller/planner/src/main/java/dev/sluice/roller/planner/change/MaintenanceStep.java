@@ -13,6 +13,7 @@ public enum MaintenanceStep {
   /** Replaces {@link #STOP} and {@link #START} if one command does both. */
   RESTART("restart command"),
   STOP("stop command"),
+  /** Ends once the hook has succeeded for every node of the host. */
   WHILE_STOPPED("whileStopped hook"),
   /**
    * Ends when the host reports a new boot ID. One node of the host runs the command, and the other
@@ -38,7 +39,7 @@ public enum MaintenanceStep {
     return this == ROLLBACK || this == BEFORE_STOP || this == WHILE_STOPPED || this == AFTER_READY;
   }
 
-  /** Returns whether the step may take down the other nodes on the host. */
+  /** Returns whether the step needs all nodes on the host to be stopped. */
   public boolean affectsHost() {
     return this == WHILE_STOPPED || this == REBOOT;
   }

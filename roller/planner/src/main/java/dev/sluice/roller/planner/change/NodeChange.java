@@ -89,7 +89,9 @@ public sealed interface NodeChange {
     return this instanceof Preparing preparing ? preparing.attempt() : pending();
   }
 
-  /** Returns whether the node waits for another stop, because a stop did not succeed. */
+  /**
+   * Returns whether the node waits for another stop, because the last one failed or did not last.
+   */
   default boolean isRetryingStop() {
     return this instanceof Preparing(_, var attempt)
         && attempt.isPresent()
@@ -129,14 +131,23 @@ public sealed interface NodeChange {
   }
 
   /**
-   * Returns the reboot for which the node is being stopped, or is stopped, until its host is back.
+   * Returns the restart of the node's host, while the node is being stopped or held stopped for it.
    */
-  default Optional<RestartReason.Reboot> awaitedReboot() {
-    if (this instanceof Applying(Change change, Steps steps, _)
-        && steps.remaining().contains(MaintenanceStep.REBOOT)) {
-      return change.restart().flatMap(Restart::reboot);
+  default Optional<RestartReason.HostRestart> awaitedHost() {
+    if (!(this instanceof Applying(Change change, Steps steps, _)) || steps.isEmpty()) {
+      return Optional.empty();
     }
-    return Optional.empty();
+    boolean hasHostStepLeft = steps.remaining().stream().anyMatch(MaintenanceStep::affectsHost);
+    Optional<RestartReason.HostRestart> host = change.restart().flatMap(Restart::hostRestart);
+    return host.filter(restart -> hasHostStepLeft || restart.steps().isEmpty());
+  }
+
+  /** Returns whether the node has yet to be stopped again, because it started during its hook. */
+  default boolean startedDuringHook() {
+    Optional<Restart> restart = unaccepted().flatMap(Change::restart);
+    return steps().awaitsBatch()
+        && restart.isPresent()
+        && restart.get().reasons().contains(new RestartReason.StartedDuringHook());
   }
 
   /** Returns the state without its timers, which are valid only while a roller is watching. */

@@ -22,16 +22,27 @@ public sealed interface NodeEvent {
   record UpdateBegan(Instant time, Baseline current) implements NodeEvent {}
 
   /**
-   * The rollback hook begins, which is the first of the steps.
+   * The node's rollback begins.
    *
-   * @param cause how the node failed, as a clause that names the node
+   * @param steps begin with the rollback hook, unless it has run for another node on the host
+   * @param cause why the node is rolled back, as a clause that names the node
+   * @param current the baseline for a node that has no pending change of its own
    */
-  record RollbackBegan(Instant time, List<MaintenanceStep> steps, String cause)
+  record RollbackBegan(Instant time, List<MaintenanceStep> steps, String cause, Baseline current)
       implements NodeEvent {}
 
   record StepStarted(Instant time) implements NodeEvent {}
 
   record StepEnded(Instant time, StepResult result) implements NodeEvent {}
+
+  /** The whileStopped hooks of the host have all succeeded. */
+  record HostHooksEnded(Instant time) implements NodeEvent {}
+
+  /** The hooks of the host have succeeded, but the node runs a process that started meanwhile. */
+  record StartedDuringHook(Instant time, Instant processStartedAt) implements NodeEvent {}
+
+  /** The stopped node is at its hook, but needs a batch that stops the rest of its host first. */
+  record HostNotStopped(Instant time) implements NodeEvent {}
 
   /** The reboot command starts, on a host that has the given boot ID. */
   record RebootBegan(Instant time, String bootId) implements NodeEvent {}

@@ -13,6 +13,8 @@ import dev.sluice.roller.planner.change.NodeEvent.AccessLost;
 import dev.sluice.roller.planner.change.NodeEvent.CheckFailed;
 import dev.sluice.roller.planner.change.NodeEvent.FoundRunning;
 import dev.sluice.roller.planner.change.NodeEvent.HookBegan;
+import dev.sluice.roller.planner.change.NodeEvent.HostHooksEnded;
+import dev.sluice.roller.planner.change.NodeEvent.HostNotStopped;
 import dev.sluice.roller.planner.change.NodeEvent.HostRebooted;
 import dev.sluice.roller.planner.change.NodeEvent.NeverBegan;
 import dev.sluice.roller.planner.change.NodeEvent.Passed;
@@ -22,6 +24,7 @@ import dev.sluice.roller.planner.change.NodeEvent.RestartBegan;
 import dev.sluice.roller.planner.change.NodeEvent.Retried;
 import dev.sluice.roller.planner.change.NodeEvent.RollReplaced;
 import dev.sluice.roller.planner.change.NodeEvent.RollbackBegan;
+import dev.sluice.roller.planner.change.NodeEvent.StartedDuringHook;
 import dev.sluice.roller.planner.change.NodeEvent.StepEnded;
 import dev.sluice.roller.planner.change.NodeEvent.StepStarted;
 import dev.sluice.roller.planner.change.NodeEvent.StopDelayed;
@@ -38,38 +41,41 @@ import java.util.function.UnaryOperator;
  * without a row changes nothing.
  *
  * <pre>
- * State           Event          Next state
- * AwaitingRepair  HookBegan      AwaitingRepair
- * any             HookBegan      Preparing
- * any             RestartBegan   Applying
- * AwaitingRepair  UpdateBegan    AwaitingRepair, if its steps have begun
- * any             UpdateBegan    Verifying if a restart is pending, or else Applying
- * any             RollbackBegan  AwaitingRepair
+ * State           Event              Next state
+ * AwaitingRepair  HookBegan          AwaitingRepair
+ * any             HookBegan          Preparing
+ * any             RestartBegan       Applying
+ * AwaitingRepair  UpdateBegan        AwaitingRepair, if its steps have begun
+ * any             UpdateBegan        Verifying if a restart is pending, or else Applying
+ * any             RollbackBegan      AwaitingRepair
  *
- * Preparing       StepStarted    Applying: the node is already down
- * Preparing       StepEnded      Applying, if the node has already restarted
- * Applying        StopDelayed    Applying, with its stop waiting
- * Applying        RebootBegan    Applying, with the boot ID noted
- * Applying        HostRebooted   Applying, with only its start left
- * Applying        StepEnded      Preparing or AwaitingRepair, if the stop command did not succeed
- * Applying        FoundRunning   Preparing or AwaitingRepair
- * Finishing       StepEnded      Accepted if the hook succeeded, Verifying if it was interrupted
+ * Preparing       StepStarted        Applying: the node is already down
+ * Preparing       StepEnded          Applying, if the node has already restarted
+ * Applying        StopDelayed        Applying, with its stop waiting
+ * Applying        RebootBegan        Applying, with the boot ID noted
+ * Applying        HostHooksEnded     Applying, at the next step
+ * Applying        HostRebooted       Applying, with only its start left
+ * Applying        StepEnded          Preparing or AwaitingRepair, if the stop command did not succeed
+ * Applying        FoundRunning       Preparing or AwaitingRepair
+ * Applying        HostNotStopped     Preparing or AwaitingRepair
+ * Applying        StartedDuringHook  Preparing or AwaitingRepair, without the hook
+ * Finishing       StepEnded          Accepted if the hook succeeded, Verifying if it was interrupted
  * any             StepStarted, StepEnded: the same state, with its steps moved on
  *
- * any             Unfinished     Verifying if the change is in effect, or else Applying
- * any             Passed         Finishing if there is an afterReady hook, or else Accepted
- * any             NeverBegan     AwaitingRepair for a repair, a failed step for a command, or Untouched
- * any             RepairDue      AwaitingRepair
- * any             CheckFailed    Failed
+ * any             Unfinished         Verifying if the change is in effect, or else Applying
+ * any             Passed             Finishing if there is an afterReady hook, or else Accepted
+ * any             NeverBegan         AwaitingRepair for a repair, a failed step for a command, or Untouched
+ * any             RepairDue          AwaitingRepair
+ * any             CheckFailed        Failed
  *
- * any             AccessLost     the same state, with a failure noted if it has none
- * Failed          Retried        Verifying
- * Finishing       Retried        Verifying, if the hook has failed
- * any             Retried        the same state, with a failed step pending again
- * Failed          Waived         Verifying, if the waiver is for the first failing check
- * AwaitingRepair  Waived         the same as for Failed, unless its steps have begun
- * any             Waived         the same state, with the waiver applied
- * any             RollReplaced   Untouched, unless the node has yet to pass a change
+ * any             AccessLost         the same state, with a failure noted if it has none
+ * Failed          Retried            Verifying
+ * Finishing       Retried            Verifying, if the hook has failed
+ * any             Retried            the same state, with a failed step pending again
+ * Failed          Waived             Verifying, if the waiver is for the first failing check
+ * AwaitingRepair  Waived             the same as for Failed, unless its steps have begun
+ * any             Waived             the same state, with the waiver applied
+ * any             RollReplaced       Untouched, unless the node has yet to pass a change
  * </pre>
  */
 public final class NodeStateMachine {
@@ -86,6 +92,9 @@ public final class NodeStateMachine {
       case StepStarted(var time) -> onStepStarted(state, time);
       case StopDelayed _ -> withSteps(state, state.steps().waiting());
       case RebootBegan(var time, var bootId) -> onRebootBegan(state, time, bootId);
+      case HostHooksEnded(var time) -> withSteps(state, state.steps().withoutCurrent(time));
+      case StartedDuringHook(var time, var process) -> onStartedDuringHook(state, time, process);
+      case HostNotStopped(var time) -> awaitAnotherStop(state.pending().orElseThrow(), time);
       case HostRebooted(var time) -> withSteps(state, state.steps().withoutCurrent(time));
       case StepEnded(var time, var result) -> onStepEnded(state, time, result);
       case FoundRunning(var time, var result) -> onFoundRunning(state, time, result);
@@ -137,9 +146,27 @@ public final class NodeStateMachine {
   }
 
   private static NodeChange onRollbackBegan(NodeChange state, RollbackBegan rollback) {
-    Change failedChange = state.unaccepted().orElseThrow();
-    Steps steps = Steps.running(rollback.steps(), rollback.time());
-    return new AwaitingRepair(failedChange, steps, Progress.NONE);
+    // A node that has passed, or was never changed, is rolled back along with its host.
+    Change change =
+        state.unaccepted().orElse(Change.of(Optional.empty(), rollback.time(), rollback.current()));
+    if (state instanceof Finishing finishing) {
+      change = finishing.change(); // It still owes its afterReady hook.
+    }
+    Steps steps = Steps.pending(rollback.steps(), rollback.time());
+    if (rollback.steps().contains(MaintenanceStep.ROLLBACK)) {
+      steps = Steps.running(rollback.steps(), rollback.time());
+    }
+    return new AwaitingRepair(change, steps, Progress.NONE);
+  }
+
+  private static NodeChange onStartedDuringHook(NodeChange state, Instant time, Instant process) {
+    Change change = state.pending().orElseThrow();
+    Restart rest = change.restart().orElseThrow().ofProcessStartedDuringHook(process);
+    return awaitAnotherStop(change.withRestart(Optional.of(rest)), time);
+  }
+
+  private static NodeChange awaitAnotherStop(Change change, Instant time) {
+    return continueRestart(change, Steps.pending(change.steps(), time));
   }
 
   private static NodeChange onStepStarted(NodeChange state, Instant time) {
@@ -287,6 +314,10 @@ public final class NodeStateMachine {
     if (unaccepted.isPresent() && !state.steps().isEmpty()) {
       // Dropping the remaining steps may leave the node down, so allow a repair to start it.
       Change inherited = unaccepted.get().withoutCommands().withRetry();
+      if (state.startedDuringHook()) {
+        // No command will replace that process now, so it is the one to verify.
+        inherited = inherited.withRestart(inherited.restart().map(Restart::withUnknownProcess));
+      }
       return new Applying(inherited, Steps.NONE, Progress.NONE);
     }
     if (state.pending().isPresent()) {

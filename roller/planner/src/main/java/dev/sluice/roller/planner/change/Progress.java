@@ -106,6 +106,10 @@ public record Progress(
         ahead ? current : furthest, now, Duration.ZERO, failingSince, watch, starts);
   }
 
+  public Progress withProgressAt(Instant now) {
+    return new Progress(furthest, now, Duration.ZERO, failingSince, watch, starts);
+  }
+
   /** Records that a period in which the node was healthy has ended. */
   public Progress afterHealthyPeriod(Instant healthySince, Instant now) {
     Instant from = Collections.max(List.of(healthySince, progressAt));

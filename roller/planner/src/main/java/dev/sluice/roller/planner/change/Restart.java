@@ -74,9 +74,12 @@ public record Restart(
     return wasActive && !isRepair();
   }
 
-  /** Returns whether the node served before this restart, or before the one that it repairs. */
+  /**
+   * Returns whether the node served before this restart, or before the one that it repairs or
+   * repeats.
+   */
   public boolean interruptedService() {
-    return wasActive || isRepair();
+    return wasActive || isRepair() || reasons.contains(new RestartReason.StartedDuringHook());
   }
 
   /** Drops the operator's commands and hooks, except for the afterReady hook. */
@@ -86,9 +89,34 @@ public record Restart(
     return withSteps(kept);
   }
 
-  /** Returns the reboot that this restart is part of, if any. */
-  public Optional<RestartReason.Reboot> reboot() {
-    return RestartReason.Reboot.find(reasons);
+  /** Returns the restart of the node's host that this restart is part of, if any. */
+  public Optional<RestartReason.HostRestart> hostRestart() {
+    return RestartReason.HostRestart.find(reasons);
+  }
+
+  /**
+   * Returns what is left of this restart if a process has started during its hook: that process
+   * must be replaced too, without the hook.
+   */
+  Restart ofProcessStartedDuringHook(Instant process) {
+    List<RestartReason> newReasons = new ArrayList<>(reasons);
+    newReasons.removeIf(RestartReason.HostRestart.class::isInstance);
+    newReasons.add(new RestartReason.StartedDuringHook());
+    List<MaintenanceStep> newSteps = steps.stream().filter(step -> !step.affectsHost()).toList();
+    return new Restart(
+        startedAt,
+        Optional.of(process),
+        newReasons,
+        wasActive,
+        causesOutage,
+        newSteps,
+        rebootRequest);
+  }
+
+  /** Returns a copy for which any process that started after the restart began is the new one. */
+  Restart withUnknownProcess() {
+    return new Restart(
+        startedAt, Optional.empty(), reasons, wasActive, causesOutage, steps, rebootRequest);
   }
 
   Restart withRebootRequest(RebootRequest request) {

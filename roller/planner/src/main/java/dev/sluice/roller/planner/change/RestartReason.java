@@ -24,8 +24,8 @@ public sealed interface RestartReason {
       case NotServing _ -> "not_serving";
       case Repair _ -> "repair";
       case Rollback _ -> "rollback";
-      case Reboot _ -> "reboot";
-      case PostponedHook _ -> "postponed_hook";
+      case HostRestart host -> host.reboots() ? "reboot" : "host";
+      case StartedDuringHook _ -> "started_during_hook";
     };
   }
 
@@ -43,7 +43,7 @@ public sealed interface RestartReason {
               && !Collections.disjoint(keys, previousKeys);
       // These reasons can recur although the previous restart worked, so they do not show a restart
       // loop. The limit on restart attempts still applies.
-      case NotServing _, Repair _, Rollback _, Reboot _, PostponedHook _ -> false;
+      case NotServing _, Repair _, Rollback _, HostRestart _, StartedDuringHook _ -> false;
       case RevisionChanged _, Requested _ -> equals(previous);
     };
   }
@@ -127,42 +127,55 @@ public sealed interface RestartReason {
   }
 
   /**
-   * The roll reboots hosts, and has yet to reboot the node's host.
+   * The node stops and starts together with the other nodes on its host. A whileStopped hook or a
+   * reboot runs only in a restart that has this reason.
    *
    * @param host a text such as "host kafka-1"
-   * @param nodeIds all nodes on the host, brokers before controllers
+   * @param nodeIds the nodes that go together, brokers before controllers
+   * @param steps the steps that run while all of these nodes are stopped. There are none if the
+   *     nodes go together only because systemd would stop one with another.
    */
-  record Reboot(String host, List<Integer> nodeIds) implements RestartReason {
-    public Reboot {
+  record HostRestart(String host, List<Integer> nodeIds, List<MaintenanceStep> steps)
+      implements RestartReason {
+    public HostRestart {
       nodeIds = List.copyOf(nodeIds);
+      steps = List.copyOf(steps);
     }
 
-    /** Returns the reboot among the reasons for a restart, if there is one. */
-    public static Optional<Reboot> find(List<RestartReason> reasons) {
+    /** Returns the host's restart among the reasons for a node's restart, if there is one. */
+    public static Optional<HostRestart> find(List<RestartReason> reasons) {
       for (RestartReason reason : reasons) {
-        if (reason instanceof Reboot reboot) {
-          return Optional.of(reboot);
+        if (reason instanceof HostRestart restart) {
+          return Optional.of(restart);
         }
       }
       return Optional.empty();
     }
 
-    /** Returns the node that runs the whileStopped hook and the reboot command for the host. */
+    public boolean reboots() {
+      return steps.contains(MaintenanceStep.REBOOT);
+    }
+
+    public boolean hasHook() {
+      return steps.contains(MaintenanceStep.WHILE_STOPPED);
+    }
+
+    /** Returns the node that runs the reboot command for the host. */
     public int ownerId() {
       return nodeIds.getFirst();
     }
 
     @Override
     public String message() {
-      return "host reboot";
+      return reboots() ? "host reboot" : "maintenance of " + host;
     }
   }
 
-  /** An earlier restart left out the whileStopped hook, because the cluster needed the host. */
-  record PostponedHook() implements RestartReason {
+  /** Something else started the node's process, which may lack the change that the hook made. */
+  record StartedDuringHook() implements RestartReason {
     @Override
     public String message() {
-      return "postponed whileStopped hook";
+      return "its process started before the whileStopped hook had ended";
     }
   }
 }

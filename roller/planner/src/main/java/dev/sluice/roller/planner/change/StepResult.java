@@ -10,12 +10,16 @@ public sealed interface StepResult {
       case Succeeded _ -> "succeeded";
       case Failed(String reason) -> reason;
       case Postponed(String reason) -> "is postponed to a later batch, because " + reason;
+      case Shared(int otherId) -> "has already run on this host, for node " + otherId;
       case Lost _ -> "was interrupted";
       case NotNeeded _ -> "is not needed because the node has already restarted";
     };
   }
 
   record Succeeded() implements StepResult {}
+
+  /** The hook need not run, because the same command has succeeded for another node on the host. */
+  record Shared(int otherId) implements StepResult {}
 
   /** The step failed, timed out or could not run. */
   record Failed(String reason) implements StepResult {}
@@ -27,7 +31,7 @@ public sealed interface StepResult {
   record NotNeeded() implements StepResult {}
 
   /**
-   * The cluster cannot spare the node's host now. A stopped node is started without its
+   * Not all nodes on the host can be stopped now. A stopped node is started without its
    * whileStopped hook and the reboot, and gets them in a later batch.
    */
   record Postponed(String reason) implements StepResult {}

@@ -19,7 +19,7 @@ public record Steps(List<MaintenanceStep> remaining, Status status, Instant sinc
   /** The status of a step. The names are journaled. */
   public enum Status {
     PENDING,
-    /** The stop of a controller waits until the brokers on its host have stopped for a reboot. */
+    /** The stop of a controller waits until the brokers on its host have stopped. */
     WAITING,
     RUNNING,
     FAILED
@@ -73,7 +73,11 @@ public record Steps(List<MaintenanceStep> remaining, Status status, Instant sinc
 
   Steps after(StepResult result, Instant time) {
     return switch (result) {
-      case StepResult.Succeeded _ -> withoutCurrent(time);
+      // The node stays at its whileStopped hook until the host's other nodes have had theirs.
+      case StepResult.Succeeded _, StepResult.Shared _ ->
+          current() == MaintenanceStep.WHILE_STOPPED
+              ? pending(remaining, time)
+              : withoutCurrent(time);
       case StepResult.Failed(String reason) -> new Steps(remaining, Status.FAILED, time, reason);
       case StepResult.Lost _ -> pending(remaining, time);
       case StepResult.NotNeeded _ -> pending(List.of(), time);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.classify;
 
+import dev.sluice.roller.planner.host.HostGroups;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.policy.RollPolicy;
@@ -24,7 +25,8 @@ public record ClusterAssessment(
     RollHistory history,
     RollPolicy policy,
     List<NodeAssessment> nodes,
-    Hosts hosts) {
+    Hosts hosts,
+    HostGroups groups) {
 
   public static ClusterAssessment of(
       ClusterSnapshot observed, RollHistory history, RollPolicy configured) {
@@ -36,7 +38,9 @@ public record ClusterAssessment(
     ClusterSnapshot snapshot = observed.expireBefore(cutoff);
     Hosts hosts = Hosts.of(snapshot);
     List<NodeAssessment> nodes = new NodeClassifier(snapshot, history, policy, hosts).assess();
-    return new ClusterAssessment(snapshot, history, policy, nodes, hosts);
+    var groups = new HostGroups(snapshot, history, policy, hosts, nodes);
+    List<NodeAssessment> withHosts = nodes.stream().map(groups::withDueHostRestart).toList();
+    return new ClusterAssessment(snapshot, history, policy, withHosts, hosts, groups);
   }
 
   public SortedMap<Integer, NodeAssessment> nodesById() {

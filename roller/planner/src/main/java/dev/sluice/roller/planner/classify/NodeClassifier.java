@@ -3,7 +3,6 @@ package dev.sluice.roller.planner.classify;
 
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.Check;
-import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.NodeStateMachine;
 import dev.sluice.roller.planner.change.Progress;
@@ -13,7 +12,6 @@ import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.config.ConfigDiff;
 import dev.sluice.roller.planner.config.ConfigOperation;
 import dev.sluice.roller.planner.config.OriginalConfig;
-import dev.sluice.roller.planner.journal.HostMaintenance;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -38,7 +36,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -84,7 +81,8 @@ final class NodeClassifier {
     // as ready only when it passes them.
 
     var verdict =
-        ChangeVerifier.verify(snapshot, history, policy, node, classify(node), updates, followers);
+        ChangeVerifier.verify(
+            snapshot, history, policy, node, classify(node), updates, followers, hosts);
     NodeState state = verdict.state();
     NodeChange change = history.forNode(node.id()).change();
     if (verdict.event().isPresent()) {
@@ -208,7 +206,8 @@ final class NodeClassifier {
       return true;
     }
     Optional<Restart> restart = history.forNode(node.id()).pendingRestart();
-    if (restart.isEmpty() || restart.get().hasReplacedProcess(platform)) {
+    boolean awaitsStop = history.forNode(node.id()).change().startedDuringHook();
+    if (restart.isEmpty() || awaitsStop || restart.get().hasReplacedProcess(platform)) {
       return false;
     }
     boolean notServing = node.isFenced() || !node.responds();
@@ -387,7 +386,6 @@ final class NodeClassifier {
     List<RestartReason> reasons = new ArrayList<>();
     if (node.platform() instanceof Known<PlatformStatus>(PlatformStatus platform, _)) {
       reasons.addAll(platformRestartReasons(platform, nodeHistory));
-      findHostMaintenance(node, platform).ifPresent(reasons::add);
     }
     if (node.configDiff() instanceof Known<ConfigDiff>(ConfigDiff diff, _)) {
       reasons.addAll(configRestartReasons(diff, nodeHistory.attempts()));
@@ -398,6 +396,9 @@ final class NodeClassifier {
     if (needsRepair) {
       reasons.add(new RestartReason.Repair());
     }
+    if (nodeHistory.change().startedDuringHook()) {
+      reasons.add(new RestartReason.StartedDuringHook());
+    }
     if (reasons.isEmpty() && nodeHistory.change() instanceof NodeChange.Preparing(Steps steps, _)) {
       // The node no longer needs a restart, but its beforeStop hook or stop command has already
       // run. Finish the restart, so that the later hooks run too.
@@ -405,32 +406,6 @@ final class NodeClassifier {
       reasons.add(new RestartReason.Requested(trigger, "unfinished maintenance", steps.since()));
     }
     return reasons;
-  }
-
-  /**
-   * Returns the reboot or the hook that the node's host is still due, whatever restarts it has had.
-   */
-  private Optional<RestartReason> findHostMaintenance(NodeStatus node, PlatformStatus platform) {
-    if (history.rebootsHosts()) {
-      boolean requested =
-          platform.restartRequests().stream()
-              .anyMatch(request -> request.trigger() == PlatformStatus.RestartTrigger.ROLL);
-      return requested ? findDueReboot(node.id()) : Optional.empty();
-    }
-    boolean postponed = history.forNode(node.id()).host() == HostMaintenance.POSTPONED;
-    if (postponed && history.steps().contains(MaintenanceStep.WHILE_STOPPED)) {
-      return Optional.of(new RestartReason.PostponedHook());
-    }
-    return Optional.empty();
-  }
-
-  private Optional<RestartReason> findDueReboot(int nodeId) {
-    List<Integer> nodeIds = new ArrayList<>(hosts.nodesOnHostOf(nodeId));
-    if (nodeIds.stream().anyMatch(id -> history.forNode(id).host() == HostMaintenance.REBOOTED)) {
-      return Optional.empty();
-    }
-    nodeIds.sort(Comparator.comparing(id -> snapshot.node(id).isController()));
-    return Optional.of(new RestartReason.Reboot(hosts.describeHostOf(nodeId), nodeIds));
   }
 
   private static List<RestartReason> platformRestartReasons(

@@ -8,6 +8,8 @@ public enum HostMaintenance {
   POSTPONED,
   /** The whileStopped hook has failed, so the host may be half patched. */
   HOOK_FAILED,
+  /** The node's whileStopped hook has succeeded, but the rest of the host's steps are still due. */
+  HOOK_DONE,
   /** The roll has rebooted the host, and does not reboot it again. */
   REBOOTED
 }

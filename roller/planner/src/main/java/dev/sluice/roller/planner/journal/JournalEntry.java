@@ -24,17 +24,23 @@ public sealed interface JournalEntry {
    * The start of a roll.
    *
    * @param nodeIds empty for all nodes
+   * @param selection see {@link RollRequest#selection}
    * @param inherited what the roll takes over from the earlier ones; see {@link
    *     RollHistory#forNextRoll}
    */
   record Request(
-      Instant time, Optional<String> reason, Set<Integer> nodeIds, Optional<Checkpoint> inherited)
+      Instant time,
+      Optional<String> reason,
+      Set<Integer> nodeIds,
+      Optional<Set<Integer>> selection,
+      Optional<Checkpoint> inherited)
       implements JournalEntry {
     public static Request of(RollRequest request, RollHistory history) {
       return new Request(
           request.requestedAt(),
           request.reason(),
           request.nodeIds(),
+          request.selection(),
           Checkpoint.between(RollHistory.EMPTY, history, request.requestedAt()));
     }
   }
@@ -110,7 +116,8 @@ public sealed interface JournalEntry {
       List<Incident> incidents,
       RollDirection direction,
       Map<Integer, String> actionFailures,
-      List<String> waivers)
+      List<String> waivers,
+      Optional<String> markId)
       implements JournalEntry {
     /** Returns the checkpoint that turns one history into the other, or empty if none is needed. */
     public static Optional<Checkpoint> between(
@@ -134,7 +141,8 @@ public sealed interface JournalEntry {
               after.health().incidents(),
               after.direction(),
               after.actionFailures(),
-              after.waivers()));
+              after.waivers(),
+              after.markId()));
     }
 
     private static Map<Integer, NodeHistory> changedNodes(RollHistory before, RollHistory after) {
@@ -154,6 +162,7 @@ public sealed interface JournalEntry {
     private static boolean haveSameRollState(RollHistory before, RollHistory after) {
       return after.lastActionAt().equals(before.lastActionAt())
           && after.waivers().equals(before.waivers())
+          && after.markId().equals(before.markId())
           && after.direction().equals(before.direction())
           && after.actionFailures().equals(before.actionFailures())
           && after.health().incidents().equals(before.health().incidents());
@@ -168,10 +177,12 @@ public sealed interface JournalEntry {
               Optional.empty(),
               before.managedConfigs(),
               before.steps(),
+              before.hookCommands(),
               direction,
               actionFailures,
               health,
-              waivers)
+              waivers,
+              markId)
           .withNodes(nodes, lastActionAt);
     }
   }

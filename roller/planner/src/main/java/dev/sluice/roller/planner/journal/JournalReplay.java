@@ -24,6 +24,13 @@ public final class JournalReplay implements Consumer<JournalEntry> {
   }
 
   /**
+   * Returns the history of the unfinished roll, or else what the last roll has left to the next.
+   */
+  public RollHistory latestHistory() {
+    return roll.map(UnfinishedRoll::history).orElse(afterEnd);
+  }
+
+  /**
    * Returns the history that a run begins with.
    *
    * @param resumes whether the run continues the unfinished roll, or else begins a different one
@@ -65,7 +72,7 @@ public final class JournalReplay implements Consumer<JournalEntry> {
     if (entry.inherited().isPresent()) {
       history = entry.inherited().get().applyTo(history);
     }
-    var request = new RollRequest(entry.time(), entry.reason(), entry.nodeIds());
+    var request = new RollRequest(entry.time(), entry.reason(), entry.nodeIds(), entry.selection());
     return new UnfinishedRoll(request, history, entry.time(), Optional.empty());
   }
 
@@ -90,7 +97,7 @@ public final class JournalReplay implements Consumer<JournalEntry> {
   private static RollHistory historyForNextRoll(
       UnfinishedRoll ended, JournalEntry.Outcome outcome) {
     boolean finished = outcome.result().equals(JournalEntry.Outcome.FINISHED);
-    boolean rolledAllNodes = finished && ended.request().nodeIds().isEmpty();
+    boolean rolledAllNodes = finished && ended.request().includesAll();
     Map<Integer, NodeHistory> inherited = new TreeMap<>();
     for (var entry : ended.history().nodes().entrySet()) {
       NodeHistory node = entry.getValue();
@@ -102,6 +109,8 @@ public final class JournalReplay implements Consumer<JournalEntry> {
       }
       inherited.put(entry.getKey(), next);
     }
-    return RollHistory.EMPTY.withNodes(inherited, Optional.empty());
+    return RollHistory.EMPTY
+        .withNodes(inherited, Optional.empty())
+        .withMarkId(ended.history().markId());
   }
 }

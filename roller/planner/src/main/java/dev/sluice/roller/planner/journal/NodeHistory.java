@@ -86,6 +86,15 @@ public record NodeHistory(
     return pendingRestart().isPresent();
   }
 
+  /** Returns the nodes of the group with which this node last restarted, or none. */
+  public List<Integer> restartedWith() {
+    Optional<Restart> latest = change.unaccepted().flatMap(Change::restart).or(() -> lastRestart);
+    return latest
+        .flatMap(Restart::hostRestart)
+        .map(RestartReason.HostRestart::nodeIds)
+        .orElse(List.of());
+  }
+
   /** Returns whether the roll has begun to change the node, whether or not the node has passed. */
   public boolean isChangedByRoll() {
     return !(change instanceof NodeChange.Untouched) || lastRestart.isPresent();
@@ -182,17 +191,25 @@ public record NodeHistory(
     if (host == HostMaintenance.REBOOTED || event instanceof NodeEvent.HostRebooted) {
       return HostMaintenance.REBOOTED;
     }
-    if (event instanceof NodeEvent.StepEnded(_, StepResult.Postponed _)) {
-      return HostMaintenance.POSTPONED;
+    if (event instanceof NodeEvent.HostHooksEnded || event instanceof NodeEvent.StartedDuringHook) {
+      boolean rebootIsDue = change.steps().remaining().contains(MaintenanceStep.REBOOT);
+      return rebootIsDue ? host : HostMaintenance.NONE;
     }
-    if (!(event instanceof NodeEvent.StepEnded(_, StepResult result))
-        || change.steps().current() != MaintenanceStep.WHILE_STOPPED) {
+    if (host == HostMaintenance.HOOK_DONE
+        || !(event instanceof NodeEvent.StepEnded(_, StepResult result))) {
       return host;
     }
-    if (result instanceof StepResult.Succeeded) {
-      return HostMaintenance.NONE;
+    if (result instanceof StepResult.Postponed) {
+      boolean skipsStep =
+          change.steps().remaining().stream().anyMatch(MaintenanceStep::affectsHost);
+      return skipsStep ? HostMaintenance.POSTPONED : host;
     }
-    return HostMaintenance.HOOK_FAILED;
+    if (change.steps().current() != MaintenanceStep.WHILE_STOPPED) {
+      return host;
+    }
+    boolean succeeded =
+        result instanceof StepResult.Succeeded || result instanceof StepResult.Shared;
+    return succeeded ? HostMaintenance.HOOK_DONE : HostMaintenance.HOOK_FAILED;
   }
 
   /** Returns the history that includes an observation of the node. */

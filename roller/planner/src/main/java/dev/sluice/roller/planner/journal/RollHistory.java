@@ -5,23 +5,21 @@ import dev.sluice.roller.planner.change.Baseline;
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.NodeEvent;
 import dev.sluice.roller.planner.change.Progress;
 import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.RestartReason;
-import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.config.ConfigOperation;
 import dev.sluice.roller.planner.config.ConfigUpdateMode;
 import dev.sluice.roller.planner.config.OriginalConfig;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Incident;
 import dev.sluice.roller.planner.model.NodeAssessment;
-import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.time.Instant;
@@ -33,7 +31,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The immutable state that the planner carries between decisions. What the journal stores of it
@@ -44,8 +44,10 @@ import java.util.TreeMap;
  * @param blockedSince when all actions became blocked; empty if the roll can proceed
  * @param managedConfigs the dynamic configs that Sluice set in this roll or an earlier one
  * @param steps the steps of a restart that the platform has; not journaled
+ * @param hookCommands which nodes have the same command for a hook; not journaled
  * @param waivers describes what the operator has accepted, for the summary
  * @param actionFailures the last error of each node that is not up to date yet, by node ID
+ * @param markId the ID of the mark that this journal's runs may have left in Kafka
  */
 public record RollHistory(
     SortedMap<Integer, NodeHistory> nodes,
@@ -53,10 +55,12 @@ public record RollHistory(
     Optional<Instant> blockedSince,
     ManagedConfigs managedConfigs,
     List<MaintenanceStep> steps,
+    HookCommands hookCommands,
     RollDirection direction,
     Map<Integer, String> actionFailures,
     HealthHistory health,
-    List<String> waivers) {
+    List<String> waivers,
+    Optional<String> markId) {
   public static final RollHistory EMPTY =
       new RollHistory(
           new TreeMap<>(),
@@ -64,10 +68,12 @@ public record RollHistory(
           Optional.empty(),
           ManagedConfigs.NONE,
           List.of(),
+          HookCommands.ALL_DIFFERENT,
           RollDirection.FORWARD,
           Map.of(),
           HealthHistory.NONE,
-          List.of());
+          List.of(),
+          Optional.empty());
 
   public RollHistory {
     actionFailures = Map.copyOf(actionFailures);
@@ -99,6 +105,18 @@ public record RollHistory(
   public RollHistory withSteps(List<MaintenanceStep> newSteps) {
     var next = new Builder(this);
     next.steps = newSteps;
+    return next.build();
+  }
+
+  public RollHistory withHookCommands(HookCommands commands) {
+    var next = new Builder(this);
+    next.hookCommands = commands;
+    return next.build();
+  }
+
+  public RollHistory withMarkId(Optional<String> id) {
+    var next = new Builder(this);
+    next.markId = id;
     return next.build();
   }
 
@@ -166,6 +184,7 @@ public record RollHistory(
     next.managedConfigs = managedConfigs;
     next.health = new HealthHistory(Optional.empty(), Optional.empty(), health.incidents());
     next.waivers.addAll(waivers);
+    next.markId = markId;
     return next.build();
   }
 
@@ -213,6 +232,25 @@ public record RollHistory(
     return withNodes(next, lastActionAt);
   }
 
+  /** Returns the nodes that have failed, have yet to pass their checks, or have steps left. */
+  public SortedSet<Integer> unresolvedNodeIds() {
+    SortedSet<Integer> ids = new TreeSet<>();
+    for (var node : nodes.entrySet()) {
+      NodeChange state = node.getValue().change();
+      if (!(state instanceof NodeChange.Untouched || state instanceof NodeChange.Accepted)) {
+        ids.add(node.getKey());
+      }
+    }
+    return ids;
+  }
+
+  /** Returns whether a run without this history could spread a failure, or miss one. */
+  public boolean hasUnresolved() {
+    return !unresolvedNodeIds().isEmpty()
+        || !health.incidents().isEmpty()
+        || !direction.isForward();
+  }
+
   /** Returns the state of each node for which a command or hook must still run, by node ID. */
   public SortedMap<Integer, NodeChange> inMaintenance() {
     SortedMap<Integer, NodeChange> states = new TreeMap<>();
@@ -249,14 +287,6 @@ public record RollHistory(
     return direction.blocking(health.incidents());
   }
 
-  /**
-   * Returns the steps that restart a node after its rollback hook. They include no other hook,
-   * because such a hook could apply the bad change again.
-   */
-  public List<MaintenanceStep> rollbackSteps() {
-    return steps.stream().filter(step -> !step.isHook() && !step.affectsHost()).toList();
-  }
-
   /** Returns whether the roll has changed anything since it recorded the cluster's health. */
   public boolean hasActed() {
     return lastActionAt.isPresent() && health.baseline().isPresent();
@@ -267,70 +297,14 @@ public record RollHistory(
     return steps.contains(MaintenanceStep.REBOOT);
   }
 
-  /**
-   * Returns whether the node has a pending restart, or a hook on its host may have restarted it.
-   */
-  public boolean explainsRestartOf(int nodeId, Hosts hosts) {
-    for (int id : hosts.nodesOnHostOf(nodeId)) {
-      Optional<Restart> restart = forNode(id).pendingRestart();
-      if (restart.isPresent()
-          && (id == nodeId || restart.get().steps().contains(MaintenanceStep.WHILE_STOPPED))) {
-        return true;
-      }
-    }
-    return false;
+  public RestartSteps restartSteps() {
+    return new RestartSteps(steps, direction);
   }
 
-  /** Returns the commands and hooks that the node's next restart runs. */
-  private List<MaintenanceStep> restartSteps(NodeAssessment node, RequiredAction action) {
-    if (action.reboot().isPresent()) {
-      return rebootSteps(node, action.reboot().get());
-    }
-    List<MaintenanceStep> nodeSteps = new ArrayList<>(stepsWithoutReboot(node));
-    if (rebootsHosts()) {
-      // The hook belongs to the reboot. A stopped or broken node only gets its process back.
-      nodeSteps.removeIf(MaintenanceStep::affectsHost);
-    }
-    return nodeSteps;
-  }
-
-  private List<MaintenanceStep> rebootSteps(NodeAssessment node, RestartReason.Reboot reboot) {
-    List<MaintenanceStep> nodeSteps = new ArrayList<>(steps);
-    nodeSteps.remove(MaintenanceStep.ROLLBACK);
-    Steps begun = node.change().steps();
-    if (begun.awaitsBatch() && !begun.remaining().contains(MaintenanceStep.BEFORE_STOP)) {
-      nodeSteps.remove(MaintenanceStep.BEFORE_STOP); // The hook has already run.
-    }
-    if (node.nodeId() != reboot.ownerId()) {
-      nodeSteps.remove(MaintenanceStep.WHILE_STOPPED);
-    }
-    return nodeSteps;
-  }
-
-  private List<MaintenanceStep> stepsWithoutReboot(NodeAssessment node) {
-    Steps begun = node.change().steps();
-    if (begun.awaitsBatch()) {
-      return begun.remaining();
-    }
-    if (needsOnlyAnotherStart(node)) {
-      return List.of(MaintenanceStep.START);
-    }
-    if (direction.rollsBack(node.nodeId())) {
-      return rollbackSteps();
-    }
-    return steps.stream().filter(step -> step != MaintenanceStep.ROLLBACK).toList();
-  }
-
-  /**
-   * Returns whether the node exited after its start command, so that its hooks have already run.
-   * After a correction the hooks run again, because they may be what deploys the correction.
-   */
-  private static boolean needsOnlyAnotherStart(NodeAssessment node) {
-    Optional<Change> pending = node.change().pending();
-    if (pending.isEmpty() || !(node.state() instanceof NodeState.NotRunning)) {
-      return false;
-    }
-    return pending.get().hasStartCommand() && !pending.get().isSuperseded();
+  /** Returns what a node must return to after a change that begins now. */
+  public Baseline baselineOf(NodeAssessment node) {
+    Set<Integer> voterIds = health.latest().map(ClusterHealth::voters).orElse(Set.of());
+    return Baseline.of(node.checks(), voterIds.contains(node.nodeId()));
   }
 
   /**
@@ -341,7 +315,7 @@ public record RollHistory(
     SortedMap<Integer, NodeEvent> hooks = new TreeMap<>();
     for (NodeAssessment node : batch.nodes()) {
       if (batch.targets().get(node.nodeId()) instanceof RequiredAction.Restart restart) {
-        List<MaintenanceStep> nodeSteps = restartSteps(node, restart);
+        List<MaintenanceStep> nodeSteps = restartSteps().of(node, restart);
         if (nodeSteps.contains(MaintenanceStep.BEFORE_STOP)) {
           hooks.put(node.nodeId(), new NodeEvent.HookBegan(batch.time(), nodeSteps));
         }
@@ -446,8 +420,7 @@ public record RollHistory(
   /** Records the start of a node's restart or update, with the baseline that it must return to. */
   private NodeHistory beginAction(
       NodeHistory before, NodeAssessment node, RollDecision.Execute batch) {
-    Set<Integer> voterIds = health.latest().map(ClusterHealth::voters).orElse(Set.of());
-    Baseline baseline = Baseline.of(node.checks(), voterIds.contains(node.nodeId()));
+    Baseline baseline = baselineOf(node);
     RequiredAction action = batch.actionFor(node.nodeId());
     Instant now = batch.time();
     if (action instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
@@ -461,10 +434,13 @@ public record RollHistory(
               reasons,
               serves,
               causesOutage,
-              restartSteps(node, action),
+              restartSteps().of(node, action),
               Optional.empty());
       NodeHistory restarting = before.afterRestart(restart, baseline);
-      if (stopsAfterBrokers(node, batch)) {
+      if (restartSteps().postponesHook(node, action) && before.host() == HostMaintenance.NONE) {
+        restarting = restarting.withHost(HostMaintenance.POSTPONED);
+      }
+      if (RestartSteps.stopsAfterBrokers(node, batch)) {
         return restarting.after(new NodeEvent.StopDelayed());
       }
       return restarting;
@@ -479,20 +455,6 @@ public record RollHistory(
       return before.afterUpdate(now, baseline, originals);
     }
     return before;
-  }
-
-  /**
-   * A broker hands over its partitions through the quorum (BrokerServer.shutdown), so a controller
-   * on the same host keeps running until the broker is down.
-   */
-  private static boolean stopsAfterBrokers(NodeAssessment node, RollDecision.Execute batch) {
-    Optional<RestartReason.Reboot> reboot = batch.actionFor(node.nodeId()).reboot();
-    if (reboot.isEmpty() || !node.isController()) {
-      return false;
-    }
-    List<Integer> hostIds = reboot.get().nodeIds();
-    return batch.nodes().stream()
-        .anyMatch(other -> !other.isController() && hostIds.contains(other.nodeId()));
   }
 
   /**
@@ -530,10 +492,8 @@ public record RollHistory(
     if (node.hasPendingRestart() || node.lastRestart().isEmpty()) {
       return false;
     }
-    boolean lacksHookOrReboot =
-        node.host() == HostMaintenance.POSTPONED
-            || (rebootsHosts() && node.host() != HostMaintenance.REBOOTED);
-    return !lacksHookOrReboot && node.isValidTrial(node.lastRestart().get());
+    HostMaintenance finished = rebootsHosts() ? HostMaintenance.REBOOTED : HostMaintenance.NONE;
+    return node.host() == finished && node.isValidTrial(node.lastRestart().get());
   }
 
   /** Returns whether the node has passed a dynamic config update since the last retry. */
@@ -560,8 +520,10 @@ public record RollHistory(
     Optional<Instant> blockedSince;
     ManagedConfigs managedConfigs;
     List<MaintenanceStep> steps;
+    HookCommands hookCommands;
     RollDirection direction;
     HealthHistory health;
+    Optional<String> markId;
 
     Builder(RollHistory history) {
       nodes = new TreeMap<>(history.nodes);
@@ -571,8 +533,10 @@ public record RollHistory(
       blockedSince = history.blockedSince;
       managedConfigs = history.managedConfigs;
       steps = history.steps;
+      hookCommands = history.hookCommands;
       direction = history.direction;
       health = history.health;
+      markId = history.markId;
     }
 
     RollHistory build() {
@@ -582,10 +546,12 @@ public record RollHistory(
           blockedSince,
           managedConfigs,
           steps,
+          hookCommands,
           direction,
           actionFailures,
           health,
-          List.copyOf(waivers));
+          List.copyOf(waivers),
+          markId);
     }
   }
 }

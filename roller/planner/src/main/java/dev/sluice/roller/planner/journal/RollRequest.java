@@ -16,15 +16,32 @@ import java.util.stream.Collectors;
  * @param reason the reason to restart nodes that are up to date; empty to apply pending changes
  *     only
  * @param nodeIds the nodes to roll; empty for all
+ * @param selection the nodes to roll instead, as {@code --only-if} has chosen them; may hold none
  */
-public record RollRequest(Instant requestedAt, Optional<String> reason, Set<Integer> nodeIds) {
+public record RollRequest(
+    Instant requestedAt,
+    Optional<String> reason,
+    Set<Integer> nodeIds,
+    Optional<Set<Integer>> selection) {
 
   public RollRequest {
     nodeIds = Collections.unmodifiableSet(new TreeSet<>(nodeIds));
   }
 
+  public RollRequest(Instant requestedAt, Optional<String> reason, Set<Integer> nodeIds) {
+    this(requestedAt, reason, nodeIds, Optional.empty());
+  }
+
+  public RollRequest withSelection(Set<Integer> selectedIds) {
+    return new RollRequest(requestedAt, reason, nodeIds, Optional.of(new TreeSet<>(selectedIds)));
+  }
+
   public boolean includes(int nodeId) {
-    return nodeIds.isEmpty() || nodeIds.contains(nodeId);
+    return includesAll() || selection.orElse(nodeIds).contains(nodeId);
+  }
+
+  public boolean includesAll() {
+    return nodeIds.isEmpty() && selection.isEmpty();
   }
 
   /** Returns the options that repeat this request, quoted for a shell. */
@@ -34,6 +51,9 @@ public record RollRequest(Instant requestedAt, Optional<String> reason, Set<Inte
     if (!nodeIds.isEmpty()) {
       options.add(
           "--node " + nodeIds.stream().map(String::valueOf).collect(Collectors.joining(",")));
+    }
+    if (selection.isPresent()) {
+      options.add("--only-if COMMAND"); // The command may hold a secret, so it is not stored.
     }
     return options.toString();
   }

@@ -46,8 +46,10 @@ public record UnfinishedRoll(
     for (var node : history.inMaintenance().entrySet()) {
       NodeChange state = node.getValue();
       boolean hasHookLeft = state.steps().remaining().stream().anyMatch(MaintenanceStep::isHook);
+      boolean hasRebootLeft =
+          state.expectsDowntime() && state.steps().remaining().contains(MaintenanceStep.REBOOT);
       boolean mustFinish =
-          state.steps().isRunning() || hasHookLeft || state.awaitedReboot().isPresent();
+          state.steps().isRunning() || hasHookLeft || hasRebootLeft || state.startedDuringHook();
       if (mustFinish && !abandonedIds.contains(node.getKey())) {
         return Optional.of(describe(node.getKey(), state) + ", so a new roll cannot start");
       }

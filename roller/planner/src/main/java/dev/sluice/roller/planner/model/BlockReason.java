@@ -384,7 +384,7 @@ public sealed interface BlockReason {
     }
   }
 
-  /** A reboot or a whileStopped hook could take down another node, which cannot stop now. */
+  /** The node must stop together with another node on its host, which cannot stop now. */
   record SharedHost(int otherId) implements BlockReason {
     @Override
     public SafetyRule rule() {
@@ -393,9 +393,7 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "shares its host with node "
-          + otherId
-          + ", which is blocked and which a reboot or hook could take down too";
+      return "shares its host with node " + otherId + ", which must stop with it and is blocked";
     }
   }
 
@@ -408,27 +406,8 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
-      return "is blocked until the status of node %d shows a boot ID, because Sluice cannot tell otherwise which host that node is on"
+      return "is blocked until the status of node %d shows a boot ID, because Sluice cannot tell otherwise which host that node is on (if Sluice knows no host for it, set one under 'nodes')"
           .formatted(unknownId);
-    }
-  }
-
-  /**
-   * A whileStopped hook has restarted another node on its host, which has yet to recover.
-   *
-   * @param problem a clause that names that node
-   */
-  record HookAftermath(String problem) implements BlockReason {
-    @Override
-    public SafetyRule rule() {
-      return SafetyRule.STARTING;
-    }
-
-    @Override
-    public String message() {
-      return "is blocked because "
-          + problem
-          + " after another node's whileStopped hook ran on its host";
     }
   }
 

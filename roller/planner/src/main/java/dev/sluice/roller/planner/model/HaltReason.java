@@ -229,9 +229,9 @@ public sealed interface HaltReason {
   record TooManyRestarts(int nodeId, RestartReason reason, int restarts) implements HaltReason {
     @Override
     public String message() {
-      if (reason instanceof RestartReason.Reboot reboot) {
-        return "the reboot of %s was postponed %d times, and the lines above say why; if they say that a node was started, check that the whileStopped hook does not start Kafka"
-            .formatted(reboot.host(), restarts);
+      if (reason instanceof RestartReason.HostRestart host) {
+        return "the maintenance of %s was postponed %d times, and the lines above say why; if they say that a node was started, stop whatever starts Kafka there, such as Puppet or the hook"
+            .formatted(host.host(), restarts);
       }
       return "node %d still needs a restart after %d attempts: %s"
           .formatted(nodeId, restarts, reason.message());
@@ -265,12 +265,12 @@ public sealed interface HaltReason {
   }
 
   /**
-   * The roll could never reboot some hosts, however long it waited.
+   * The roll could never stop all nodes of some hosts, however long it waited.
    *
    * @param problems for each such host, sentences that name the cause and the way out
    */
-  record CannotReboot(List<String> problems) implements HaltReason {
-    public CannotReboot {
+  record CannotStopHost(List<String> problems) implements HaltReason {
+    public CannotStopHost {
       problems = List.copyOf(problems);
     }
 

@@ -110,6 +110,25 @@ public record NodeAssessment(
         followers);
   }
 
+  public NodeAssessment withRequiredAction(RequiredAction action) {
+    return new NodeAssessment(
+        nodeId,
+        roles,
+        selected,
+        state,
+        action,
+        configDiff,
+        processStartedAt,
+        outOfSyncCount,
+        fenced,
+        servesRequests,
+        change,
+        server,
+        checks,
+        failedCheck,
+        followers);
+  }
+
   /** Returns the pending dynamic updates, or empty if the configuration is unknown. */
   public Optional<List<ConfigOperation>> operations() {
     return configDiff.map(ConfigDiff::operations);

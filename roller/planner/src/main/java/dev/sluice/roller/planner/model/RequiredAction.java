@@ -3,6 +3,7 @@ package dev.sluice.roller.planner.model;
 
 import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.config.ConfigOperation;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -23,12 +24,22 @@ public sealed interface RequiredAction {
     };
   }
 
-  /** Returns the reboot that a restart is part of, if any. */
-  default Optional<RestartReason.Reboot> reboot() {
-    if (this instanceof Restart(List<RestartReason> reasons)) {
-      return RestartReason.Reboot.find(reasons);
-    }
-    return Optional.empty();
+  /** Returns the restart of the node's host that this action is part of, if any. */
+  default Optional<RestartReason.HostRestart> hostRestart() {
+    return RestartReason.HostRestart.find(reasons());
+  }
+
+  /** Returns the reasons for a restart, or none if this is another action. */
+  default List<RestartReason> reasons() {
+    return List.of();
+  }
+
+  /** Returns a restart that has this action's reasons, but is part of the given host restart. */
+  default Restart withHostRestart(RestartReason.HostRestart host) {
+    List<RestartReason> all = new ArrayList<>(reasons());
+    all.removeIf(RestartReason.HostRestart.class::isInstance);
+    all.add(host);
+    return new Restart(all);
   }
 
   /** The node is up to date. */
@@ -85,9 +96,15 @@ public sealed interface RequiredAction {
 
     @Override
     public String message() {
+      List<RestartReason> named = new ArrayList<>(reasons);
+      if (reasons.size() > 1) {
+        // The description of the batch already names the host.
+        named.removeIf(
+            reason -> reason instanceof RestartReason.HostRestart host && !host.reboots());
+      }
       return summary()
           + ": "
-          + reasons.stream().map(RestartReason::message).collect(Collectors.joining(", "));
+          + named.stream().map(RestartReason::message).collect(Collectors.joining(", "));
     }
   }
 }

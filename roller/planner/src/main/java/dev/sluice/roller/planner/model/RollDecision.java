@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.model;
 
+import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.config.ConfigChange;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
@@ -8,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -71,7 +73,6 @@ public sealed interface RollDecision {
         for (BlockedNode node : blocked) {
           needsLargerIsr |=
               !node.reason().examples().isEmpty()
-                  || node.reason() instanceof BlockReason.HookAftermath
                   || node.reason() instanceof BlockReason.LeaderLostFollowers;
           if (node.reason() instanceof BlockReason.ReassignmentInProgress(_, var lag)) {
             lag.ifPresent(awaited::add);
@@ -131,16 +132,30 @@ public sealed interface RollDecision {
       return new Execute(time, updated, stage, targets, warnings, exempted, blocked);
     }
 
+    /** Returns whether the node restarts only because a broken node on its host needs that. */
+    private boolean joinsBrokenNode(NodeAssessment node) {
+      Optional<RestartReason.HostRestart> host = actionFor(node.nodeId()).hostRestart();
+      if (stage.stopsHealthyNodes() || host.isEmpty()) {
+        return false;
+      }
+      return nodes.stream()
+          .anyMatch(
+              other -> other.isBrokenByRoll() && host.get().nodeIds().contains(other.nodeId()));
+    }
+
     /**
      * Returns whether the batch helps to repair a node that the roll broke, and touches no healthy
-     * node. That includes starting other nodes that are down, because the repair may need them.
+     * node on another host. That includes starting other nodes that are down, because the repair
+     * may need them.
      */
     public boolean isRepair() {
       boolean repairDue = false;
       for (NodeAssessment node : nodes) {
         if (node.isBrokenByRoll()) {
           repairDue |= node.isDueForRepair();
-        } else if (targets.containsKey(node.nodeId()) && !node.isConfirmedDown()) {
+        } else if (targets.containsKey(node.nodeId())
+            && !node.isConfirmedDown()
+            && !joinsBrokenNode(node)) {
           return false;
         }
       }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.model;
 
+import dev.sluice.roller.planner.change.RestartReason;
 import java.util.Collection;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -28,17 +30,25 @@ public enum RollStage {
     return description;
   }
 
-  /** Describes a batch of this stage, and names the hosts if it reboots any. */
+  /**
+   * Describes a batch of this stage, and names the hosts that it reboots or restarts as a whole.
+   */
   public String describe(Collection<RequiredAction> actions) {
     Set<String> hosts = new LinkedHashSet<>();
+    boolean reboots = false;
     for (RequiredAction action : actions) {
-      action.reboot().ifPresent(reboot -> hosts.add(reboot.host()));
+      Optional<RestartReason.HostRestart> host = action.hostRestart();
+      if (host.isPresent() && (host.get().reboots() || host.get().nodeIds().size() > 1)) {
+        hosts.add(host.get().host());
+        reboots |= host.get().reboots();
+      }
     }
     if (hosts.isEmpty()) {
       return description;
     }
+    String prefix = reboots ? "reboot " : "restart the nodes of ";
     String suffix = this == ACTIVE_CONTROLLER ? " with the active controller" : "";
-    return "reboot " + String.join(", ", hosts) + suffix;
+    return prefix + String.join(", ", hosts) + suffix;
   }
 
   /** Returns whether the stage restarts nodes that are healthy. */

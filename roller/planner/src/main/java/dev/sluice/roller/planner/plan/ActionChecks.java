@@ -2,7 +2,7 @@
 package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.classify.ClusterAssessment;
-import dev.sluice.roller.planner.health.RegressionDetector;
+import dev.sluice.roller.planner.host.HostChecks;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -30,15 +30,11 @@ record ActionChecks(
     HostChecks hostChecks) {
 
   /**
-   * Returns the rules that acting on each node alone, or rebooting its host, would violate, before
+   * Returns the rules that acting on each node alone, or with its host, would violate, before
    * exemptions.
    */
   List<BlockedNode> checkEach(RollStage stage, List<NodeAssessment> candidates) {
-    List<List<NodeAssessment>> batches = new ArrayList<>();
-    for (NodeAssessment node : hostChecks.onePerReboot(stage, candidates)) {
-      batches.add(hostChecks.withRebootedNodes(stage, List.of(node)));
-    }
-    return check(stage, batches);
+    return check(stage, hostChecks.smallestBatches(stage, candidates));
   }
 
   /** Returns the rules that acting on all the nodes at once would violate, before exemptions. */
@@ -49,38 +45,20 @@ record ActionChecks(
   private List<BlockedNode> check(RollStage stage, List<List<NodeAssessment>> batches) {
     List<BlockedNode> violations = new ArrayList<>();
     if (stage != RollStage.RECONFIGURE) {
-      violations.addAll(hostChecks.checkStop(safety, stage, batches));
+      violations.addAll(safety.checkStop(batches));
     }
-    Optional<BlockReason> hookAftermath = checkHookAftermath(stage);
+
     List<NodeAssessment> candidates = new ArrayList<>();
     for (List<NodeAssessment> batch : batches) {
       for (NodeAssessment node : batch) {
         candidates.add(node);
         List<BlockReason> reasons = checkRollerRules(stage, node, batch);
-        hookAftermath.ifPresent(reasons::add);
+
         reasons.forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
       }
     }
     violations.addAll(hostChecks.blockWholeHosts(stage, candidates, violations));
     return violations;
-  }
-
-  /**
-   * Holds back the next batch until each node that another node's hook has taken down is in sync
-   * again. The roll does not verify such a node, and the rule for min ISR alone would let the next
-   * host stop while the node still catches up.
-   */
-  private Optional<BlockReason> checkHookAftermath(RollStage stage) {
-    if (!stage.stopsHealthyNodes()) {
-      return Optional.empty();
-    }
-    for (NodeAssessment node : hostChecks.findNodesTakenDownByHooks()) {
-      Optional<String> problem = new RegressionDetector(cluster).find(node);
-      if (problem.isPresent()) {
-        return Optional.of(new BlockReason.HookAftermath(problem.get()));
-      }
-    }
-    return Optional.empty();
   }
 
   private List<BlockReason> checkRollerRules(
@@ -94,8 +72,11 @@ record ActionChecks(
       checkPlatform(node).ifPresent(reasons::add);
       checkMetadataLog(node).ifPresent(reasons::add);
     }
-    checkVerifiable(node).ifPresent(reasons::add);
-    checkPassedLeaders(node).ifPresent(reasons::add);
+    // A broken node makes these checks fail, and they must not block a node that joins its repair.
+    if (hostChecks.isCandidate(stage, node.nodeId())) {
+      checkVerifiable(node).ifPresent(reasons::add);
+      checkPassedLeaders(node).ifPresent(reasons::add);
+    }
     return reasons;
   }
 
@@ -134,7 +115,8 @@ record ActionChecks(
     }
     List<NodeAssessment> pending = new ArrayList<>(stages.candidatesFor(RollStage.CONTROLLER));
     pending.addAll(stages.candidatesFor(RollStage.COMBINED));
-    pending.removeIf(node -> !node.isController()); // A broker can be in those stages for a reboot.
+    pending.removeIf(
+        node -> !node.isController()); // A broker can be in those stages with its host.
     if (pending.isEmpty()) {
       return Optional.empty();
     }
@@ -189,7 +171,9 @@ record ActionChecks(
    */
   private Optional<BlockReason> checkVerifiable(NodeAssessment node) {
     boolean alreadyChanged =
-        node.needsRepair() || cluster.history().forNode(node.nodeId()).hasPendingUpdate();
+        node.needsRepair()
+            || node.change().startedDuringHook()
+            || cluster.history().forNode(node.nodeId()).hasPendingUpdate();
     if (alreadyChanged || !node.state().isServing() || !cluster.history().direction().isForward()) {
       return Optional.empty();
     }

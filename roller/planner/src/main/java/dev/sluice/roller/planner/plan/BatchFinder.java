@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.plan;
 
-import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.classify.ClusterAssessment;
+import dev.sluice.roller.planner.host.HostChecks;
 import dev.sluice.roller.planner.model.AvailabilityWarning;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
  *
  * <p>A node gets into a batch in four steps: {@link StageAssigner} makes it a candidate of a stage,
  * {@link CandidateFilter} finds that no other node must go first, {@link ActionChecks} finds that
- * its action is safe, and {@link BatchSelector} picks it. For a reboot, {@link HostChecks} adds the
- * other nodes on its host.
+ * its action is safe, and {@link BatchSelector} picks it. {@link HostChecks} adds the nodes that
+ * must restart with it.
  */
 record BatchFinder(
     ClusterAssessment cluster,
@@ -60,7 +60,7 @@ record BatchFinder(
     var quorum = new QuorumSafety(cluster.snapshot().quorum(), byId);
     var safety = new SafetyChecks(cluster.snapshot(), byId, quorum, cluster.policy(), Set.of());
     var stages = new StageAssigner(cluster, quorum);
-    var hosts = new HostChecks(cluster, quorum, safety, stages);
+    var hosts = new HostChecks(cluster.groups(), byId, quorum, safety, stages::candidatesFor);
     var actions = new ActionChecks(cluster, quorum, safety, stages, hosts);
     var selector = new BatchSelector(cluster, quorum, safety);
     return new BatchFinder(cluster, quorum, safety, stages, hosts, actions, selector);
@@ -106,12 +106,12 @@ record BatchFinder(
   private RollDecision.Execute createBatch(
       RollStage stage, List<NodeAssessment> allowed, List<BlockedNode> blocked) {
     List<NodeAssessment> selected =
-        batchSelector.select(stage, hostChecks.onePerAffectedHost(stage, allowed));
-    List<NodeAssessment> batch = hostChecks.withRebootedNodes(stage, selected);
+        batchSelector.select(stage, hostChecks.onePerHost(stage, allowed));
+    List<NodeAssessment> batch = hostChecks.withHosts(stage, selected);
     List<BlockedNode> violations = actionChecks.checkBatch(stage, batch);
     boolean safeTogether = cluster.policy().withoutExempt(violations).isEmpty();
     if (!safeTogether) {
-      batch = hostChecks.withRebootedNodes(stage, List.of(selected.getFirst()));
+      batch = hostChecks.withHosts(stage, List.of(selected.getFirst()));
       violations = actionChecks.checkBatch(stage, batch);
     }
     // The batch violates only rules from which the operator has exempted its nodes. The decision
@@ -128,32 +128,16 @@ record BatchFinder(
   }
 
   /** Returns the action for each node of a batch, by node ID. */
-  static SortedMap<Integer, RequiredAction> targets(RollStage stage, List<NodeAssessment> batch) {
+  SortedMap<Integer, RequiredAction> targets(RollStage stage, List<NodeAssessment> batch) {
+    if (stage != RollStage.RECONFIGURE) {
+      return hostChecks.restarts(stage, batch);
+    }
+    // A node may need a restart as well, which it gets in a later stage.
     SortedMap<Integer, RequiredAction> targets = new TreeMap<>();
     for (NodeAssessment node : batch) {
-      if (stage == RollStage.RECONFIGURE) {
-        // The node may need a restart as well, which it gets in a later stage.
-        targets.put(node.nodeId(), new RequiredAction.Reconfigure(node.operations().orElseThrow()));
-      } else if (stage.stopsHealthyNodes()) {
-        targets.put(node.nodeId(), node.requiredAction());
-      } else {
-        targets.put(node.nodeId(), withoutReboot(node));
-      }
+      targets.put(node.nodeId(), new RequiredAction.Reconfigure(node.operations().orElseThrow()));
     }
     return targets;
-  }
-
-  /** Returns the restart of a stopped or broken node, whose host reboots in a later stage. */
-  private static RequiredAction withoutReboot(NodeAssessment node) {
-    if (!(node.requiredAction() instanceof RequiredAction.Restart(var allReasons))) {
-      return node.requiredAction();
-    }
-    List<RestartReason> reasons = new ArrayList<>(allReasons);
-    reasons.removeIf(RestartReason.Reboot.class::isInstance);
-    if (reasons.isEmpty()) {
-      reasons.add(new RestartReason.NotServing(node.state().message()));
-    }
-    return new RequiredAction.Restart(reasons);
   }
 
   private List<AvailabilityWarning> availabilityWarnings(

@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.config.ConfigOperation;
+import dev.sluice.roller.planner.journal.HostMaintenance;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
@@ -62,8 +63,11 @@ public record HaltDetector(List<NodeAssessment> nodes, RollHistory history, Roll
     if (!node.change().expectsDowntime()) {
       return failure;
     }
-    if (node.change().awaitedReboot().isPresent()) {
-      return describeFailedReboot(node, node.change().awaitedReboot().get(), failure);
+    Optional<RestartReason.HostRestart> host = node.change().awaitedHost();
+    boolean holdsOtherNodes =
+        host.isPresent() && (host.get().reboots() || host.get().nodeIds().size() > 1);
+    if (holdsOtherNodes && steps.current().affectsHost()) {
+      return describeFailedHost(node, host.get(), failure);
     }
     if (node.state() instanceof NodeState.NotRunning) {
       return "%s; node %d was left stopped".formatted(failure, node.nodeId());
@@ -73,19 +77,18 @@ public record HaltDetector(List<NodeAssessment> nodes, RollHistory history, Roll
   }
 
   /** Leads with what has become of the host, because that decides what the operator must do. */
-  private static String describeFailedReboot(
-      NodeAssessment owner, RestartReason.Reboot reboot, String failure) {
+  private static String describeFailedHost(
+      NodeAssessment node, RestartReason.HostRestart host, String failure) {
     String stopped =
-        "; this roll has stopped %s there".formatted(PlannerMessageFormat.nodes(reboot.nodeIds()));
-    Restart restart = owner.change().pending().flatMap(Change::restart).orElseThrow();
+        "; this roll has stopped %s there".formatted(PlannerMessageFormat.nodes(host.nodeIds()));
+    Restart restart = node.change().pending().flatMap(Change::restart).orElseThrow();
     if (restart.rebootRequest().isEmpty()) {
-      return "on " + reboot.host() + ", " + failure + stopped;
+      return "on " + host.host() + ", " + failure + stopped;
     }
-    if (owner.state() instanceof NodeState.Unknown(String reason)) {
-      return "%s has not come back from its reboot (%s)%s"
-          .formatted(reboot.host(), reason, stopped);
+    if (node.state() instanceof NodeState.Unknown(String reason)) {
+      return "%s has not come back from its reboot (%s)%s".formatted(host.host(), reason, stopped);
     }
-    return reboot.host() + " still has its old boot ID: " + failure + stopped;
+    return host.host() + " still has its old boot ID: " + failure + stopped;
   }
 
   private Optional<HaltReason> checkRestartFailed(NodeAssessment node) {
@@ -143,7 +146,7 @@ public record HaltDetector(List<NodeAssessment> nodes, RollHistory history, Roll
     if (lastRestart.isEmpty() || attemptsWereReset) {
       return Optional.empty();
     }
-    if (node.state().isServing() && awaitsHookOrReboot(node)) {
+    if (node.state().isServing() && awaitsHookOrReboot(node, nodeHistory)) {
       return Optional.empty(); // The hook that the last restart left out may deploy the change.
     }
     for (RestartReason reason : reasonsForNextRestart(node)) {
@@ -157,9 +160,11 @@ public record HaltDetector(List<NodeAssessment> nodes, RollHistory history, Roll
     return Optional.empty();
   }
 
-  private static boolean awaitsHookOrReboot(NodeAssessment node) {
-    return node.requiredAction().reboot().isPresent()
-        || reasonsForNextRestart(node).contains(new RestartReason.PostponedHook());
+  private static boolean awaitsHookOrReboot(NodeAssessment node, NodeHistory nodeHistory) {
+    Optional<RestartReason.HostRestart> host = node.requiredAction().hostRestart();
+    boolean stepIsOwed =
+        host.isPresent() && (host.get().reboots() || nodeHistory.host() != HostMaintenance.NONE);
+    return stepIsOwed || node.change().startedDuringHook();
   }
 
   private Optional<HaltReason> checkRestartLimit(NodeAssessment node) {

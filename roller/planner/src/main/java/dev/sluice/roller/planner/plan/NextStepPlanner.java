@@ -5,9 +5,11 @@ import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
-import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.health.RegressionDetector;
+import dev.sluice.roller.planner.host.HostChecks;
+import dev.sluice.roller.planner.host.HostGroups;
+import dev.sluice.roller.planner.host.HostRestartInProgress;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockReason;
@@ -24,6 +26,7 @@ import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Obstacles;
 import dev.sluice.roller.planner.snapshot.Pause;
 import dev.sluice.roller.planner.verify.CheckRunner;
+import dev.sluice.roller.planner.verify.Neighbors;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -77,6 +80,10 @@ public final class NextStepPlanner {
     return batches.hostChecks();
   }
 
+  public HostGroups groups() {
+    return cluster.groups();
+  }
+
   /** Returns whether a broker may be about to stop, or a changed node is being verified. */
   public boolean needsPartitions() {
     boolean mayStopHost = batches.hostChecks().appliesToRoll() && !batches.stages().isEmpty();
@@ -106,7 +113,8 @@ public final class NextStepPlanner {
   private Optional<RollDecision> waitForRunningSteps() {
     SortedMap<Integer, MaintenanceStep> steps = new TreeMap<>();
     for (NodeAssessment node : nodes) {
-      if (node.change().isBusy() && !waitsForRebootByOtherNode(node)) {
+      // Another node's failed hook or reboot must halt the roll, although this node is stopped too.
+      if (node.change().isBusy() && !HostRestartInProgress.waitsForOtherNode(node, nodes)) {
         steps.put(node.nodeId(), node.change().steps().current());
       }
     }
@@ -115,14 +123,6 @@ public final class NextStepPlanner {
     }
     List<BlockedNode> unsafe = new StopChecker(cluster, batches.safety()).findUnsafeStops();
     return Optional.of(waitFor(new WaitReason.MaintenanceInProgress(steps, unsafe)));
-  }
-
-  /** Such a node must not keep the roll from halting if the other node's hook or reboot fails. */
-  private static boolean waitsForRebootByOtherNode(NodeAssessment node) {
-    Optional<RestartReason.Reboot> reboot = node.change().awaitedReboot();
-    return reboot.isPresent()
-        && reboot.get().ownerId() != node.nodeId()
-        && node.change().steps().current() == MaintenanceStep.REBOOT;
   }
 
   /** Halts if a node has failed a step or a check, is down, or has used up its attempts. */
@@ -224,9 +224,9 @@ public final class NextStepPlanner {
     if (!batches.stages().candidatesFor(RollStage.NOT_RUNNING).isEmpty()) {
       return Optional.empty(); // Start the stopped nodes first, which costs no availability.
     }
-    List<String> impossibleReboots = batches.hostChecks().findImpossibleReboots();
-    if (!impossibleReboots.isEmpty()) {
-      return Optional.of(halt(new HaltReason.CannotReboot(impossibleReboots)));
+    List<String> impossible = hostChecks().findImpossibleHosts(batches.stages().nodesToStop());
+    if (!impossible.isEmpty()) {
+      return Optional.of(halt(new HaltReason.CannotStopHost(impossible)));
     }
     List<BlockedNode> blocked =
         policy.withoutExempt(batches.safety().checkEach(batches.stages().nodesToStop()));
@@ -258,14 +258,22 @@ public final class NextStepPlanner {
   /** Returns the nodes of a batch that must not be changed after all, given this newer snapshot. */
   public List<BlockedNode> recheck(RollDecision.Execute decision) {
     RollStage stage = decision.stage();
-    List<NodeAssessment> batch = new ArrayList<>(batches.stages().candidatesFor(stage));
-    batch.removeIf(node -> !stillNeedsPlannedAction(node, decision));
+    List<NodeAssessment> candidates = new ArrayList<>(batches.stages().candidatesFor(stage));
+    candidates.removeIf(node -> !decision.targets().containsKey(node.nodeId()));
+
     boolean mayBePaused = !(pause() instanceof Pause.None) && !decision.isRepair();
-    if (mayBePaused || mustWaitOrHaltBefore(batch)) {
+    if (mayBePaused || mustWaitOrHaltBefore(candidates)) {
       return blockAsStale(decision.targets().keySet(), stage);
     }
+
+    List<NodeAssessment> batch = hostChecks().withHosts(stage, candidates);
     Set<Integer> changedIds = new TreeSet<>(decision.targets().keySet());
-    batch.forEach(node -> changedIds.remove(node.nodeId()));
+    for (var target : batches.targets(stage, batch).entrySet()) {
+      RequiredAction planned = decision.targets().get(target.getKey());
+      if (planned != null && isSameAction(planned, target.getValue())) {
+        changedIds.remove(target.getKey());
+      }
+    }
     if (!changedIds.isEmpty()) {
       return blockAsStale(changedIds, stage);
     }
@@ -283,17 +291,12 @@ public final class NextStepPlanner {
     return List.of();
   }
 
-  /** Returns whether a candidate is in the batch, and needs the same update or the same reboot. */
-  private static boolean stillNeedsPlannedAction(
-      NodeAssessment candidate, RollDecision.Execute decision) {
-    RequiredAction planned = decision.targets().get(candidate.nodeId());
-    if (planned instanceof RequiredAction.Reconfigure(var operations)) {
-      return candidate.operations().equals(Optional.of(operations));
+  /** Returns whether two actions are the same update, or restarts that stop the same nodes. */
+  private static boolean isSameAction(RequiredAction planned, RequiredAction current) {
+    if (planned instanceof RequiredAction.Reconfigure) {
+      return planned.equals(current);
     }
-    if (planned != null && planned.reboot().isPresent()) {
-      return planned.reboot().equals(candidate.requiredAction().reboot());
-    }
-    return planned != null;
+    return planned.hostRestart().equals(current.hostRestart());
   }
 
   /** Returns whether something has happened that takes priority over starting the batch. */
@@ -318,11 +321,18 @@ public final class NextStepPlanner {
       // for a node that is healthy and is only being watched.
       boolean atLastChecks = node.awaits(Check.IMPACT) || node.isSoaking();
       boolean wouldDelayHalt = atLastChecks && hasIncidents();
-      if (node.isChanging() && !wouldDelayHalt) {
+      if (node.isChanging() && !wouldDelayHalt && !waitsForRestartOfNeighbor(node)) {
         changing.add(node);
       }
     }
     return changing;
+  }
+
+  /** The node is verified after that restart, so the restart must not wait for the node. */
+  private boolean waitsForRestartOfNeighbor(NodeAssessment node) {
+    var neighbors = new Neighbors(node.nodeId(), snapshot, history, cluster.hosts());
+    boolean atClientChecks = node.awaits(Check.CANARY) || node.awaits(Check.HOOK);
+    return atClientChecks && neighbors.findAwaitingRestart().isPresent();
   }
 
   /** Waits for blocked nodes, unless waiting cannot help or has lasted for the blocked timeout. */

@@ -3,6 +3,7 @@ package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.batching.BatchSolver;
 import dev.sluice.roller.planner.health.RegressionDetector;
+import dev.sluice.roller.planner.host.HostChecks;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -69,7 +70,8 @@ public final class RollPlanBuilder {
     blocked.addAll(stages.skippedNodes());
     blocked.addAll(stages.blocked());
     blocked.addAll(finder.unmanagedNodes());
-    addSteps(RollStage.NOT_RUNNING, stages.candidatesFor(RollStage.NOT_RUNNING));
+    List<NodeAssessment> stopped = stages.candidatesFor(RollStage.NOT_RUNNING);
+    addSteps(RollStage.NOT_RUNNING, finder.hostChecks().onePerHost(RollStage.NOT_RUNNING, stopped));
     addAllowedSteps(RollStage.NOT_READY);
     addSteps(RollStage.RECONFIGURE, stages.candidatesFor(RollStage.RECONFIGURE));
     addAllowedSteps(RollStage.CONTROLLER);
@@ -80,7 +82,7 @@ public final class RollPlanBuilder {
       moveToFront(next);
     }
     List<String> warnings = new ArrayList<>(new RegressionDetector(finder.cluster()).warnings());
-    warnings.addAll(finder.hostChecks().warnings());
+    warnings.addAll(finder.hostChecks().warnings(stages.nodesToStop()));
     return new RollPlan(nextDecision, steps, blocked, hint, warnings);
   }
 
@@ -232,14 +234,13 @@ public final class RollPlanBuilder {
 
   /**
    * Returns the stage's candidates that may restart, and adds the rest to the blocked nodes. One
-   * node stands for each host that reboots.
+   * node stands for each host that restarts as a whole.
    */
   private List<NodeAssessment> setAsideBlocked(RollStage stage) {
     List<NodeAssessment> candidates = finder.stages().candidatesFor(stage);
     HostChecks hosts = finder.hostChecks();
-    List<List<NodeAssessment>> batches = candidates.stream().map(List::of).toList();
-    var blockedInStage =
-        new ArrayList<>(policy.withoutExempt(hosts.checkStop(safety, stage, batches)));
+    List<List<NodeAssessment>> batches = hosts.smallestBatches(stage, candidates);
+    var blockedInStage = new ArrayList<>(policy.withoutExempt(safety.checkStop(batches)));
     for (NodeAssessment node : candidates) {
       Optional<BlockReason> reason = finder.actionChecks().checkPlatform(node);
       if (reason.isPresent()) {
@@ -248,7 +249,7 @@ public final class RollPlanBuilder {
     }
     blockedInStage.addAll(hosts.blockWholeHosts(stage, candidates, blockedInStage));
     BatchFinder.addNew(blocked, blockedInStage);
-    return hosts.onePerReboot(stage, BatchFinder.withoutBlocked(candidates, blockedInStage));
+    return hosts.onePerHost(stage, BatchFinder.withoutBlocked(candidates, blockedInStage));
   }
 
   private void addStep(RollStage stage, List<NodeAssessment> nodes) {
@@ -257,8 +258,8 @@ public final class RollPlanBuilder {
 
   private void addStep(
       RollStage stage, List<NodeAssessment> selected, List<BatchConflict> conflicts) {
-    List<NodeAssessment> nodes = finder.hostChecks().withRebootedNodes(stage, selected);
+    List<NodeAssessment> nodes = finder.hostChecks().withHosts(stage, selected);
     List<Outage> outages = stage == RollStage.RECONFIGURE ? List.of() : safety.outages(nodes);
-    steps.add(new Step(stage, BatchFinder.targets(stage, nodes), conflicts, outages));
+    steps.add(new Step(stage, finder.targets(stage, nodes), conflicts, outages));
   }
 }

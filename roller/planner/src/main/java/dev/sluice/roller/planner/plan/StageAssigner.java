@@ -194,18 +194,15 @@ final class StageAssigner {
     block(node, new BlockReason.UnsafeState(node.state()));
   }
 
-  /**
-   * All nodes of a host that is to reboot share one stage, which a controller among them decides.
-   */
+  /** All nodes that restart together share one stage, which a controller among them decides. */
   private RollStage stageForReadyNode(NodeAssessment node) {
-    Optional<RestartReason.Reboot> reboot = node.requiredAction().reboot();
     List<NodeAssessment> together = List.of(node);
-    if (reboot.isPresent()) {
+    Optional<RestartReason.HostRestart> host = node.requiredAction().hostRestart();
+    if (host.isPresent() && host.get().nodeIds().size() > 1) {
       together =
-          allNodes.stream()
-              .filter(other -> reboot.get().nodeIds().contains(other.nodeId()))
-              .toList();
+          allNodes.stream().filter(other -> host.get().nodeIds().contains(other.nodeId())).toList();
     }
+
     List<NodeAssessment> controllers =
         together.stream().filter(NodeAssessment::isController).toList();
     if (controllers.isEmpty()) {

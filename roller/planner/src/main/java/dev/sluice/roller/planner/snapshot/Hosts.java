@@ -7,7 +7,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -97,6 +96,6 @@ public final class Hosts {
   }
 
   private Location location(int nodeId) {
-    return Objects.requireNonNull(locations.get(nodeId));
+    return locations.getOrDefault(nodeId, new Location(Optional.empty(), Optional.empty()));
   }
 }

@@ -25,6 +25,7 @@ import java.util.Optional;
  *     empty value does not rule out log recovery, because the threads may be hidden.
  * @param bootId the random ID that Linux gives each boot of the node's host, if the platform reads
  *     it
+ * @param unit the node's systemd unit, if the platform reads it
  */
 public record PlatformStatus(
     ProcessState processState,
@@ -37,7 +38,8 @@ public record PlatformStatus(
     Optional<String> forbiddenReason,
     Instant localSince,
     Optional<Duration> recoveryCpuTime,
-    Optional<String> bootId) {
+    Optional<String> bootId,
+    Optional<Unit> unit) {
 
   /** The value of {@code since} for a process that is not running, if the platform has no time. */
   public static final Instant UNKNOWN_SINCE = Instant.EPOCH;
@@ -72,6 +74,7 @@ public record PlatformStatus(
         restartRequests,
         forbiddenReason,
         since,
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
   }
@@ -109,7 +112,8 @@ public record PlatformStatus(
         forbiddenReason,
         localSince,
         recoveryCpuTime,
-        bootId);
+        bootId,
+        unit);
   }
 
   /** Returns a copy with another explanation of why the process does not start. */
@@ -125,7 +129,8 @@ public record PlatformStatus(
         forbiddenReason,
         localSince,
         recoveryCpuTime,
-        bootId);
+        bootId,
+        unit);
   }
 
   /** Returns a copy in which the platform rejects a restart for the given reason. */
@@ -141,7 +146,8 @@ public record PlatformStatus(
         Optional.of(forbidden),
         localSince,
         recoveryCpuTime,
-        bootId);
+        bootId,
+        unit);
   }
 
   /** Returns the platform's explanation, or says that it gave none. */
@@ -157,6 +163,13 @@ public record PlatformStatus(
   public boolean isStopped() {
     return processState == ProcessState.ABSENT || processState == ProcessState.CANNOT_START;
   }
+
+  /**
+   * A systemd unit.
+   *
+   * @param dependents the running services that systemd would stop with this unit
+   */
+  public record Unit(String name, List<String> dependents) {}
 
   /**
    * A request to restart a node.

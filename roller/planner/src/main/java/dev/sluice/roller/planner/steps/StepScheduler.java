@@ -3,24 +3,24 @@ package dev.sluice.roller.planner.steps;
 
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.NodeEvent;
+import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.change.Steps;
-import dev.sluice.roller.planner.journal.HostMaintenance;
+import dev.sluice.roller.planner.host.HostRestartInProgress;
+import dev.sluice.roller.planner.host.ObservedProcess;
 import dev.sluice.roller.planner.journal.RollHistory;
-import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
-import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.StepDecision;
 import dev.sluice.roller.planner.plan.HaltDetector;
 import dev.sluice.roller.planner.plan.NextStepPlanner;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,39 +72,34 @@ public final class StepScheduler {
 
   private List<NodeAssessment> nodesToJournal(NodeAssessment node, NodeEvent event) {
     if (event instanceof NodeEvent.RebootBegan) {
-      return rebootOf(node).orElseThrow().waitingNodes();
+      return hostOf(node).waitingNodes();
     }
     return List.of(node);
   }
 
-  private Optional<RebootInProgress> rebootOf(NodeAssessment node) {
-    return node.change()
-        .awaitedReboot()
-        .map(reboot -> new RebootInProgress(reboot, planner, history, policy.timeouts()));
+  private HostRestartInProgress hostOf(NodeAssessment node) {
+    return new HostRestartInProgress(node, planner.nodes(), planner.groups(), planner.hostChecks());
   }
 
   /** Starts, skips or fails the node's pending step. Returns empty if the step has to wait. */
   private Optional<NodeEvent> advancePendingStep(NodeAssessment node) {
     Steps steps = node.change().steps();
-    Optional<RebootInProgress> reboot = rebootOf(node);
-    if (reboot.isPresent()
-        && steps.current() == MaintenanceStep.REBOOT
-        && reboot.get().isComplete()) {
-      // The command's status proves nothing, because the host may have closed its connection.
-      return Optional.of(new NodeEvent.HostRebooted(now));
-    }
-    if (steps.status() == Steps.Status.WAITING) {
-      return reboot.orElseThrow().stopController(node);
-    }
-    if (steps.isEmpty() || steps.status() != Steps.Status.PENDING) {
+    if (steps.isEmpty()) {
       return Optional.empty();
     }
+    if (steps.status() == Steps.Status.WAITING) {
+      return hostOf(node).stopController(node);
+    }
+    // A new boot ID ends the reboot even if its command still runs or has failed.
+    if (steps.status() != Steps.Status.PENDING && steps.current() != MaintenanceStep.REBOOT) {
+      return Optional.empty();
+    }
+
     return switch (steps.current()) {
       case BEFORE_STOP, REPLACE_POD -> Optional.empty(); // Only a batch begins these steps.
       case STOP, RESTART -> resumeAfterUnconfirmedStop(node);
-      case WHILE_STOPPED, REBOOT ->
-          history.rebootsHosts() ? advanceReboot(node, reboot) : runHookIfHostIsSpared(node);
-      case START -> runWhenStopped(node);
+      case WHILE_STOPPED, REBOOT -> hostOf(node).advance(node);
+      case START -> hostOf(node).isStopping() ? Optional.empty() : startWhenStopped(node);
       case ROLLBACK, AFTER_READY -> Optional.of(new NodeEvent.StepStarted(now));
     };
   }
@@ -118,111 +113,37 @@ public final class StepScheduler {
       return Optional.empty();
     }
     ObservedProcess process = observeProcess(node);
-    if (process == ObservedProcess.STOPPED) {
+    boolean mustStopForHook = node.change().owedSteps().contains(MaintenanceStep.WHILE_STOPPED);
+    boolean hostWasChecked =
+        node.change()
+            .unaccepted()
+            .flatMap(Change::restart)
+            .flatMap(Restart::hostRestart)
+            .isPresent();
+    boolean needsBatch =
+        planner.groups().stopsOtherNode(node.nodeId()) || (mustStopForHook && !hostWasChecked);
+    if (process == ObservedProcess.STOPPED && !needsBatch) {
       // The node is down, but repeat the stop command, so that a service manager such as systemd
       // does not start the node again by itself.
       return Optional.of(runCurrentStep(node));
     }
-    boolean mustStopForHook = node.change().owedSteps().contains(MaintenanceStep.WHILE_STOPPED);
     if (process == ObservedProcess.REPLACED && !mustStopForHook) {
       return Optional.of(new NodeEvent.StepEnded(now, new StepResult.NotNeeded()));
     }
     return Optional.empty();
   }
 
-  private Optional<NodeEvent> advanceReboot(
-      NodeAssessment node, Optional<RebootInProgress> reboot) {
-    if (reboot.isEmpty()) {
-      return postpone("the node was not stopped as part of a reboot");
-    }
-    Optional<String> reasonToPostpone = reboot.get().findReasonToPostpone(node);
-    if (reasonToPostpone.isPresent()) {
-      return postpone(reasonToPostpone.get());
-    }
-    if (node.change().awaitedReboot().orElseThrow().ownerId() != node.nodeId()) {
-      return Optional.empty();
-    }
-    if (observeProcess(node) != ObservedProcess.STOPPED) {
-      return runWhenStopped(node); // Waits for the node, and fails the step after a timeout.
-    }
-    return reboot.get().runOwnersStep(node);
-  }
-
-  /**
-   * The hook may reboot the host. If the cluster needs the host now, the node starts without it.
-   */
-  private Optional<NodeEvent> runHookIfHostIsSpared(NodeAssessment node) {
-    if (observeProcess(node) != ObservedProcess.STOPPED) {
-      return runWhenStopped(node);
-    }
-    List<BlockedNode> blocked = planner.hostChecks().checkHook(node);
-    if (blocked.isEmpty()) {
-      return runWhenStopped(node);
-    }
-    // The stop of a healthy node can itself disturb the cluster for a moment, as by an election.
-    boolean wasHealthy =
-        node.change().pending().flatMap(Change::restart).orElseThrow().replacesHealthyProcess();
-    Instant deadline = node.change().progress().progressAt().plus(policy.timeouts().checkTimeout());
-    if (wasHealthy && now.isBefore(deadline)) {
-      return Optional.empty();
-    }
-    String reason = "it could take down the host, and " + BlockedNode.summarize(blocked);
-    if (history.forNode(node.nodeId()).host() == HostMaintenance.HOOK_FAILED) {
-      // The host may be half patched, so Kafka must not start there.
-      String failure = "cannot run again, because " + reason + adviceForStoppedNodes();
-      return Optional.of(new NodeEvent.StepEnded(now, new StepResult.Failed(failure)));
-    }
-    return postpone(reason);
-  }
-
-  /**
-   * Tells the operator to start the nodes that are down although the roll did not stop them. The
-   * hook may be waiting for those nodes, and the roll changes no other node after a failed hook.
-   */
-  private String adviceForStoppedNodes() {
-    List<Integer> stoppedIds = new ArrayList<>();
-    for (NodeAssessment node : planner.nodes()) {
-      if (node.state() instanceof NodeState.NotRunning && node.change().steps().isEmpty()) {
-        stoppedIds.add(node.nodeId());
-      }
-    }
-    if (stoppedIds.isEmpty()) {
-      return "";
-    }
-    return "; start %s yourself, because Sluice starts no other node until the hook has passed"
-        .formatted(PlannerMessageFormat.nodes(stoppedIds));
-  }
-
-  private Optional<NodeEvent> postpone(String reason) {
-    return Optional.of(new NodeEvent.StepEnded(now, new StepResult.Postponed(reason)));
-  }
-
-  /** Runs the whileStopped hook or the start command once the node is seen to be stopped. */
-  private Optional<NodeEvent> runWhenStopped(NodeAssessment node) {
+  /** Runs the start command once the node is seen to be stopped. */
+  private Optional<NodeEvent> startWhenStopped(NodeAssessment node) {
     ObservedProcess process = observeProcess(node);
     if (process == ObservedProcess.STOPPED) {
       return Optional.of(runCurrentStep(node));
     }
     if (process == ObservedProcess.REPLACED) {
-      if (node.change().steps().current() == MaintenanceStep.START) {
-        // Kafka has already started, which is usual after a reboot in the whileStopped hook.
-        return Optional.of(new NodeEvent.StepEnded(now, new StepResult.NotNeeded()));
-      }
-      String reason = "cannot run because the node was started outside this roll";
-      return Optional.of(new NodeEvent.FoundRunning(now, new StepResult.Failed(reason)));
+      // Kafka has already started, which is usual after a reboot.
+      return Optional.of(new NodeEvent.StepEnded(now, new StepResult.NotNeeded()));
     }
-    Duration timeout = policy.timeouts().restartProgressTimeout();
-    Instant deadline = node.change().progress().progressAt().plus(timeout);
-    if (now.isBefore(deadline)) {
-      return Optional.empty();
-    }
-    String reason =
-        "cannot run because the node was not seen stopped within %s; it is %s"
-            .formatted(PlannerMessageFormat.duration(timeout), node.state().message());
-    if (process == ObservedProcess.ORIGINAL) {
-      return Optional.of(new NodeEvent.FoundRunning(now, new StepResult.Failed(reason)));
-    }
-    return Optional.of(new NodeEvent.StepEnded(now, new StepResult.Failed(reason)));
+    return process.awaitStop(node, policy.timeouts(), now);
   }
 
   /**
@@ -238,18 +159,48 @@ public final class StepScheduler {
     return new NodeEvent.StepStarted(now);
   }
 
-  /** Begins the rollback of a node that the change has broken. No node is rolled back twice. */
+  /**
+   * Begins the rollback of a node that the change has broken, or of another node in its group. No
+   * node is rolled back twice, and a group runs each distinct command once, one after another.
+   */
   private Optional<NodeEvent> beginRollback(NodeAssessment node) {
-    if (!node.selected() || history.direction().rollsBack(node.nodeId())) {
+    int id = node.nodeId();
+    if (!node.selected() || history.direction().rollsBack(id)) {
       return Optional.empty();
     }
-    Optional<String> cause = findCauseForRollback(node);
+    List<Integer> earlierIds =
+        planner.groups().groupOf(id).stream().filter(history.direction()::rollsBack).toList();
+    for (int otherId : earlierIds) {
+      if (history.forNode(otherId).change().owedSteps().contains(MaintenanceStep.ROLLBACK)) {
+        return Optional.empty();
+      }
+    }
+    Optional<String> cause =
+        findCauseForRollback(node).or(() -> findCauseInGroup(node, earlierIds));
     if (cause.isEmpty()) {
       return Optional.empty();
     }
-    List<MaintenanceStep> steps = new ArrayList<>(history.rollbackSteps());
-    steps.addFirst(MaintenanceStep.ROLLBACK);
-    return Optional.of(new NodeEvent.RollbackBegan(now, steps, cause.get()));
+
+    List<MaintenanceStep> steps = new ArrayList<>(history.restartSteps().afterRollbackHook());
+    HookCommands commands = history.hookCommands();
+    if (earlierIds.stream()
+        .noneMatch(otherId -> commands.areSame(MaintenanceStep.ROLLBACK, id, otherId))) {
+      steps.addFirst(MaintenanceStep.ROLLBACK);
+    }
+    return Optional.of(
+        new NodeEvent.RollbackBegan(now, steps, cause.get(), history.baselineOf(node)));
+  }
+
+  /** The rollback hook of another node in the group may have changed this node's files too. */
+  private static Optional<String> findCauseInGroup(
+      NodeAssessment node, List<Integer> rolledBackIds) {
+    // A restart would hide a loss of storage, for which the roll must halt.
+    boolean lostStorage = node.change().pending().filter(Change::hasLostStorage).isPresent();
+    if (rolledBackIds.isEmpty() || lostStorage || node.change().steps().isRunning()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "node %d shares its host with node %d".formatted(node.nodeId(), rolledBackIds.getFirst()));
   }
 
   /**

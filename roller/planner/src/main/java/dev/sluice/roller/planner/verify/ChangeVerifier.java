@@ -13,6 +13,7 @@ import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.verify.ChangedNode.Effect;
@@ -72,7 +73,8 @@ public final class ChangeVerifier {
       NodeStatus status,
       NodeState observed,
       Optional<List<ConfigOperation>> missingUpdates,
-      FollowerTracker followers) {
+      FollowerTracker followers,
+      Hosts hosts) {
     if (history.forNode(status.id()).change().pending().isEmpty()) {
       return new Verdict(Optional.empty(), observed, Optional.empty());
     }
@@ -86,7 +88,8 @@ public final class ChangeVerifier {
     }
     change = change.withShutdown(ShutdownCheck.findShutdown(status, observed, previous));
     var node =
-        new ChangedNode(snapshot, current, policy, status, observed, followers, change, effect);
+        new ChangedNode(
+            snapshot, current, policy, status, observed, followers, hosts, change, effect);
     return new ChangeVerifier(node).verify();
   }
 

@@ -9,6 +9,7 @@ import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
@@ -30,6 +31,7 @@ record ChangedNode(
     NodeStatus status,
     NodeState observed,
     FollowerTracker followers,
+    Hosts hosts,
     Change change,
     Effect effect) {
 
@@ -58,6 +60,10 @@ record ChangedNode(
 
   ClientChecks clients() {
     return new ClientChecks(status, change, policy);
+  }
+
+  Neighbors neighbors() {
+    return new Neighbors(id(), snapshot, history, hosts);
   }
 
   /** Returns what the roll was doing to the node before this observation. */

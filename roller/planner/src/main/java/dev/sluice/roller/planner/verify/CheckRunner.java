@@ -3,6 +3,7 @@ package dev.sluice.roller.planner.verify;
 
 import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
+import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
@@ -122,13 +123,35 @@ public final class CheckRunner {
       case REPLICATION -> replication.highWatermarks();
       case REMOTE_STORAGE -> RemoteStorageCheck.check(node);
       case COORDINATORS -> CoordinatorCheck.check(node.status());
-      case CANARY -> waitIfDisturbed(node.clients().canary(node.canaryStart()));
-      case HOOK -> waitIfDisturbed(node.clients().hook());
+      case CANARY ->
+          judgeWithHost(
+              node.clients().canary(node.canaryStart()),
+              !node.status().checks().canaries().isEmpty());
+      case HOOK -> judgeWithHost(node.clients().hook(), node.status().checks().hook().isPresent());
       case READY_TIME -> new WatchChecks(node).readyTime(replication);
       case SHUTDOWN -> ShutdownCheck.check(node.change());
       case IMPACT -> new WatchChecks(node).impact();
       case SOAK -> new WatchChecks(node).soak();
     };
+  }
+
+  /**
+   * Lets the canary or the verify hook judge a node only when its {@link Neighbors} are ready for
+   * that.
+   */
+  private CheckResult judgeWithHost(CheckResult result, boolean isConfigured) {
+    Optional<Integer> startingId = node.neighbors().findStarting();
+    if (isConfigured && startingId.isPresent()) {
+      return new CheckResult.Pending(
+          "node " + startingId.get() + " on its host does not serve yet", 0);
+    }
+    Optional<Integer> brokenId = node.neighbors().findAwaitingRestart();
+    boolean isBrokenItself = node.previous() instanceof NodeChange.AwaitingRepair;
+    if (result.failure().isPresent() && brokenId.isPresent() && !isBrokenItself) {
+      return new CheckResult.Pending(
+          "node " + brokenId.get() + " on its host has yet to restart", 0);
+    }
+    return waitIfDisturbed(result);
   }
 
   /**

@@ -25,6 +25,12 @@ record ProgressTracker(ChangedNode node, Findings findings) {
     if (wasHealthy && !findings.hasReached(Check.READY_TIME)) {
       earlier = earlier.afterHealthyPeriod(node.healthySince(), node.now());
     }
+    // The wait for another node on the host is limited by that node's own timeouts.
+    boolean atClientChecks = findings.check() == Check.CANARY || findings.check() == Check.HOOK;
+    if (atClientChecks && node.neighbors().findStarting().isPresent()) {
+      earlier = earlier.withProgressAt(node.now());
+    }
+
     // Ignore the old process. If its milestones counted, the new process would seem to make no
     // progress until it had overtaken them.
     Progress.Milestone milestone =

@@ -110,7 +110,7 @@ public final class AdminClients implements AutoCloseable {
 
   /**
    * Connects to the controllers at the addresses that the cluster reports, unless the operator has
-   * named others. Tries only once, and warns if that fails. Blocks for up to ten seconds.
+   * named others. Tries only once, and warns if that fails. May block for several seconds.
    *
    * @param addresses the controller listeners, as {@code host:port}
    */
@@ -121,7 +121,7 @@ public final class AdminClients implements AutoCloseable {
     }
     triedControllers = true;
     controllers.enable(addresses);
-    Optional<String> problem = findControllerProblem(clusterId);
+    Optional<String> problem = findControllerProblem(clusterId, addresses);
     if (problem.isEmpty()) {
       onControllerResponse();
       return;
@@ -134,9 +134,11 @@ public final class AdminClients implements AutoCloseable {
   }
 
   /**
-   * The controller listener may map the client to another principal, so this tests its ACLs too.
+   * The controller listener may map the client to another principal, so this tests its ACLs too,
+   * unless a controller is still starting.
    */
-  private Optional<String> findControllerProblem(String clusterId) throws InterruptedException {
+  private Optional<String> findControllerProblem(String clusterId, List<String> addresses)
+      throws InterruptedException {
     if (controllers().isEmpty()) {
       return Optional.of("the addresses do not resolve");
     }
@@ -155,8 +157,34 @@ public final class AdminClients implements AutoCloseable {
       if (e.getCause() instanceof UnsupportedVersionException) {
         return Optional.of("that needs metadata.version 3.7 or later");
       }
+      if (e.getCause() instanceof AuthenticationException
+          && anyControllerAcceptsLogin(addresses, clusterId)) {
+        return Optional.empty();
+      }
       return Optional.of(ParallelProbeRunner.errorMessage(e));
     }
+  }
+
+  /**
+   * A controller that has just started rejects SCRAM logins until it has loaded the metadata
+   * (ScramPublisher), so one rejection does not show that the credentials are wrong.
+   */
+  private boolean anyControllerAcceptsLogin(List<String> addresses, String clusterId) {
+    int timeoutMs = (int) PROTOCOL_CHECK_DELAY.toMillis();
+    for (String address : addresses) {
+      try {
+        var result =
+            ApiVersionsProbe.probe(address, EndpointType.CONTROLLER, controllerConfig(), timeoutMs);
+        if (result instanceof ApiVersionsProbe.Result.Responded(var info, _, _)
+            && info.isPresent()
+            && info.get().clusterId().equals(clusterId)) {
+          return true;
+        }
+      } catch (KafkaException e) {
+        LOG.debug("The controller at {} rejects the client: {}", address, e.getMessage());
+      }
+    }
+    return false;
   }
 
   public Admin brokers() {

@@ -65,6 +65,13 @@ public final class FileRollStore implements RollStore {
         .formatted(System.getProperty("user.name"), hostName(), id.toString().substring(0, 8));
   }
 
+  @Override
+  public String describeJournal() {
+    return "the state directory %s of the user %s on %s"
+        .formatted(
+            clusterDir.toAbsolutePath().getParent(), System.getProperty("user.name"), hostName());
+  }
+
   private static String hostName() {
     try {
       return InetAddress.getLocalHost().getHostName();

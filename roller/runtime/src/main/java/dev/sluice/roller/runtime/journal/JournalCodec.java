@@ -36,7 +36,7 @@ public final class JournalCodec {
    * Raise this with every change to the JSON of an entry, and extend {@link JournalMigration}.
    * Every entry carries its version, because a build may resume the roll of an earlier build.
    */
-  static final int VERSION = 2;
+  static final int VERSION = 3;
 
   static final String VERSION_FIELD = "version";
 
@@ -148,8 +148,8 @@ public final class JournalCodec {
     @JsonSubTypes.Type(value = RestartReason.NotServing.class, name = "not_serving"),
     @JsonSubTypes.Type(value = RestartReason.Repair.class, name = "repair"),
     @JsonSubTypes.Type(value = RestartReason.Rollback.class, name = "rollback"),
-    @JsonSubTypes.Type(value = RestartReason.Reboot.class, name = "reboot"),
-    @JsonSubTypes.Type(value = RestartReason.PostponedHook.class, name = "postponed_hook")
+    @JsonSubTypes.Type(value = RestartReason.HostRestart.class, name = "host_restart"),
+    @JsonSubTypes.Type(value = RestartReason.StartedDuringHook.class, name = "started_during_hook")
   })
   private interface RestartReasonTypes {}
 

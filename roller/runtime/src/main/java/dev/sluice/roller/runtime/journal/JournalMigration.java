@@ -4,6 +4,7 @@ package dev.sluice.roller.runtime.journal;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -13,8 +14,8 @@ import java.util.regex.Pattern;
  * Converts the JSON of an entry that an earlier build wrote to today's layout. No other code knows
  * those layouts. {@code tests/stored-formats} has examples of each.
  *
- * <p>Version 1 has two layouts, and only its fields tell them apart. So each step below leaves an
- * entry of the second layout as it is.
+ * <p>Version 1 has two layouts, and only its fields tell them apart. So each step to version 2
+ * leaves an entry of the second layout as it is.
  */
 final class JournalMigration {
 
@@ -43,9 +44,34 @@ final class JournalMigration {
 
   /** Changes the entry in place. */
   static void migrate(ObjectNode entry, int version) {
-    if (version > 1) {
-      return;
+    if (version < 2) {
+      toVersion2(entry);
     }
+    if (version < 3) {
+      entry.findValues("reasons").forEach(JournalMigration::migrateHostReasons);
+    }
+  }
+
+  /** Until version 3, the nodes of a host went together only for a reboot. */
+  private static void migrateHostReasons(JsonNode reasons) {
+    for (JsonNode reason : reasons) {
+      if (!(reason instanceof ObjectNode fields)) {
+        continue;
+      }
+      String type = reason.path("type").asText();
+      if (type.equals("reboot")) {
+        // The node's own steps tell whether the roll has a hook.
+        fields.put("type", "host_restart").putArray("steps").add("WHILE_STOPPED").add("REBOOT");
+      } else if (type.equals("postponed_hook")) {
+        fields.put("type", "requested").put("trigger", "BY_HAND");
+        fields
+            .put("detail", "postponed whileStopped hook")
+            .put("requestedAt", Instant.EPOCH.toString());
+      }
+    }
+  }
+
+  private static void toVersion2(ObjectNode entry) {
     Matcher exec = EXEC_REASON.matcher(entry.path("reason").asText());
     if (exec.matches()) {
       entry.put("reason", exec.group(1));

@@ -93,7 +93,11 @@ public final class JournalReader {
         // an empty roll, or the next roll would inherit their failures.
         consumer.accept(
             new JournalEntry.Request(
-                request.get().time(), request.get().reason(), Set.of(), Optional.empty()));
+                request.get().time(),
+                request.get().reason(),
+                Set.of(),
+                Optional.empty(),
+                Optional.empty()));
       }
       request = Optional.empty();
       problem = Optional.empty();

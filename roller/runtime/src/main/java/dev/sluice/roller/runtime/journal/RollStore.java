@@ -32,6 +32,9 @@ public interface RollStore {
    */
   String kafkaLockOwner() throws IOException;
 
+  /** Tells another operator where the journal is, in words that can follow "in". */
+  String describeJournal();
+
   /**
    * Opens the journal for writing. The caller must hold the lock.
    *

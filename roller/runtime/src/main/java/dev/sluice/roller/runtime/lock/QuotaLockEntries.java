@@ -28,7 +28,7 @@ import org.apache.kafka.common.quota.ClientQuotaFilterComponent;
  * <p>Unlike a topic or a consumer group, a quota needs only the metadata quorum. It stays available
  * while partitions are not, which is when a broker must be repaired. Thread-safe.
  */
-public record QuotaLockEntries(AdminClients clients, Duration timeout)
+public record QuotaLockEntries(AdminClients clients, Duration timeout, String user)
     implements KafkaRollLock.Entries {
   public static final String ACLS =
       "AlterConfigs and DescribeConfigs on Cluster, for the roll's lock (or pass --no-lock if no other roller can run)";
@@ -37,6 +37,16 @@ public record QuotaLockEntries(AdminClients clients, Duration timeout)
 
   /** Unlike the other quotas, this one adds no work to produce and fetch requests. */
   private static final String QUOTA = "controller_mutation_rate";
+
+  /** Returns the entries of the lock. */
+  public QuotaLockEntries(AdminClients clients, Duration timeout) {
+    this(clients, timeout, USER);
+  }
+
+  /** Returns the entries of the {@link RollMark}s, which the lock must not take for its own. */
+  public static QuotaLockEntries ofMarks(AdminClients clients, Duration timeout) {
+    return new QuotaLockEntries(clients, timeout, "sluice-roll-mark");
+  }
 
   @Override
   public long now() throws IOException, InterruptedException {
@@ -55,7 +65,7 @@ public record QuotaLockEntries(AdminClients clients, Duration timeout)
     var filter =
         ClientQuotaFilter.containsOnly(
             List.of(
-                ClientQuotaFilterComponent.ofEntity(ClientQuotaEntity.USER, USER),
+                ClientQuotaFilterComponent.ofEntity(ClientQuotaEntity.USER, user),
                 ClientQuotaFilterComponent.ofEntityType(ClientQuotaEntity.CLIENT_ID)));
     var options = new DescribeClientQuotasOptions().timeoutMs((int) timeout.toMillis());
     Map<String, Long> expiries = new TreeMap<>();
@@ -72,7 +82,7 @@ public record QuotaLockEntries(AdminClients clients, Duration timeout)
   public void write(String owner, OptionalLong expiry) throws IOException, InterruptedException {
     var entity =
         new ClientQuotaEntity(
-            Map.of(ClientQuotaEntity.USER, USER, ClientQuotaEntity.CLIENT_ID, owner));
+            Map.of(ClientQuotaEntity.USER, user, ClientQuotaEntity.CLIENT_ID, owner));
     var operation =
         new ClientQuotaAlteration.Op(
             QUOTA, expiry.isPresent() ? Double.valueOf((double) expiry.getAsLong()) : null);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.platform;
 
+import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
@@ -15,7 +16,9 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -243,7 +246,8 @@ public final class CommandPlatform implements Platform {
         Optional.empty(),
         localSince,
         status.recoveryCpuTime(),
-        status.bootId());
+        status.bootId(),
+        status.unit());
   }
 
   /** Returns the output of the revision command, or an empty map if there is no such command. */
@@ -315,6 +319,50 @@ public final class CommandPlatform implements Platform {
     }
     return new CommandStepExecutor(
         steps, (template, id) -> expandForNode(template, id, nodes), stateDir, Clock.systemUTC());
+  }
+
+  @Override
+  public HookCommands hookCommands(List<RollNode> nodes) {
+    Map<MaintenanceStep, Map<Integer, Integer>> commandIds = new HashMap<>();
+    for (var hook : commands.optionalSteps().entrySet()) {
+      Map<Integer, Integer> firstIdByNode = new HashMap<>();
+      for (List<RollNode> same : groupByCommand(hook.getValue().template(), nodes)) {
+        same.forEach(node -> firstIdByNode.put(node.id(), same.getFirst().id()));
+      }
+      commandIds.put(hook.getKey(), firstIdByNode);
+    }
+    return new HookCommands(commandIds);
+  }
+
+  /** Groups the nodes for which a template expands to the same command, if they share a host. */
+  private Collection<List<RollNode>> groupByCommand(
+      CommandTemplate template, List<RollNode> nodes) {
+    Map<List<String>, List<RollNode>> groups = new LinkedHashMap<>();
+    for (RollNode node : nodes) {
+      List<String> command;
+      try {
+        command = template.expandScript(node, variables.getOrDefault(node.id(), Map.of()));
+      } catch (IllegalArgumentException _) {
+        command = List.of(); // An undefined placeholder is reported when the command is run.
+      }
+      groups.computeIfAbsent(command, _ -> new ArrayList<>()).add(node);
+    }
+    return groups.values();
+  }
+
+  @Override
+  public Set<Integer> selectNodes(StepCommand condition, Collection<List<RollNode>> hosts)
+      throws IOException, InterruptedException {
+    List<OnlyIfCheck> checks = new ArrayList<>();
+    for (List<RollNode> host : hosts) {
+      for (List<RollNode> same : groupByCommand(condition.template(), host)) {
+        List<Integer> nodeIds = same.stream().map(RollNode::id).toList();
+        checks.add(
+            new OnlyIfCheck(
+                nodeIds, expand(condition.template(), same.getFirst()), condition.timeout()));
+      }
+    }
+    return OnlyIfCheck.runAll(checks);
   }
 
   private List<String> expandForNode(CommandTemplate template, int nodeId, List<RollNode> nodes) {

@@ -15,7 +15,7 @@ import java.util.concurrent.Executors;
 final class CommandPreflightCheck {
 
   /** By default, sshd on a jump host drops connections beyond ten concurrent logins. */
-  private static final int PARALLELISM = 8;
+  static final int PARALLELISM = 8;
 
   /** What OpenSSH prints if a host's key is unknown or has changed. */
   private static final String UNTRUSTED_HOST_KEY = "Host key verification failed";

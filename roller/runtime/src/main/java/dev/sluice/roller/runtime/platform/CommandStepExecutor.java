@@ -34,6 +34,7 @@ final class CommandStepExecutor implements StepExecutor {
 
   private final SortedMap<MaintenanceStep, StepCommand> commands;
   private final BiFunction<CommandTemplate, Integer, List<String>> expander;
+
   private final Path dir;
   private final InstantSource clock;
   private final Set<Integer> startedNodeIds = new HashSet<>();

@@ -55,6 +55,16 @@ public record CommandTemplate(List<String> arguments, Map<NodeRole, List<String>
     return expanded;
   }
 
+  /**
+   * Like {@link #expand}, but leaves out how Sluice reaches the host. Nodes of one host for which
+   * this is equal have the same command.
+   */
+  List<String> expandScript(RollNode node, Map<String, String> variables) {
+    // The operator's script is the last word of a remote hook (SystemdUnit.hook).
+    return expandAll(
+        isRemote() ? List.of(remoteCommand(node).getLast()) : arguments, node, variables);
+  }
+
   private static List<String> expandAll(
       List<String> words, RollNode node, Map<String, String> variables) {
     Map<String, String> allVariables = node.variables(variables);

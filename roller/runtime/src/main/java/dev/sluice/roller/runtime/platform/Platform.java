@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.platform;
 
+import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.runtime.RemedyFormat;
 import dev.sluice.roller.runtime.StepExecutor;
 import dev.sluice.roller.runtime.model.RollNode;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -105,6 +107,22 @@ public interface Platform {
 
   /** Returns the executor of the steps that restart the nodes. */
   StepExecutor stepExecutor(List<RollNode> nodes);
+
+  /** Returns which nodes have the same command for a hook. */
+  default HookCommands hookCommands(List<RollNode> nodes) {
+    return HookCommands.ALL_DIFFERENT;
+  }
+
+  /**
+   * Runs the command of {@code --only-if} for each host, and returns the nodes that it selects.
+   *
+   * @param hosts the nodes to ask about, grouped by host
+   * @throws IOException if any host gives no clear answer
+   */
+  default Set<Integer> selectNodes(StepCommand condition, Collection<List<RollNode>> hosts)
+      throws IOException, InterruptedException {
+    throw new IOException("--only-if requires --ssh or platform.command.");
+  }
 
   /** Returns the wording of the advice that follows a halt on this platform. */
   default RemedyFormat remedies() {

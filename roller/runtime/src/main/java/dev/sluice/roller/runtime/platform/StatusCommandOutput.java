@@ -33,6 +33,7 @@ import java.util.regex.Pattern;
  * @param storageId identifies the storage of all log directories
  * @param recoveryCpuTime see {@link PlatformStatus#recoveryCpuTime}
  * @param bootId see {@link PlatformStatus#bootId}
+ * @param unit see {@link PlatformStatus#unit}
  * @param unitFiles whether the unit's files have changed since systemd loaded them
  */
 record StatusCommandOutput(
@@ -46,6 +47,7 @@ record StatusCommandOutput(
     Optional<String> storageId,
     Optional<Duration> recoveryCpuTime,
     Optional<String> bootId,
+    Optional<PlatformStatus.Unit> unit,
     UnitFiles unitFiles) {
   /** How the files of a systemd unit compare with what systemd has loaded. */
   enum UnitFiles {
@@ -117,7 +119,20 @@ record StatusCommandOutput(
         storageId,
         parseRecoveryCpuTime(fields),
         Optional.ofNullable(fields.get("bootId")).filter(id -> !id.isEmpty()),
+        parseUnit(fields),
         parseUnitFiles(fields));
+  }
+
+  /** Only {@code systemd-host.sh} prints the dependents. */
+  private static Optional<PlatformStatus.Unit> parseUnit(Map<String, String> fields) {
+    String name = fields.get("Id");
+    if (name == null) {
+      return Optional.empty();
+    }
+    String dependents = fields.getOrDefault("dependents", "");
+    return Optional.of(
+        new PlatformStatus.Unit(
+            name, dependents.isEmpty() ? List.of() : List.of(dependents.split(" +"))));
   }
 
   private static UnitFiles parseUnitFiles(Map<String, String> fields) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.platform;
 
+import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.runtime.StepExecutor;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -288,6 +290,17 @@ public final class SystemdPlatform implements Platform {
   @Override
   public StepExecutor stepExecutor(List<RollNode> nodes) {
     return commandPlatform.stepExecutor(nodes);
+  }
+
+  @Override
+  public HookCommands hookCommands(List<RollNode> nodes) {
+    return commandPlatform.hookCommands(nodes);
+  }
+
+  @Override
+  public Set<Integer> selectNodes(StepCommand condition, Collection<List<RollNode>> hosts)
+      throws IOException, InterruptedException {
+    return commandPlatform.selectNodes(condition, hosts);
   }
 
   /** Runs one function of the script on the node's host, and returns its output. */

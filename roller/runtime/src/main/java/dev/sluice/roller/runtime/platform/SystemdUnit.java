@@ -69,8 +69,14 @@ public record SystemdUnit(
     return ssh(unit -> scriptCall("status", unit, List.of()));
   }
 
+  /**
+   * Leaves a unit alone that is already down. systemd would stop the units that depend on it all
+   * the same, such as a broker whose controller has crashed (transaction_add_job_and_dependencies).
+   */
   public CommandTemplate stop() {
-    return ssh(unit -> shell(SELECT_SUDO + "$sudo systemctl stop \"$1\"", unit));
+    String script =
+        "case $(systemctl is-active \"$1\") in inactive|failed) ;; *) $sudo systemctl stop \"$1\";; esac";
+    return ssh(unit -> shell(SELECT_SUDO + script, unit));
   }
 
   /**
@@ -109,6 +115,15 @@ public record SystemdUnit(
     String wrapper =
         "exec 9>\"$HOME/.sluice-hook-{id}.lock\"; flock -n 9 || { echo an earlier hook is still running on the host; exit 1; }; timeout -s KILL %d sh -c \"$1\" 9>&-; exit $?"
             .formatted(seconds);
+    return ssh(_ -> shell(wrapper, script));
+  }
+
+  /**
+   * Like {@link #hook}, but takes no lock, so that a plan cannot make the hook of a running roll
+   * fail.
+   */
+  public CommandTemplate condition(String script, Duration timeout) {
+    String wrapper = "timeout -s KILL %d sh -c \"$1\"; exit $?".formatted(timeout.toSeconds() + 1);
     return ssh(_ -> shell(wrapper, script));
   }
 

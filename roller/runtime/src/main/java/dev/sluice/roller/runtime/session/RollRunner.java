@@ -4,8 +4,6 @@ package dev.sluice.roller.runtime.session;
 import dev.sluice.roller.planner.Planner;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
-import dev.sluice.roller.planner.change.Restart;
-import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.RollDirection;
@@ -18,9 +16,6 @@ import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.StopCheckResult;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
-import dev.sluice.roller.planner.snapshot.Hosts;
-import dev.sluice.roller.planner.snapshot.Obstacles;
-import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.runtime.ClusterStateSource;
 import dev.sluice.roller.runtime.RemedyFormat;
 import dev.sluice.roller.runtime.RollJournal;
@@ -29,20 +24,22 @@ import dev.sluice.roller.runtime.RollLoop;
 import dev.sluice.roller.runtime.RollLoopConfig;
 import dev.sluice.roller.runtime.act.ClusterRollActionExecutor;
 import dev.sluice.roller.runtime.journal.RollStore;
+import dev.sluice.roller.runtime.lock.ForeignMarkException;
 import dev.sluice.roller.runtime.lock.KafkaRollLock;
 import dev.sluice.roller.runtime.lock.KafkaRollLockInspector;
 import dev.sluice.roller.runtime.lock.LockHeldException;
 import dev.sluice.roller.runtime.lock.QuotaLockEntries;
+import dev.sluice.roller.runtime.lock.RollMarker;
 import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import dev.sluice.roller.runtime.observe.ClusterObserver;
 import dev.sluice.roller.runtime.observe.FetchBackoffProbe;
 import dev.sluice.roller.runtime.observe.MetadataVersionProbe;
-import dev.sluice.roller.runtime.observe.PlatformStatuses;
 import dev.sluice.roller.runtime.observe.check.CheckObserver;
 import dev.sluice.roller.runtime.status.ForecastRecorder;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -50,16 +47,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 /**
  * Plans and runs rolls of one Kafka cluster.
@@ -87,6 +79,12 @@ public final class RollRunner {
   private final RollLoopConfig loopConfig;
   private final Clock clock = Clock.systemUTC();
   private ClusterObserver.Context context;
+
+  /**
+   * The answer of {@code --only-if}, so that a run changes the nodes of the plan that was
+   * confirmed.
+   */
+  private Optional<Set<Integer>> plannedSelection = Optional.empty();
 
   /** Discovers the cluster's current nodes and supplies the clients that reach them. */
   @FunctionalInterface
@@ -128,10 +126,15 @@ public final class RollRunner {
     return context.nodes();
   }
 
-  /** Checks that the platform can manage the selected nodes. */
+  /** Checks that no other journal has left a mark, and that the platform can manage the nodes. */
   public void verifyPlatform(RollOptions options) throws IOException, InterruptedException {
-    Optional<UnfinishedRoll> resumed = rollToResume(store.readUnfinishedRoll(), options);
-    RollRequest request = withWholeHosts(newRequest(options), resumed);
+    JournalReplay journal = store.readReplay();
+    RollHistory history = historyOf(options, journal);
+    // Check this first, because the other roll may have left a host unreachable.
+    checkNoForeignMark(newMarker(options, history, context.platform().remedies(), _ -> {}));
+
+    Optional<UnfinishedRoll> resumed = rollToResume(journal.unfinishedRoll(), options);
+    RollRequest request = selector().withWholeHosts(requestOf(options, journal), history);
     var skippedIds = new TreeSet<>(effectivePolicy(request, options).skippedNodes());
     if (resumed.isPresent()) {
       for (var node : resumed.get().history().inMaintenance().entrySet()) {
@@ -144,22 +147,49 @@ public final class RollRunner {
     context.platform().verify(context.nodes(), skippedIds);
   }
 
+  private void checkNoForeignMark(RollMarker marker)
+      throws ForeignMarkException, InterruptedException {
+    if (marker.findRefusal().isEmpty()) {
+      return;
+    }
+    // A roller that is running has a mark too. It removes the mark before it releases the lock.
+    try {
+      if (!new KafkaRollLockInspector(context.adminClients(), context.timeout())
+          .owners()
+          .isEmpty()) {
+        return;
+      }
+    } catch (IOException _) {
+      // Without a quorum, no roller can hold the lock.
+    }
+    Optional<ForeignMarkException> refusal = marker.findRefusal();
+    if (refusal.isPresent()) {
+      throw refusal.get();
+    }
+  }
+
+  private RollMarker newMarker(
+      RollOptions options, RollHistory history, RemedyFormat remedies, Consumer<String> notices) {
+    return new RollMarker(
+        QuotaLockEntries.ofMarks(context.adminClients(), context.timeout()),
+        history.markId(),
+        store.describeJournal(),
+        options.resolution().waivers(),
+        remedies,
+        notices);
+  }
+
   /** Computes the plan of {@link #run}, which omits the restarts that a resumed roll has done. */
   public RollPlan plan(RollOptions options) throws IOException, InterruptedException {
     checkNodeIds(options);
     context.recoveryProbe().checkCredentials(context.nodes());
     JournalReplay journal = store.readReplay();
-    Optional<UnfinishedRoll> resumed = rollToResume(journal.unfinishedRoll(), options);
-    RollRequest request = resumed.isPresent() ? resumed.get().request() : newRequest(options);
-    RollRequest scope = withWholeHosts(request, resumed);
+    RollHistory history =
+        historyOf(options, journal).withManagedConfigs(store.readManagedConfigs());
+    RollRequest scope = selector().withWholeHosts(selectNodes(options, journal, history), history);
     try (var cluster = new ClusterObserver(context.withRequest(scope), clock);
         var observer = withChecks(cluster, /* changesNodes= */ false)) {
       var policy = effectivePolicy(scope, options);
-      var history =
-          initialHistory(journal, options, basePolicy)
-              .withSteps(maintenanceSteps())
-              .withManagedConfigs(store.readManagedConfigs());
-
       var snapshot = observer.observe(history, policy).snapshot();
       return Planner.plan(snapshot, Planner.track(snapshot, history, policy), policy);
     }
@@ -242,6 +272,7 @@ public final class RollRunner {
    * @param notices receives messages about the lock and about waivers for the operator, on any
    *     thread
    * @throws LockHeldException if another roller holds the lock
+   * @throws ForeignMarkException if a roll with another journal may have left a failure
    * @throws IOException if a node ID is unknown or the journal is unusable
    */
   public RollOutcome run(
@@ -270,11 +301,17 @@ public final class RollRunner {
       RollCancellation cancellation,
       RemedyFormat remedies)
       throws IOException, InterruptedException {
-    reportUnknownWaivers(options, journal, notices);
     RollLoopConfig config = loopConfig.withDeadline(options.until()).withRemedies(remedies);
     if (options.noLock()) {
       return runLoop(
-          options, listener, startCallback, journal, cancellation, config, Optional.empty());
+          options,
+          listener,
+          notices,
+          startCallback,
+          journal,
+          cancellation,
+          config,
+          Optional.empty());
     }
     try (KafkaRollLock lock = newKafkaLock(notices)) {
       // Losing the lock in Kafka stops only this roll. Cancelling the caller's handle would also
@@ -288,7 +325,7 @@ public final class RollRunner {
           };
       try {
         return runLoop(
-            options, listener, onStart, journal, cancellation, config, Optional.of(lock));
+            options, listener, notices, onStart, journal, cancellation, config, Optional.of(lock));
       } finally {
         if (hasRunningStep(journal)) {
           // The step's command outlives this run, so other rollers must stay out for now.
@@ -306,8 +343,9 @@ public final class RollRunner {
 
   /** Tells the operator about each {@code --waive} ID that matches no failure in the journal. */
   private static void reportUnknownWaivers(
-      RollOptions options, RollJournal journal, Consumer<String> notices) {
+      RollOptions options, RollJournal journal, RollMarker marker, Consumer<String> notices) {
     Set<String> unknownIds = new TreeSet<>(options.resolution().waivers());
+    unknownIds.removeAll(marker.waivedIds());
     Optional<UnfinishedRoll> roll = journal.unfinishedRoll();
     if (roll.isPresent()) {
       unknownIds.removeAll(roll.get().history().waivable().keySet());
@@ -335,6 +373,7 @@ public final class RollRunner {
   private RollOutcome runLoop(
       RollOptions options,
       RollListener listener,
+      Consumer<String> notices,
       StartCallback startCallback,
       RollJournal journal,
       RollCancellation cancellation,
@@ -343,18 +382,19 @@ public final class RollRunner {
       throws IOException, InterruptedException {
     Optional<UnfinishedRoll> unfinished = journal.unfinishedRoll();
     Optional<UnfinishedRoll> resumed = rollToResume(unfinished, options);
-    RollRequest request = resumed.isPresent() ? resumed.get().request() : newRequest(options);
-    RollHistory history = initialHistory(journal.replay(), options, basePolicy);
+    RollHistory history = historyOf(options, journal.replay());
+
     Optional<String> refusal = unfinished.flatMap(roll -> findRefusal(roll, options));
     if (refusal.isPresent()) {
       throw new IOException(refusal.get());
     }
 
-    RollRequest scope = withWholeHosts(request, resumed);
+    RollRequest request = selectNodes(options, journal.replay(), history);
+    RollRequest scope = selector().withWholeHosts(request, history);
+    RollMarker marker = newMarker(options, history, config.remedies(), notices);
     try (var cluster = new ClusterObserver(context.withRequest(scope), clock);
         var checks = withChecks(cluster, /* changesNodes= */ true)) {
-      var observer =
-          new LockCheckingObserver(checks, () -> lock.flatMap(KafkaRollLock::whyNotHeld));
+      var observer = new LockCheckingObserver(checks, lock, marker);
       RollLoop loop = newLoop(observer, journal, listener, config);
       cancellation.register(loop);
       RollPolicy policy = effectivePolicy(scope, options);
@@ -362,13 +402,23 @@ public final class RollRunner {
         observeWhileAcquiring(
             lock.get(), checks, history.withManagedConfigs(journal.managedConfigs()), policy);
       }
+      history = history.withMarkId(Optional.of(marker.begin(request.reason())));
+      reportUnknownWaivers(options, journal, marker, notices);
+
       // The callback makes Ctrl-C stop this loop. Call it only after the wait for the lock, because
       // the loop never runs if another roller holds the lock.
       startCallback.onStart(request, resumed.isPresent(), loop);
       if (resumed.isEmpty()) {
         journal.append(JournalEntry.Request.of(request, history));
       }
-      return loop.run(history, policy);
+      RollOutcome outcome = loop.run(history, policy);
+      marker.end(journal.replay().latestHistory());
+      return outcome;
+    } catch (UncheckedIOException e) {
+      if (e.getCause() instanceof ForeignMarkException foreignMark) {
+        throw foreignMark;
+      }
+      throw e;
     }
   }
 
@@ -413,42 +463,37 @@ public final class RollRunner {
     return new CheckObserver(cluster, target, context.verify(), changesNodes, clock);
   }
 
-  private RollRequest newRequest(RollOptions options) {
-    return new RollRequest(clock.instant(), options.reason(), options.nodeIds());
+  /**
+   * Returns the request of the roll to resume, or else a new request for which no host was asked.
+   */
+  private RollRequest requestOf(RollOptions options, JournalReplay journal) {
+    return rollToResume(journal.unfinishedRoll(), options)
+        .map(UnfinishedRoll::request)
+        .orElseGet(() -> new RollRequest(clock.instant(), options.reason(), options.nodeIds()));
   }
 
-  /**
-   * In a roll that reboots hosts, adds the nodes that share a host with a node in {@code --node}.
-   * The journal keeps the request as it was typed, so that the same command resumes the roll.
-   */
-  private RollRequest withWholeHosts(RollRequest request, Optional<UnfinishedRoll> resumed)
-      throws InterruptedException {
-    if (request.nodeIds().isEmpty() || !maintenanceSteps().contains(MaintenanceStep.REBOOT)) {
+  /** Like {@link #requestOf}, but lets {@code --only-if} select the nodes of a new roll. */
+  private RollRequest selectNodes(RollOptions options, JournalReplay journal, RollHistory history)
+      throws IOException, InterruptedException {
+    RollRequest request = requestOf(options, journal);
+    if (options.onlyIf().isEmpty() || request.selection().isPresent()) {
       return request;
     }
-    Hosts hosts = readHosts();
-    RollHistory history = resumed.map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
-    Set<Integer> nodeIds = new TreeSet<>();
-    for (int id : request.nodeIds()) {
-      nodeIds.addAll(hosts.nodesOnHostOf(id));
-      // A host that is away reports no boot ID, but the journal knows its nodes.
-      Optional<RestartReason.Reboot> reboot =
-          history.forNode(id).pendingRestart().flatMap(Restart::reboot);
-      reboot.ifPresent(begun -> nodeIds.addAll(begun.nodeIds()));
+    if (plannedSelection.isEmpty()) {
+      plannedSelection = Optional.of(selector().askHosts(options.onlyIf().get(), request, history));
     }
-    return new RollRequest(request.requestedAt(), request.reason(), nodeIds);
+    return request.withSelection(plannedSelection.get());
   }
 
-  private Hosts readHosts() throws InterruptedException {
-    Map<Integer, PlatformStatus> statuses =
-        PlatformStatuses.read(context.platform(), context.nodes(), context.timeout());
-    SortedMap<Integer, Hosts.Location> locations = new TreeMap<>();
-    for (RollNode node : context.nodes()) {
-      Optional<String> bootId =
-          Optional.ofNullable(statuses.get(node.id())).flatMap(PlatformStatus::bootId);
-      locations.put(node.id(), new Hosts.Location(context.platform().hostOf(node), bootId));
-    }
-    return new Hosts(locations);
+  private NodeSelector selector() {
+    return new NodeSelector(context, basePolicy, clock);
+  }
+
+  /** Returns {@link #initialHistory} with the steps that this runner's platform has. */
+  private RollHistory historyOf(RollOptions options, JournalReplay journal) {
+    return initialHistory(journal, options, basePolicy)
+        .withSteps(maintenanceSteps())
+        .withHookCommands(context.platform().hookCommands(context.nodes()));
   }
 
   /**
@@ -469,45 +514,6 @@ public final class RollRunner {
     return journal.historyFor(resumes, options.resolution(), policy.skippedNodes());
   }
 
-  /**
-   * Adds an obstacle to an observation unless the lock in Kafka was held both before and after it.
-   * Without the lock, another roller may have stopped a node that the observation shows as ready.
-   */
-  private record LockCheckingObserver(
-      ClusterStateSource delegate, Supplier<Optional<IOException>> lockFailure)
-      implements ClusterStateSource {
-
-    @Override
-    public void prepare(RollDecision.Execute batch, RollHistory history)
-        throws InterruptedException {
-      delegate.prepare(batch, history);
-    }
-
-    @Override
-    public Observation observe(RollHistory history, RollPolicy policy) throws InterruptedException {
-      Optional<IOException> failureBefore = lockFailure.get();
-      Observation observation = delegate.observe(history, policy);
-      Optional<IOException> failureAfter = lockFailure.get();
-      if (failureAfter.isPresent()) {
-        return withLockFailure(observation, failureAfter.get());
-      }
-      if (failureBefore.isPresent()) {
-        return withLockFailure(observation, failureBefore.get());
-      }
-      return observation;
-    }
-
-    private static Observation withLockFailure(Observation observation, IOException failure) {
-      ClusterSnapshot snapshot = observation.snapshot();
-      Obstacles obstacles =
-          snapshot.obstacles().withLockFailure(String.valueOf(failure.getMessage()));
-      if (failure.getCause() instanceof ClusterAuthorizationException) {
-        obstacles = obstacles.plusErrors(List.of(QuotaLockEntries.ACLS), List.of());
-      }
-      return observation.withSnapshot(snapshot.withObstacles(obstacles));
-    }
-  }
-
   /** Rediscovers the nodes, which may have been added or removed. */
   public void refreshNodes() throws IOException, InterruptedException {
     context.adminClients().reloadCredentials();
@@ -522,10 +528,7 @@ public final class RollRunner {
    */
   public RollDecision nextDecision(RollOptions options, RollJournal journal, RollListener listener)
       throws IOException, InterruptedException {
-    var history =
-        initialHistory(journal.replay(), options, basePolicy)
-            .withSteps(maintenanceSteps())
-            .withManagedConfigs(journal.managedConfigs());
+    var history = historyOf(options, journal.replay()).withManagedConfigs(journal.managedConfigs());
     Observation observation;
     try (var cluster = new ClusterObserver(context, clock);
         var checks = withChecks(cluster, /* changesNodes= */ false)) {
@@ -608,9 +611,11 @@ public final class RollRunner {
     advice.append("To resume the earlier roll, use its configuration and hooks, and ");
     String arguments = roll.request().toCommandLine();
     if (arguments.isEmpty()) {
-      advice.append("omit --reason, --node and --no-resume.");
+      advice.append("omit --reason, --node, --only-if and --no-resume.");
     } else {
-      advice.append("replace any --reason, --node and --no-resume with: ").append(arguments);
+      advice
+          .append("replace any --reason, --node, --only-if and --no-resume with: ")
+          .append(arguments);
     }
     return advice.toString();
   }

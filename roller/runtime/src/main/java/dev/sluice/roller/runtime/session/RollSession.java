@@ -5,11 +5,14 @@ import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.runtime.client.AdminClients;
 import dev.sluice.roller.runtime.client.NodeInventory;
 import dev.sluice.roller.runtime.lock.KafkaRollLockInspector;
+import dev.sluice.roller.runtime.lock.QuotaLockEntries;
+import dev.sluice.roller.runtime.lock.RollMark;
 import dev.sluice.roller.runtime.observe.MetadataVersionProbe;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
@@ -219,6 +222,16 @@ public final class RollSession implements AutoCloseable {
 
   public KafkaRollLockInspector lockInspector() {
     return new KafkaRollLockInspector(adminClients, LOCK_REQUEST_TIMEOUT);
+  }
+
+  /**
+   * Returns the marks of the rolls that may have left nodes failed or unchecked.
+   *
+   * @throws IOException if Kafka does not respond in time, or refuses the request
+   */
+  public List<RollMark> readMarks() throws IOException, InterruptedException {
+    return List.copyOf(
+        RollMark.readAll(QuotaLockEntries.ofMarks(adminClients, LOCK_REQUEST_TIMEOUT)).values());
   }
 
   public RollRunner runner() {

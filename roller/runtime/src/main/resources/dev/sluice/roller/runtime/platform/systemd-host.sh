@@ -13,11 +13,15 @@ as_root() {
   if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi
 }
 
+# The properties that list the units to which systemd passes on a stop (UNIT_ATOM_PROPAGATE_STOP).
+stops_with='RequiredBy|RequisiteOf|BoundBy|ConsistsOf|PropagatesStopTo'
+stops_with_list=$(echo "$stops_with" | tr '|' ,)
+
 status() {
   properties=$(systemctl show "$unit" -p Id,LoadState,ActiveState,SubState,Result,MainPID,ControlGroup \
     -p ExecMainStartTimestamp,ExecMainStartTimestampMonotonic \
     -p ExecMainExitTimestamp,ExecMainExitTimestampMonotonic,ExecMainCode,ExecMainStatus \
-    -p InactiveEnterTimestampMonotonic,TimeoutStopUSec,NRestarts,NeedDaemonReload) || return
+    -p InactiveEnterTimestampMonotonic,TimeoutStopUSec,NRestarts,NeedDaemonReload -p "$stops_with_list") || return
   printf '%s\n' "$properties"
   # Newer versions of systemd set NeedDaemonReload for every unit once any unit has been enabled.
   # init.scope has no file, so it needs a reload only in that case.
@@ -28,6 +32,11 @@ status() {
   if [ "$(property SubState)" = exited ]; then
     echo "processes=$({ unit_processes; kafka_in_user_sessions; } 2>/dev/null | grep -c -v '^0$')"
   fi
+  # The stop command leaves a unit alone that is already down.
+  case $(property ActiveState) in
+    inactive | failed) ;;
+    *) dependents || return ;;
+  esac
   log_recovery 2>/dev/null
   date +now=%s
   read -r boot_id </proc/sys/kernel/random/boot_id && echo "bootId=$boot_id"
@@ -37,6 +46,30 @@ status() {
 property() {
   printf '%s\n' "$properties" | sed -n "s/^$1=//p"
 }
+
+# Prints the running services that a stop of the unit would stop too, directly or through other units.
+dependents() (
+  set -f
+  shown=$properties self=$(property Id) found=
+  while :; do
+    new=
+    for name in $(printf '%s\n' "$shown" | sed -n -E "s/^($stops_with)=//p"); do
+      # systemctl quotes a name that has a backslash.
+      case $name in '"'*) name=$(printf '%s\n' "$name" | sed 's/"//g; s/\\\\/\\/g') ;; esac
+      case " $self $found $new " in *" $name "*) ;; *) new="$new $name" ;; esac
+    done
+    [ -n "$new" ] || break
+    found="$found $new"
+    shown=$(systemctl show -p "$stops_with_list" -- $new) || exit
+  done
+
+  running=
+  for name in $found; do
+    case $name in *.service) ;; *) continue ;; esac
+    case $(systemctl is-active -- "$name") in inactive | failed) ;; *) running="$running $name" ;; esac
+  done
+  printf '%s\n' "dependents=$running"
+)
 
 # The main process may be a shell that has started Kafka.
 unit_processes() {
@@ -130,8 +163,8 @@ log() {
     needs journal journalctl -u "$unit" $journal_options
     return
   fi
-  # Stack frames and the lines of a shutdown would push the error out of a plain tail.
-  journal=$(printf '%s\n' "$journal" | grep -v '^[[:space:]]')
+  # Stack frames, the lines of a shutdown and the renewals of Sluice's lock would push the error out of a plain tail.
+  journal=$(printf '%s\n' "$journal" | grep -v -E '^[[:space:]]|sluice-roll-(lock|mark)|Quota types enabled')
   errors='(^|[^A-Z_])(ERROR|FATAL)[^A-Z_]|^(Caused by|Error|Exception|Invalid|Unrecognized)'
   {
     printf '%s\n' "$journal" | grep -n -A 1 -E "$errors" | grep -v '^--' | tail -n 9

@@ -68,7 +68,8 @@ class FileJournalTest {
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00.123456789Z");
 
   private static final JournalEntry.Request REQUEST =
-      new JournalEntry.Request(NOW, Optional.of("a test"), Set.of(3), Optional.empty());
+      new JournalEntry.Request(
+          NOW, Optional.of("a test"), Set.of(3), Optional.empty(), Optional.empty());
   private static final Restart RESTART =
       new Restart(
           NOW,
@@ -81,8 +82,9 @@ class FileJournalTest {
               new RestartReason.NotServing("silent"),
               new RestartReason.Repair(),
               new RestartReason.Rollback(),
-              new RestartReason.Reboot("host a", List.of(1, 101)),
-              new RestartReason.PostponedHook()),
+              new RestartReason.HostRestart(
+                  "host a", List.of(1, 101), List.of(MaintenanceStep.REBOOT)),
+              new RestartReason.StartedDuringHook()),
           true,
           true,
           List.of(MaintenanceStep.values()),
@@ -227,7 +229,8 @@ class FileJournalTest {
                 INCIDENTS,
                 RollDirection.FORWARD,
                 Map.of(),
-                List.of()));
+                List.of(),
+                Optional.empty()));
     try (var journal = FileJournal.open(file())) {
       assertThat(journal.unfinishedRoll().orElseThrow().history())
           .isEqualTo(second.withNodes(Map.of(1, NODE.withoutProgress()), Optional.of(NOW)));
@@ -253,7 +256,7 @@ class FileJournalTest {
               .unfinishedRoll()
               .orElseThrow()
               .history()
-              .after(1, new NodeEvent.RollbackBegan(NOW, List.of(), "it failed")),
+              .after(1, new NodeEvent.RollbackBegan(NOW, List.of(), "it failed", Baseline.NONE)),
           NOW);
       journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.ROLLED_BACK, "a test"));
       assertThat(journal.unfinishedRoll()).isEmpty();
@@ -316,7 +319,8 @@ class FileJournalTest {
                 INCIDENTS,
                 new RollDirection(new TreeMap<>(Map.of(1, "it failed"))),
                 Map.of(1, "rejected"),
-                List.of()),
+                List.of(),
+                Optional.of("mark-1")),
             new JournalEntry.Outcome(NOW, "finished", "a test")));
     return entries;
   }

@@ -68,6 +68,11 @@ class StoredRollsTest {
         stored.replaceAll(value -> value.replace("/stalledAt/rank=16", "/stalledAt/rank=17"));
         stored.removeIf(value -> value.matches(".*/target/[\\w/]+=\"\""));
       }
+      // Version 3 has one reason for all restarts of a whole host, and none for a postponed hook.
+      stored.replaceAll(
+          value -> value.replace("/reasons/type=\"reboot", "/reasons/type=\"host_restart"));
+      stored.replaceAll(
+          value -> value.replace("/reasons/type=\"postponed_hook", "/reasons/type=\"requested"));
       assertThat(today).containsAll(stored);
     }
   }
@@ -154,7 +159,7 @@ class StoredRollsTest {
   @Test
   void shouldAwaitReboot() throws IOException {
     for (Path folder : StoredFormats.folders().stream().skip(1).toList()) {
-      assertThat(resume(folder.resolve("reboot")).history().forNode(1).change().awaitedReboot())
+      assertThat(resume(folder.resolve("reboot")).history().forNode(1).change().awaitedHost())
           .isPresent();
     }
   }

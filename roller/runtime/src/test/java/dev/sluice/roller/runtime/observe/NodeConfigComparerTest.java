@@ -378,6 +378,7 @@ class NodeConfigComparerTest {
             Optional.empty(),
             startedAt,
             Optional.empty(),
+            Optional.empty(),
             Optional.empty());
     var result =
         new NodeConfigComparer(

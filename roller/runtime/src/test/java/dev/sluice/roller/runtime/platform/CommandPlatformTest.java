@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.StepResult;
@@ -379,6 +380,34 @@ class CommandPlatformTest {
         .atMost(TIMEOUT)
         .until(() -> executor.poll(NODE.id(), restartStep.steps()), Optional::isPresent)
         .orElseThrow();
+  }
+
+  @Test
+  void shouldCompareHooksByOperatorsScriptAndNotByWayToHost() {
+    var unit = new SystemdUnit("kafka", "kafka-controller", Optional.empty(), List.of());
+    var hooks =
+        Map.of(
+            MaintenanceStep.WHILE_STOPPED,
+                new StepCommand(unit.hook("patch-host", TIMEOUT), TIMEOUT),
+            MaintenanceStep.ROLLBACK,
+                new StepCommand(unit.hook("mv /data/{id} .", TIMEOUT), TIMEOUT));
+    var commands =
+        new Commands(
+            Optional.of(unit.stop()),
+            unit.start(),
+            unit.status(),
+            Optional.empty(),
+            Optional.empty(),
+            TIMEOUT,
+            TIMEOUT,
+            hooks);
+    var names = new TreeMap<>(Map.of(3, Map.of("host", "a"), 4, Map.of("host", "alias-of-a")));
+    var nodes = List.of(NODE, new RollNode(4, Set.of(NodeRole.CONTROLLER), Optional.empty()));
+
+    HookCommands compared = new CommandPlatform(commands, names, dir).hookCommands(nodes);
+
+    assertThat(compared.areSame(MaintenanceStep.WHILE_STOPPED, 3, 4)).isTrue();
+    assertThat(compared.areSame(MaintenanceStep.ROLLBACK, 3, 4)).isFalse();
   }
 
   @Test

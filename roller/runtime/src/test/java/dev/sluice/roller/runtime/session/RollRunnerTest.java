@@ -52,7 +52,7 @@ class RollRunnerTest {
     try (var journal = store.openJournal()) {
       journal.append(
           new JournalEntry.Request(
-              Instant.EPOCH, Optional.of("patch"), Set.of(), Optional.empty()));
+              Instant.EPOCH, Optional.of("patch"), Set.of(), Optional.empty(), Optional.empty()));
       journal.append(new JournalEntry.Outcome(lastEntryAt, "halted", "a test"));
     }
     assertStart(store, reason, resume, expected);
@@ -71,11 +71,12 @@ class RollRunnerTest {
     var now = Instant.now();
     try (var journal = store.openJournal()) {
       journal.append(
-          new JournalEntry.Request(now, Optional.of("patch"), Set.of(), Optional.empty()));
+          new JournalEntry.Request(
+              now, Optional.of("patch"), Set.of(), Optional.empty(), Optional.empty()));
       journal.checkpoint(
           RollHistory.EMPTY
               .after(1, new NodeEvent.UpdateBegan(now, Baseline.NONE))
-              .after(1, new NodeEvent.RollbackBegan(now, List.of(), "a test")),
+              .after(1, new NodeEvent.RollbackBegan(now, List.of(), "a test", Baseline.NONE)),
           now);
     }
     assertStart(store, reason, resume, expected);

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.runtime.lock;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A note in Kafka that a roll may have left nodes failed or unchecked, which only its journal
+ * knows. It is stored like an entry of the lock: its name is JSON, and its value is the time.
+ *
+ * @param id also stored in that journal, and accepted by {@code --waive}
+ * @param journal tells the operator where that journal is
+ * @param reason the reason of the roll; empty if it has none
+ * @param nodeIds the nodes that the roll was changing, or has left unresolved
+ * @param time when the mark was last written, by the roller's clock
+ */
+public record RollMark(
+    String id, String journal, String reason, List<Integer> nodeIds, Instant time) {
+
+  /** Every later version must keep the field "id". */
+  private static final int VERSION = 1;
+
+  /** A random part, and then the number of runs since that part was chosen. */
+  private static final Pattern ID = Pattern.compile("(mark-\\w+-)(\\d{1,18})");
+
+  private static final int MAX_REASON_CHARS = 200;
+  private static final ObjectMapper MAPPER = new ObjectMapper();
+
+  static String newId() {
+    return "mark-" + UUID.randomUUID().toString().substring(0, 8) + "-1";
+  }
+
+  /** Returns the ID for the next run of the journal that has the given ID. */
+  static String nextId(String id) {
+    Matcher parts = ID.matcher(id);
+    return parts.matches() ? parts.group(1) + (Long.parseLong(parts.group(2)) + 1) : newId();
+  }
+
+  /** Returns whether a journal that holds the given ID knows all that this mark stands for. */
+  public boolean belongsTo(String journaledId) {
+    Matcher own = ID.matcher(id);
+    Matcher journaled = ID.matcher(journaledId);
+    // A run journals its ID before it writes its mark, so the journal can be ahead.
+    return own.matches()
+        && journaled.matches()
+        && own.group(1).equals(journaled.group(1))
+        && Long.parseLong(own.group(2)) <= Long.parseLong(journaled.group(2));
+  }
+
+  /**
+   * Returns the marks in Kafka, by the names of their entries.
+   *
+   * @throws IOException if Kafka does not respond in time, or refuses the request
+   */
+  public static SortedMap<String, RollMark> readAll(KafkaRollLock.Entries entries)
+      throws IOException, InterruptedException {
+    SortedMap<String, RollMark> marks = new TreeMap<>();
+    entries
+        .read()
+        .forEach((name, time) -> marks.put(name, parse(name, Instant.ofEpochMilli(time))));
+    return marks;
+  }
+
+  /** An entry that cannot be read still counts as a mark, and gets an ID with which to waive it. */
+  static RollMark parse(String name, Instant time) {
+    JsonNode json;
+    try {
+      json = MAPPER.readTree(name);
+    } catch (JsonProcessingException _) {
+      json = MAPPER.createObjectNode();
+    }
+    return new RollMark(
+        printable(json.path("id").asText("mark-%08x".formatted(name.hashCode()))),
+        printable(json.path("journal").asText("an unknown place")),
+        printable(json.path("reason").asText()),
+        json.path("nodeIds").valueStream().map(JsonNode::asInt).toList(),
+        time);
+  }
+
+  private static String printable(String text) {
+    return text.replaceAll("\\p{Cc}", " ");
+  }
+
+  String entryName() {
+    ObjectNode json =
+        MAPPER.createObjectNode().put("version", VERSION).put("id", id).put("journal", journal);
+    int[] kept = reason.codePoints().limit(MAX_REASON_CHARS).toArray();
+    json.put("reason", new String(kept, 0, kept.length));
+    nodeIds.forEach(json.putArray("nodeIds")::add);
+    return json.toString();
+  }
+
+  /** Says what the mark means to someone who has another journal, in whole sentences. */
+  public String describe() {
+    String roll = reason.isEmpty() ? "Another roll" : "Another roll (" + reason + ")";
+    String subject = nodeIds.isEmpty() ? "the cluster" : PlannerMessageFormat.nodes(nodeIds);
+    return "%s may have left %s failed or unchecked at %s: it has halted, was interrupted or is still running. Its journal is in %s."
+        .formatted(roll, subject, PlannerMessageFormat.time(time), journal);
+  }
+}
