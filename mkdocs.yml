@@ -83,7 +83,8 @@ nav:
           - Production checklist: roller/production.md
       - Operate:
           - Change the configuration: roller/config-changes.md
-          - Patch and reboot hosts: roller/maintenance.md
+          - Patch hosts every week: roller/weekly-patching.md
+          - Hooks and reboots: roller/maintenance.md
           - Upgrade Kafka: roller/upgrades.md
           - Roll a large cluster: roller/large-clusters.md
           - Ansible and scripts: roller/scripts.md

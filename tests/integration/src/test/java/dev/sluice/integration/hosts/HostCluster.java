@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.docs.GuidePage;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
+import dev.sluice.integration.fixture.RollMarks;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
@@ -38,6 +39,7 @@ final class HostCluster implements AutoCloseable {
 
   static final String GETTING_STARTED = "docs/roller/getting-started.md";
   static final String SECURED_CLUSTERS = "docs/roller/secured-clusters.md";
+  static final String WEEKLY_PATCHING = "docs/roller/weekly-patching.md";
   static final String MAINTENANCE = "docs/roller/maintenance.md";
 
   /** The options with which {@code sluice roll} reaches the cluster. */
@@ -141,6 +143,14 @@ final class HostCluster implements AutoCloseable {
     return authority;
   }
 
+  /** Removes the operator's journal, and the marks of all journals. */
+  void forgetRolls() throws Exception {
+    operator().run("rm -rf .local/state");
+    try (var admin = admin()) {
+      RollMarks.clear(admin);
+    }
+  }
+
   /** Creates an admin client for a super user. */
   Admin admin() throws Exception {
     return operator().callInNetwork(() -> clients().admin());
@@ -226,6 +236,8 @@ final class HostCluster implements AutoCloseable {
     }
     if (node.isController()) {
       listeners.add("CONTROLLER://" + node.hostName() + ":9093");
+    } else {
+      listeners.add("REPORTS://" + node.hostName() + ":9095");
     }
     int replicas = internalAddresses().size();
     return """
@@ -240,7 +252,7 @@ final class HostCluster implements AutoCloseable {
         ssl.keystore.type=PEM
         controller.listener.names=CONTROLLER
         inter.broker.listener.name=INTERNAL
-        listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
+        listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:PLAINTEXT,REPORTS:PLAINTEXT,CONTROLLER:PLAINTEXT
         listener.name.client.sasl.enabled.mechanisms=SCRAM-SHA-512
         listener.name.client.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
         authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
@@ -288,8 +300,9 @@ final class HostCluster implements AutoCloseable {
       host.run(setUp);
       host.as(OPERATOR).write(".ssh/authorized_keys", publicKey + "\n");
       host.write("/etc/sudoers.d/" + node.unit(), sudoers.replace("kafka", node.unit()) + "\n");
-      host.run("cd /usr/local/lib/sluice; " + GuidePage.findBlock(MAINTENANCE, "install "));
-      host.write("/etc/sudoers.d/reboot", GuidePage.findBlock(MAINTENANCE, "NOPASSWD") + "\n");
+      host.run(
+          "cd /usr/local/lib/sluice; " + GuidePage.findBlock(WEEKLY_PATCHING, "hosts/patch-host"));
+      host.write("/etc/sudoers.d/reboot", GuidePage.findBlock(WEEKLY_PATCHING, "NOPASSWD") + "\n");
     }
   }
 

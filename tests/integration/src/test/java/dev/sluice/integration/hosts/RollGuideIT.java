@@ -62,7 +62,7 @@ class RollGuideIT {
   @BeforeEach
   void forgetEarlierRolls() throws Exception {
     remaining.clear();
-    operator.run("rm -rf .local/state");
+    cluster.forgetRolls();
     initialStarts = cluster.startCounts();
   }
 
@@ -134,14 +134,7 @@ class RollGuideIT {
 
   @Test
   void shouldRollWithAnsiblePlay() throws Exception {
-    var inventory = new StringBuilder("[kafka]\n");
-    for (var node : NODES) {
-      inventory.append(node.hostName()).append(" kafka_node_id=").append(node.id()).append('\n');
-      var remoteUser = cluster.host(node.id()).as(operator.user());
-      cluster.writeClientProperties(remoteUser);
-      remoteUser.write("policy.yaml", RollTestHarness.POLICY);
-    }
-    operator.write("inventory", inventory.toString());
+    operator.write("inventory", "[kafka]\nkafka-[1:3]\n");
     operator.write("play.yaml", withTestPolicy(GuidePage.findBlock(SCRIPTS, "hosts: kafka")));
 
     System.out.println(operator.run("ansible-playbook -v --timeout 60 -i inventory play.yaml"));
@@ -171,28 +164,6 @@ class RollGuideIT {
         .containsExactly("active", "inactive", "active");
     assertThat(cluster.startsSince(initialStarts)).isEqualTo(Map.of(1, 1));
     assertThat(operator.run("sluice roll status" + KAFKA_OPTIONS)).contains(" finished: ");
-  }
-
-  @Test
-  void shouldRollFromSuppliedUnit() throws Exception {
-    var ops = cluster.host("ops");
-    ops.write(
-        "/etc/sluice/roll.yaml",
-        "kafka: { bootstrapServers: 'kafka-1:9092', propertiesFile: client.properties }\n"
-            + RollTestHarness.POLICY);
-    ops.run(
-        """
-        sed 's|ca.pem|/home/sluice/&|' ~sluice/client.properties > /etc/sluice/client.properties
-        ln -sT /usr/local/lib/sluice /opt/sluice
-        sed '/^ExecStart=/s/$/ --ssh --systemd-unit kafka --reason patch --node 2/' \
-          /opt/sluice/systemd/sluice-roll.service > /etc/systemd/system/sluice-roll.service
-        """);
-
-    ops.run("systemctl start --wait sluice-roll || { journalctl -u sluice-roll; exit 1; }");
-
-    assertThat(cluster.startsSince(initialStarts)).isEqualTo(Map.of(2, 1));
-    assertThat(ops.run("cat /var/lib/sluice/roll.prom")).contains("sluice_roll");
-    assertThat(ops.run("cat /var/lib/sluice/rolls/*/journal.jsonl")).contains("patch");
   }
 
   private String runOnTerminal(String command, String answer, int expectedStatus) throws Exception {

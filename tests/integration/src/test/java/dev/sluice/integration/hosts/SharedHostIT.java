@@ -14,16 +14,9 @@ import dev.sluice.integration.fixture.RollTestHarness;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Reboots three hosts that each run a broker and a dedicated controller, under writes with
- * acks=all.
+ * Patches and reboots three hosts that each run a broker and a dedicated controller, under writes
+ * with acks=all.
  */
 @OnHosts
 @Order(2)
@@ -55,7 +48,7 @@ class SharedHostIT {
    */
   private static final String SECURED_CONTROLLERS =
       """
-      listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:PLAINTEXT,CONTROLLER:SASL_SSL
+      listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:PLAINTEXT,REPORTS:PLAINTEXT,CONTROLLER:SASL_SSL
       sasl.mechanism.controller.protocol=PLAIN
       listener.name.controller.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512
       listener.name.controller.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="secret" user_node="secret";
@@ -72,15 +65,16 @@ class SharedHostIT {
 
   private static final String PATCH_OPTIONS = "--while-stopped 'sudo -n patch-host' --reboot";
 
+  private static final String BROKER_FILE = "/etc/kafka/server.properties";
+  private static final String RESTORE_FILES =
+      "for f in /etc/kafka*/server.properties; do cp $f.good $f; done";
+
   /** A roller that was killed keeps its lock in Kafka for a while. */
   private static final String RUN_WITHOUT_LOCK = RUN + " --no-lock";
 
-  private final List<Future<RecordMetadata>> sends =
-      Collections.synchronizedList(new ArrayList<>());
   private HostCluster cluster;
   private HostShell operator;
-  private KafkaProducer<String, String> producer;
-  private ScheduledExecutorService writer;
+  private SteadyWrites writes;
   private List<Integer> initialBoots = List.of();
 
   @BeforeAll
@@ -88,38 +82,28 @@ class SharedHostIT {
     cluster = HostCluster.start(KafkaVersion.V4_4, NODES, SECURED_CONTROLLERS);
     operator = cluster.operator();
 
-    producer = cluster.producer(Map.of("acks", "all", "delivery.timeout.ms", 300_000));
-    writer = Executors.newSingleThreadScheduledExecutor();
-    var record = new ProducerRecord<String, String>(HostCluster.TOPIC, "payment");
-    var _ =
-        writer.scheduleWithFixedDelay(
-            () -> sends.add(producer.send(record)), 0, 100, TimeUnit.MILLISECONDS);
+    writes = new SteadyWrites(cluster);
   }
 
   @AfterAll
   void stopCluster() throws IOException {
-    writer.shutdownNow();
-    producer.close(Duration.ZERO);
+    writes.close();
     cluster.close();
   }
 
   @BeforeEach
   void awaitHealthyCluster() throws Exception {
-    operator.run("rm -rf .local/state");
+    cluster.forgetRolls();
     operator.write("roll.yaml", RollTestHarness.POLICY);
     await()
         .atMost(HostCluster.TIMEOUT)
         .untilAsserted(() -> operator.run("sluice roll plan --reboot" + OPTIONS));
     initialBoots = bootCounts();
-    sends.clear();
   }
 
   @AfterEach
   void assertNoSendFailed() throws Exception {
-    assertThat(sends).isNotEmpty();
-    for (Future<RecordMetadata> send : List.copyOf(sends)) {
-      send.get();
-    }
+    writes.assertNoneFailed();
   }
 
   @Test
@@ -294,16 +278,9 @@ class SharedHostIT {
       host.powerOn();
     }
     operator.write("roll.yaml", RollTestHarness.POLICY);
-    // A controller rejects SCRAM logins until it has loaded the metadata. A run that begins
-    // meanwhile halts for that instead.
-    String plan = "XDG_STATE_HOME=$PWD/other sluice roll plan" + OPTIONS + " || true";
     await()
         .atMost(HostCluster.TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(operator.run(plan))
-                    .containsPattern("10" + first + " +controller .* ready ")
-                    .doesNotContain("Cannot connect"));
+        .untilAsserted(() -> operator.run("ssh kafka-" + first + " true"));
 
     assertThat(operator.run(command, HALTED))
         .contains("node " + first + " failed", "meta.properties");
@@ -354,6 +331,172 @@ class SharedHostIT {
       cluster.host(2).run("mv reboot /etc/sudoers.d");
     }
     assertThat(cluster.startsSince(starts)).isEmpty();
+  }
+
+  @Test
+  void shouldStopControllerOnlyTogetherWithBrokerThatRequiresIt() throws Exception {
+    HostShell host = cluster.host(1);
+    // The broker depends on the controller only through a third unit.
+    host.write(
+        "/etc/systemd/system/exporter.service",
+        "[Unit]\nPartOf=kafka-controller.service\n[Service]\nExecStart=/bin/tail -f /dev/null\n");
+    host.write(
+        "/etc/systemd/system/kafka.service.d/requires.conf", "[Unit]\nRequires=exporter.service\n");
+    host.run("systemctl daemon-reload; systemctl start exporter");
+    String command = RUN + " --node 101";
+    var starts = cluster.startCounts();
+    try {
+      cluster.host(2).run("systemctl stop kafka");
+      operator.write("roll.yaml", RollTestHarness.policyWith("blockedTimeout: 5s"));
+      assertThat(operator.run(command, HALTED)).contains("node 101 shares its host with node 1");
+      assertThat(cluster.startsSince(starts)).isEmpty();
+
+      cluster.host(2).run("systemctl start kafka");
+      operator.write("roll.yaml", RollTestHarness.POLICY);
+      assertThat(operator.run(command.replace("roll run", "roll plan") + " || true"))
+          .contains("systemd will also stop exporter.service");
+      operator.run(command);
+      assertThat(cluster.startsSince(starts)).isEqualTo(Map.of(1, 1, 2, 1, 101, 1));
+
+      // Even the stop of a dead unit would stop the units that depend on it.
+      starts = cluster.startCounts();
+      host.run("systemctl kill -s KILL kafka-controller");
+      host.run("until systemctl is-failed kafka-controller; do sleep 0.2; done");
+      operator.run(command);
+      assertThat(cluster.startsSince(starts)).isEqualTo(Map.of(101, 1));
+    } finally {
+      cluster.host(2).run("systemctl start kafka");
+      host.run(
+          """
+          rm /etc/systemd/system/kafka.service.d/requires.conf; systemctl daemon-reload
+          systemctl stop exporter; systemctl start kafka kafka-controller
+          """);
+    }
+  }
+
+  @Test
+  void shouldHaltAtFirstHostIfHookDamagesAndRestartsBroker() throws Exception {
+    String restart = "\nsystemctl restart kafka";
+    String hook = installHook("sed -i 's|,REPORTS://.*||' " + BROKER_FILE + restart);
+    String command = RUN + " --while-stopped " + hook;
+    var starts = cluster.startCounts();
+    try {
+      assertThat(operator.run(command, HALTED)).contains("REPORTS");
+      assertThat(hookRuns()).containsExactlyInAnyOrder(0, 0, 1);
+
+      // The corrected hook is what repairs the broker, so the repair must run it.
+      int damaged = hookRuns().indexOf(1) + 1;
+      assertThat(cluster.startsSince(starts)).containsOnlyKeys(damaged, 100 + damaged);
+      installHook(RESTORE_FILES);
+      System.out.println(operator.run(command + " --node " + damaged));
+      assertThat(hookRuns()).containsExactlyInAnyOrder(0, 0, 1);
+    } finally {
+      restoreFiles();
+    }
+  }
+
+  @Test
+  void shouldRestartBrokerThatStartedBeforeHookHadEnded() throws Exception {
+    String hook =
+        installHook(
+            """
+            systemctl start kafka
+            until (: </dev/tcp/kafka-2/9092) 2>/dev/null; do sleep 0.2; done
+            echo num.io.threads=5 >> %s
+            """
+                .formatted(BROKER_FILE));
+
+    System.out.println(operator.run(RUN + " --node 2 --while-stopped " + hook));
+
+    try (var admin = cluster.admin()) {
+      var broker = new ConfigResource(ConfigResource.Type.BROKER, "2");
+      assertThat(admin.describeConfigs(List.of(broker)).all().get().values())
+          .extracting(config -> config.get("num.io.threads").value())
+          .containsExactly("5");
+    }
+    assertThat(hookRuns()).containsExactly(0, 1, 0);
+  }
+
+  @Test
+  void shouldNotJudgeControllerByVerifyCommandWhileBrokerOnItsHostStarts() throws Exception {
+    HostShell host = cluster.host(2);
+    host.write(
+        "/etc/systemd/system/kafka.service.d/slow.conf",
+        "[Service]\nExecStartPre=+/bin/cat /slow-start\nTimeoutStartSec=10min\n");
+    host.run("mkfifo /slow-start; systemctl daemon-reload");
+    operator.write("roll.yaml", RollTestHarness.policyWith("observationTimeout: 5s"));
+    operator.write("failures", "");
+    operator.write("verify", "(: </dev/tcp/$1/9092) || { echo >> failures; exit 1; }\n");
+    String options =
+        " --node 2 --reboot --verify-command 'bash verify {host}' --rollback-command true";
+
+    try (var roll = operator.start(RUN + options)) {
+      // The command runs every five seconds, so five failures outlast the check timeout.
+      await()
+          .atMost(HostCluster.TIMEOUT)
+          .until(
+              () ->
+                  Integer.parseInt(operator.run("wc -l < failures")) >= 5
+                      || roll.exitsWithin(Duration.ZERO));
+      host.run("echo > /slow-start");
+      assertThat(roll.awaitExit(HostCluster.TIMEOUT)).as(roll::output).isZero();
+    } finally {
+      host.run("rm /etc/systemd/system/kafka.service.d/slow.conf; systemctl daemon-reload");
+    }
+  }
+
+  @Test
+  void shouldRollBackHostWithOneRunOfCommand() throws Exception {
+    HostShell host = cluster.host(2);
+    String hook =
+        installHook(
+            """
+            case $1 in
+              apply) echo num.io.threads=none | tee -a /etc/kafka*/server.properties ;;
+              undo) %s ;;
+            esac
+            """
+                .formatted(RESTORE_FILES));
+    operator.write("roll.yaml", RollTestHarness.policyWith("observationTimeout: 5s"));
+    String options =
+        " --node 2 --reboot --while-stopped %1$s' apply' --rollback-command %1$s' undo'"
+            .formatted(hook);
+    try {
+      String output = operator.run(RUN + options, HALTED);
+
+      System.out.println(output);
+      assertThat(output).contains("rolled back");
+      assertThat(host.run("cat /var/hook-runs").lines()).containsExactly("run apply", "run undo");
+      host.run("systemctl is-active kafka; systemctl is-active kafka-controller");
+    } finally {
+      restoreFiles();
+    }
+  }
+
+  /** Installs a script that runs as root on each host, and returns its quoted command. */
+  private String installHook(String script) throws Exception {
+    for (int id = 1; id <= 3; id++) {
+      HostShell host = cluster.host(id);
+      host.write("/usr/sbin/hook", "#!/bin/bash -e\necho run $1 >> /var/hook-runs\n" + script);
+      host.write("/etc/sudoers.d/hook", "sluice ALL=(root) NOPASSWD: /usr/sbin/hook\n");
+      host.run("chmod +x /usr/sbin/hook; : > /var/hook-runs");
+      host.run("for f in /etc/kafka*/server.properties; do [ -e $f.good ] || cp $f $f.good; done");
+    }
+    return "'sudo -n hook'";
+  }
+
+  private List<Integer> hookRuns() throws Exception {
+    List<Integer> runs = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      runs.add(Integer.valueOf(cluster.host(id).run("wc -l < /var/hook-runs")));
+    }
+    return runs;
+  }
+
+  private void restoreFiles() throws Exception {
+    for (int id = 1; id <= 3; id++) {
+      cluster.host(id).run(RESTORE_FILES + "; systemctl start kafka kafka-controller");
+    }
   }
 
   private int activeController() throws Exception {

@@ -74,7 +74,7 @@ class SystemdFaultsIT {
 
   @AfterEach
   void removeFaults() throws Exception {
-    operator.run("rm -rf .local/state/sluice");
+    cluster.forgetRolls();
     host.run(
         """
         tar -C / -xf pristine.tar
