@@ -18,7 +18,15 @@ class StoredFormatsTest {
 
   /** Add a line for a new folder, and never change one. */
   private static final Map<String, String> CHECKSUMS =
-      Map.of("01-e19da677", "8411a35", "02-39d1386e", "8308b411", "03-1bdd1c0a", "98267959");
+      Map.of(
+          "01-e19da677",
+          "8411a35",
+          "02-39d1386e",
+          "8308b411",
+          "03-1bdd1c0a",
+          "98267959",
+          "04-5d96e1bd",
+          "32cb25ae");
 
   @Test
   void shouldNeverChangeFolder() throws Exception {
