@@ -151,6 +151,7 @@ class RollFailureIT {
                 "--reason=a test", "--node=1,2," + controller, "--management-port=0")) {
       awaitOutput(roll, BLOCKED_AFTER_CONTROLLER);
       if (OS.LINUX.isCurrentOs()) {
+        RollMarks.clear(admin); // The running roll has another journal.
         var withoutProbe = harness.withDirectory(Files.createDirectory(dir.resolve("no-probe")));
         withoutProbe.configure(RollTestHarness.PLAN_POLICY);
         assertThat(withoutProbe.plan(0, "--node=" + controller).toString())

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.MinIsrMonitor;
+import dev.sluice.integration.fixture.RollMarks;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.nio.file.Files;
@@ -156,7 +157,17 @@ class RollGuaranteesOnKafka39IT {
       cluster.assertExit(unlock, 0, 0);
       assertThat(unlock.output()).contains("Released the lock");
     }
+    // The killed roller's node is still unchecked, and only its journal knows that.
+    String markId;
+    try (var status = other.start("status")) {
+      cluster.assertExit(status, 3, 0);
+      markId = result(status).at("/marks/0/id").asText();
+    }
     try (var roll = other.start("run")) {
+      cluster.assertExit(roll, 1, 0);
+      assertThat(roll.output()).contains(dir.resolve("owner").toString(), "--waive " + markId);
+    }
+    try (var roll = other.start("run", "--waive=" + markId)) {
       cluster.assertExit(roll, 0, 0);
     }
   }
@@ -231,6 +242,7 @@ class RollGuaranteesOnKafka39IT {
       assertThat(cluster.assertHaltNamesOnlyRestartedNode(roll)).isEqualTo(1);
       assertThat(result(roll).at("/result/message").asText()).contains(secondLogDir.toString());
 
+      RollMarks.clear(cluster.admin());
       try (var plan = cluster.roller(dir.resolve("other")).start("plan")) {
         assertThat(plan.awaitExit()).as(plan.output()).isIn(0, 3);
         assertThat(result(plan).path("nodes").findValues("offlineLogDirs").toString())
