@@ -82,9 +82,11 @@ class SystemdPlatformIT {
 
       assertThat(Files.readAllLines(dir.resolve("calls")))
           .containsExactly(
+              "is-active kafka\\x2da@1",
               "stop kafka\\x2da@1",
               "reset-failed kafka\\x2da@1",
               "start kafka\\x2da@1",
+              "is-active kafka\\x2da@1",
               "sudo -n systemctl stop kafka\\x2da@1",
               "sudo -n systemctl reset-failed kafka\\x2da@1",
               "sudo -n systemctl start kafka\\x2da@1");
