@@ -3,7 +3,7 @@ kind: KubeletConfiguration
 authentication: { anonymous: { enabled: true }, webhook: { enabled: false } }
 authorization: { mode: AlwaysAllow }
 cgroupRoot: /@CGROUP@
-clusterDNS: [ "@NODE_IP@" ]
+clusterDNS: [ "@DNS@" ]
 clusterDomain: cluster.local
 resolvConf: ""
 # Updates mounted ConfigMaps and Secrets sooner than the default of one minute.

@@ -20,6 +20,7 @@ final class Drain implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   private final TestKubernetes kubernetes;
+  private final String worker;
   private final String[] arguments;
   private final StringBuilder earlierOutput = new StringBuilder();
   private String toleratedError = "failed calling webhook.*(deadline exceeded|handshake timeout)";
@@ -28,27 +29,35 @@ final class Drain implements AutoCloseable {
   private boolean uncordonEachAttempt;
   private boolean attemptUncordoned;
 
-  private Drain(TestKubernetes kubernetes, String... arguments) {
+  private Drain(TestKubernetes kubernetes, String worker, String... arguments) {
+    this.worker = worker;
     this.kubernetes = kubernetes;
     this.arguments = arguments;
     this.command = kubernetes.startKubectl(arguments);
   }
 
-  /** Evicts the pods that match the selector, and cordons the node. */
-  static Drain ofPods(TestKubernetes kubernetes, String podSelector) {
+  /** Cordons the worker, and evicts all its pods. */
+  static Drain ofWorker(TestKubernetes kubernetes, String worker) {
+    return ofPods(kubernetes, worker, "");
+  }
+
+  /** Cordons the worker, and evicts those of its pods that match the selector. */
+  static Drain ofPods(TestKubernetes kubernetes, String worker, String podSelector) {
     // Sluice's pods have an emptyDir volume, and some tests' pods have no owner.
     return new Drain(
         kubernetes,
+        worker,
         "drain",
-        TestKubernetes.NODE,
+        worker,
         "--delete-emptydir-data",
         "--force",
         "--pod-selector=" + podSelector);
   }
 
-  /** Evicts only the given pod of a StatefulSet, and cordons the node. */
+  /** Cordons the worker of a StatefulSet's pod, and evicts only that pod. */
   static Drain ofPod(TestKubernetes kubernetes, String pod) {
-    return ofPods(kubernetes, "statefulset.kubernetes.io/pod-name=" + pod);
+    return ofPods(
+        kubernetes, kubernetes.workerOf(pod), "statefulset.kubernetes.io/pod-name=" + pod);
   }
 
   /** Starts the drain again after any failed call to the webhook. */
@@ -68,7 +77,7 @@ final class Drain implements AutoCloseable {
   synchronized boolean poll() {
     var exitCode = command.exitCode();
     if (uncordonEachAttempt && !attemptUncordoned && command.output().contains("evicting pod")) {
-      kubernetes.kubectl("uncordon", TestKubernetes.NODE);
+      kubernetes.kubectl("uncordon", worker);
       attemptUncordoned = true;
     }
     if (exitCode.orElse(0) == 0) {

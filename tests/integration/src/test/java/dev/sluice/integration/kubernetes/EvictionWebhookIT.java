@@ -37,6 +37,7 @@ class EvictionWebhookIT {
         template:
           metadata: { labels: { app: kafka, drain: "true" } }
           spec:
+            nodeName: node-1
             containers: [ { name: kafka, image: "%s" } ]
             volumes: [ { name: tmp, emptyDir: {} } ]
       """
@@ -49,12 +50,21 @@ class EvictionWebhookIT {
     try (var kubernetes = new TestKubernetes()) {
       String image = "--image=" + TestKubernetes.PAUSE_IMAGE;
       kubernetes.apply(BROKER);
-      kubernetes.kubectl("run", "broker-1", image, "--labels=app=other,drain=true");
-      new RollerRelease(kubernetes, dir).apply(VALUES);
+      kubernetes.kubectl(
+          "run",
+          "broker-1",
+          image,
+          "--labels=app=other,drain=true",
+          "--overrides={\"spec\":{\"nodeName\":\"node-1\"}}");
+      var roller = new RollerRelease(kubernetes, dir);
+      roller.apply(VALUES);
+      var pods = kubernetes.podNames();
+      roller.apply(VALUES);
+      assertThat(kubernetes.podNames()).as("an upgrade keeps the secret").isEqualTo(pods);
       kubernetes.awaitReadyPods("app=kafka", 1);
       assertGuideRevealsWrongBootstrapServer();
 
-      try (var drain = Drain.ofPods(kubernetes, "drain=true")) {
+      try (var drain = Drain.ofPods(kubernetes, "node-1", "drain=true")) {
         drain.awaitDenial("broker-0", "Sluice has not connected");
         await()
             .atMost(Duration.ofMinutes(2))

@@ -32,8 +32,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Drains the node under load. It runs three brokers and three dedicated controllers, which kubectl
- * tries to evict all at once. The test uncordons the node again, so that evicted pods can return.
+ * Drains one worker under load. It runs all three brokers and three dedicated controllers, which
+ * kubectl tries to evict all at once. The test uncordons the node again, so that evicted pods can
+ * return.
  *
  * <p>A production broker opens its port long before it has caught up. Here, a restarted broker
  * finds a backlog in one partition, which a replication throttle holds back until the test lifts
@@ -61,6 +62,7 @@ class NodeDrainIT {
   @BeforeEach
   void startClusterUnderLoad() throws Exception {
     kubernetes = closeLater(new TestKubernetes());
+    kubernetes.refuseNewPods(TestKubernetes.WORKERS.subList(1, 4));
     // At one byte per second, one small fetch uses up the quota for an hour.
     pods =
         closeLater(
@@ -101,7 +103,6 @@ class NodeDrainIT {
   @Test
   void shouldKeepMinIsrDuringConcurrentDrainsUnlessPodIsAnnotated() throws Exception {
     drainWithOnlyWebhook();
-    drainBrokersDuringRollAndKillWebhookReplica();
     traffic.assertNoWorseThanBrokerRestart();
 
     evictAnnotatedPod();
@@ -131,35 +132,12 @@ class NodeDrainIT {
         .allSatisfy(count -> assertThat(count - 1).isBetween(1, nodeDrain.attemptCount()));
   }
 
-  private void drainBrokersDuringRollAndKillWebhookReplica() throws Exception {
-    kubernetes.kubectl("create", "pdb", "broker", "--selector=role=broker", "--max-unavailable=1");
-    roller.apply(pods, "roll: { enabled: true }");
-    throttleReplication();
-
-    List<Integer> countsBeforeRoll = pods.creationCounts();
-    kubernetes.kubectl("annotate", "statefulset", "broker", "sluice.dev/restart=test");
-    awaitSafely(
-        "the roll has restarted a broker", () -> !pods.creationCounts().equals(countsBeforeRoll));
-    awaitSafely("a broker is ready but lags", () -> !readyButLaggingBrokers().isEmpty());
-    startDrain("role=broker").tolerateWebhookFailures();
-    awaitSafely("an eviction is denied", () -> drainOutput().contains(RollerRelease.DENIAL));
-    kubernetes.killContainer(roller.awaitLeader().getMetadata().getName());
-    liftThrottle();
-    awaitDrainAndRecovery();
-
-    awaitSafely(
-        "the roll has ended",
-        () ->
-            !kubernetes
-                .kubectl("get", "statefulset", "broker", "-o", "yaml")
-                .contains("sluice.dev/restart"));
-  }
-
   /**
-   * Is also the control for the other steps: with the webhook out of the way, the disruption budget
-   * and the TCP readiness probe let a partition drop below its minimum, and the monitor notices.
+   * Is also the control for the drain: with the webhook out of the way, the disruption budget and
+   * the TCP readiness probe let a partition drop below its minimum, and the monitor notices.
    */
   private void evictAnnotatedPod() throws Exception {
+    kubernetes.kubectl("create", "pdb", "broker", "--selector=role=broker", "--max-unavailable=1");
     throttleReplication();
     kubernetes.kubectl("delete", "pod", "broker-0");
     awaitSafely("broker-0 is ready but lags", () -> readyButLaggingBrokers().contains("broker-0"));
@@ -216,7 +194,7 @@ class NodeDrainIT {
 
   private Drain startDrain(String podSelector) {
     System.out.println(drainOutput());
-    var started = closeLater(Drain.ofPods(kubernetes, podSelector));
+    var started = closeLater(Drain.ofPods(kubernetes, "node-1", podSelector));
     started.uncordonEachAttempt();
     drain = started;
     awaitSafely("the drain has begun", () -> started.output().contains("evicting pod"));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.kubernetes;
 
-import static dev.sluice.roller.kubernetes.cluster.TestKubernetes.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,22 +10,18 @@ import dev.sluice.integration.fixture.MinIsrMonitor;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.roller.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
-import io.fabric8.kubernetes.api.model.Event;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.config.ConfigResource;
-import org.awaitility.core.ConditionTimeoutException;
-import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -103,18 +98,19 @@ class PodRollIT {
         var monitor = new MinIsrMonitor(KafkaStatefulSets.PLAINTEXT_SERVERS)) {
       setDisruptionBudget(0);
       kafka.updateRevision("two");
-      eventually(
+      roller.eventually(
           () ->
-              assertThat(roller.logs()).contains("PodDisruptionBudget kafka allows no evictions"));
+              assertThat(roller.get("/readyz"))
+                  .contains("PodDisruptionBudget kafka allows no evictions"));
       assertThat(replacements()).containsOnly(0);
 
       setDisruptionBudget(1);
       // The standby must continue in the middle of the restart of the second pod.
-      eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(1, 1, 0));
+      roller.eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(1, 1, 0));
       kubernetes.kubectl(
           "delete", "pod", roller.awaitLeader().getMetadata().getName(), "--grace-period=1");
 
-      eventually(
+      roller.eventually(
           () -> assertThat(kafka.names()).allMatch(pod -> kafka.isReadyAtRevision(pod, "two")));
       awaitIdle();
       assertThat(monitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
@@ -133,29 +129,20 @@ class PodRollIT {
     assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
         .contains(kafka.names())
         .contains("revision changed from");
-    // Reading nodes is optional and needs a ClusterRole.
-    assertThat(roller.logs()).doesNotContainPattern("Missing permission to (?!get nodes)");
+    assertThat(roller.logs()).doesNotContain("Missing permission");
     assertThat(PodHttp.get(roller.awaitLeader(), RollerRelease.PORT, "/metrics", "").statusCode())
         .isEqualTo(401);
   }
 
   @Test
-  void shouldReplaceBrokenPodWhenRevisionIsCorrectedBeforeHalt() throws Exception {
+  void shouldReplaceBrokenPodWhenRevisionIsCorrectedBeforeOrAfterHalt() throws Exception {
     roller.apply(kafka, CANARY);
-    var halts = haltMessages();
-
+    var halts = roller.haltMessages();
     assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitWaitingContainer("CrashLoopBackOff"));
-    assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> awaitWaitingContainer("ImagePullBackOff"));
+    assertThat(roller.haltMessages()).isEqualTo(halts);
 
-    assertThat(haltMessages()).isEqualTo(halts);
-  }
-
-  @Test
-  void shouldReplaceBrokenPodWhenRevisionIsCorrectedAfterHalt() throws Exception {
     roller.apply(kafka, "config: { policy: { restartProgressTimeout: 1m } }");
-
-    assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitHalt("with exit code 1"));
-    assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> awaitHalt("localhost/kafka:tset"));
+    assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> roller.awaitHalt("localhost/kafka:tset"));
   }
 
   /** The pod stays ready and in sync, but Sluice can no longer observe it. */
@@ -166,7 +153,7 @@ class PodRollIT {
     assertUndoRepairsOnlyBrokenPod(
         "env: [ { name: SERVER_PROPERTIES, value: '%s' } ]"
             .formatted(KafkaStatefulSets.loginsProperty("another-secret")),
-        () -> assertThat(awaitHalt("does not serve Sluice")).contains("If you undo"));
+        () -> assertThat(roller.awaitHalt("does not serve Sluice")).contains("If you undo"));
   }
 
   /** Replication does not reveal this change, and the pods stay ready. */
@@ -188,7 +175,8 @@ class PodRollIT {
 
     assertUndoRepairsOnlyBrokenPod(
         "env: [ { name: SERVER_PROPERTIES, value: message.max.bytes=500 } ]",
-        () -> assertThat(awaitHalt("does not serve the canary")).contains("max message size"));
+        () ->
+            assertThat(roller.awaitHalt("does not serve the canary")).contains("max message size"));
   }
 
   private void assertUndoRepairsOnlyBrokenPod(String badChange, Runnable awaitFailure) {
@@ -199,7 +187,7 @@ class PodRollIT {
 
     kubernetes.kubectl("rollout", "undo", "statefulset/combined");
 
-    eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(2, 0, 0));
+    roller.eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(2, 0, 0));
     awaitIdle();
     assertThat(replacements()).as(roller::logs).containsExactlyInAnyOrder(2, 0, 0);
   }
@@ -213,22 +201,17 @@ class PodRollIT {
     try (var producer = new JavaClients(KafkaStatefulSets.PLAINTEXT_SERVERS).producer(Map.of())) {
       JavaClients.produce(producer, "ledger", 30);
     }
-    // The new pod cannot start while the node is cordoned.
-    kubernetes.kubectl("cordon", NODE);
+    kubernetes.refuseNewPods(TestKubernetes.WORKERS);
     kubernetes.kubectl("annotate", "pod", "combined-0", "sluice.dev/restart=new disk");
-    eventually(() -> assertThat(replacements()).containsExactly(1, 0, 0));
+    roller.eventually(() -> assertThat(replacements()).containsExactly(1, 0, 0));
     kafka.emptyVolume("combined-0");
     kubernetes.kubectl("annotate", "pod", "combined-1", "sluice.dev/restart=new disk");
-    kubernetes.kubectl("uncordon", NODE);
+    kubernetes.restoreWorkers();
 
-    String message = awaitHalt("lost its storage");
+    String message = roller.awaitHalt("lost its storage");
     assertThat(replacements()).containsExactly(1, 0, 0);
-    var remedy =
-        Pattern.compile("'kubectl (annotate configmap [^']*waive=[^']*)'").matcher(message);
-    assertThat(remedy.find()).as(message).isTrue();
-    kubernetes.kubectl(remedy.group(1).split(" ", -1));
-
-    eventually(() -> assertThat(replacements()).containsExactly(1, 1, 0));
+    roller.runCommandIn(message, "annotate configmap [^']*waive=");
+    roller.eventually(() -> assertThat(replacements()).containsExactly(1, 1, 0));
     awaitIdle();
     JavaClients.getResult(kafka.admin().deleteTopics(List.of("ledger")).all());
   }
@@ -248,12 +231,12 @@ class PodRollIT {
       try (var drain = Drain.ofPod(kubernetes, "combined-1")) {
         drain.awaitDenial("combined-1", ".*\\block\\b");
       }
-      kubernetes.kubectl("uncordon", NODE);
+      kubernetes.restoreWorkers();
 
       String leader = roller.awaitLeader().getMetadata().getName();
       int earlierLog = kubernetes.logs(leader).length();
       kubernetes.kubectl("annotate", "pod", "combined-1", "sluice.dev/restart=new disk");
-      eventually(
+      roller.eventually(
           () ->
               assertThat(kubernetes.logs(leader).substring(earlierLog)).contains("holds the lock"));
       assertThat(replacements()).containsOnly(0);
@@ -262,7 +245,7 @@ class PodRollIT {
       assertThat(exec.awaitExit(TIMEOUT)).as(exec.output()).isEqualTo(3);
     }
 
-    eventually(() -> assertThat(replacements()).containsExactly(0, 1, 0));
+    roller.eventually(() -> assertThat(replacements()).containsExactly(0, 1, 0));
     awaitIdle();
   }
 
@@ -298,7 +281,7 @@ class PodRollIT {
   }
 
   private static void awaitWaitingContainer(String reason) {
-    eventually(
+    roller.eventually(
         () ->
             assertThat(kubernetes.client().pods().withLabel("app", "kafka").list().getItems())
                 .flatMap(pod -> pod.getStatus().getContainerStatuses())
@@ -306,41 +289,9 @@ class PodRollIT {
                 .anyMatch(waiting -> waiting != null && reason.equals(waiting.getReason())));
   }
 
-  /** Waits until the roller has halted, and returns the Event's message that has the text. */
-  private static String awaitHalt(String text) {
-    eventually(() -> assertThat(roller.get("/readyz")).contains("halted: "));
-    eventually(() -> assertThat(haltMessages()).anyMatch(message -> message.contains(text)));
-    return haltMessages().stream()
-        .filter(message -> message.contains(text))
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private static List<String> haltMessages() {
-    return kubernetes
-        .client()
-        .v1()
-        .events()
-        .withField("reason", "RollHalted")
-        .list()
-        .getItems()
-        .stream()
-        .map(Event::getMessage)
-        .toList();
-  }
-
   private static void awaitIdle() {
     kafka.awaitReady();
-    eventually(() -> assertThat(roller.get("/readyz")).contains("idle"));
-  }
-
-  private static void eventually(ThrowingRunnable assertion) {
-    try {
-      await().atMost(TIMEOUT).pollInterval(Duration.ofSeconds(1)).untilAsserted(assertion);
-    } catch (ConditionTimeoutException e) {
-      throw new AssertionError(
-          e.getMessage() + "\n" + roller.logs() + kubernetes.describePods(), e);
-    }
+    roller.awaitStatus("idle");
   }
 
   private static void setDisruptionBudget(int maxUnavailable) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.kubernetes;
 
-import static dev.sluice.roller.kubernetes.cluster.TestKubernetes.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +14,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.regex.Pattern;
@@ -44,13 +44,15 @@ class RollerProbesIT {
               "--port=0",
               "--no-roll",
               "--webhook-port=0",
+              "--webhook-secret-file="
+                  + Files.writeString(dir.resolve("secret"), "0123456789abcdef"),
               "--webhook-cert-file=" + certificate.writeCertificateChain(dir.resolve("tls.crt")),
               "--webhook-key-file=" + certificate.writePrivateKey(dir.resolve("tls.key")))) {
         awaitLiveWithReadiness(webhook, 503, "Missing permission to list ");
         harness.grantPermissions();
         awaitLiveWithReadiness(webhook, 200, "");
 
-        kubernetes.kubectl("cordon", NODE);
+        kubernetes.refuseNewPods(TestKubernetes.WORKERS);
         kubernetes.kubectl("delete", "pod", "combined-0");
         awaitLiveWithReadiness(webhook, 503, "No broker responds");
       }
@@ -58,7 +60,7 @@ class RollerProbesIT {
       try (var roller = harness.startRoller("serve", "--port=0")) {
         awaitLiveWithReadiness(
             roller, 503, "waiting for the cluster: Cannot fetch the cluster ID from ");
-        kubernetes.kubectl("uncordon", NODE);
+        kubernetes.restoreWorkers();
         awaitLiveWithReadiness(roller, 200, "idle");
         assertThat(PodRollTestHarness.leaseHolder(kubernetes)).isNotEmpty();
       }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.kubernetes;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.KafkaStatefulSets;
@@ -8,6 +9,7 @@ import dev.sluice.integration.fixture.PodRollTestHarness;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
 import dev.sluice.roller.kubernetes.HelmChart;
 import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
+import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.Pod;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.ThrowingRunnable;
 
 /** A release of the roller's chart with the eviction webhook and a management token. */
 final class RollerRelease {
@@ -116,7 +122,7 @@ final class RollerRelease {
             () -> {
               String holder = PodRollTestHarness.leaseHolder(kubernetes);
               return pods().stream()
-                  .filter(pod -> pod.getMetadata().getDeletionTimestamp() == null)
+                  .filter(TestKubernetes::isReady)
                   .filter(pod -> holder.contains(pod.getMetadata().getName()))
                   .findFirst();
             },
@@ -129,10 +135,60 @@ final class RollerRelease {
     return PodHttp.get(awaitLeader(), PORT, path, TOKEN).body();
   }
 
-  /** Returns the logs of the current pods. */
+  /** Returns the logs of every pod that the release has had. */
   String logs() {
-    return pods().stream()
-        .map(pod -> kubernetes.logs(pod.getMetadata().getName()))
+    return kubernetes.podNames().stream()
+        .filter(pod -> pod.startsWith(NAME))
+        .map(kubernetes::logs)
         .collect(Collectors.joining("\n"));
+  }
+
+  /** Waits until the leader's status has all the texts, and returns the status. */
+  String awaitStatus(String... texts) {
+    var status = new AtomicReference<>("");
+    eventually(
+        () -> {
+          status.set(get("/readyz"));
+          assertThat(status.get()).contains(texts);
+        });
+    return status.get();
+  }
+
+  /**
+   * Waits until the roller has halted, and returns the latest Event's message that has the text.
+   */
+  String awaitHalt(String text) {
+    awaitStatus("halted: ", text);
+    eventually(() -> assertThat(haltMessages()).anyMatch(message -> message.contains(text)));
+    return haltMessages().stream().filter(message -> message.contains(text)).toList().getLast();
+  }
+
+  List<String> haltMessages() {
+    return eventMessages("RollHalted");
+  }
+
+  List<String> eventMessages(String reason) {
+    var events = kubernetes.client().v1().events().withField("reason", reason).list().getItems();
+    return events.stream().map(Event::getMessage).toList();
+  }
+
+  /** Runs the quoted kubectl command of a message whose arguments begin with the expression. */
+  void runCommandIn(String message, String start) {
+    var command = Pattern.compile("'kubectl (" + start + "[^']*)'").matcher(message);
+    assertThat(command.find()).as(message).isTrue();
+    kubernetes.kubectl(command.group(1).split(" ", -1));
+  }
+
+  /** Waits until an assertion holds. A request may fail while the leader changes. */
+  void eventually(ThrowingRunnable assertion) {
+    try {
+      await()
+          .atMost(Duration.ofMinutes(5))
+          .pollInterval(Duration.ofSeconds(1))
+          .ignoreExceptionsInstanceOf(IOException.class)
+          .untilAsserted(assertion);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(e.getMessage() + "\n" + logs() + kubernetes.describePods(), e);
+    }
   }
 }

@@ -61,14 +61,14 @@ class StrimziRollIT {
         .contains("evictions.sluice.dev", BROKERS.getFirst());
     setBrokerRevision(kubernetes, "one");
 
-    // On a cordoned node, the evicted controller stays down.
-    kubernetes.kubectl("cordon", TestKubernetes.NODE);
+    // Without a worker for it, the evicted controller stays down.
+    kubernetes.refuseNewPods(TestKubernetes.WORKERS);
     guide.eventually(() -> assertThat(evict(kubernetes, first, false)).isEmpty());
     assertThat(evict(kubernetes, second, false).orElse("")).contains("evictions.sluice.dev");
     guide.eventually(() -> assertThat(kubernetes.creationCount(first)).isEqualTo(2));
     assertThat(evict(kubernetes, second, false).orElse("")).contains("evictions.sluice.dev");
 
-    kubernetes.kubectl("uncordon", TestKubernetes.NODE);
+    kubernetes.restoreWorkers();
     guide.eventually(() -> assertThat(evict(kubernetes, second, false)).isEmpty());
     guide.eventually(
         () ->

@@ -26,7 +26,13 @@ final class PodHistory implements ResourceEventHandler<Pod> {
   /** An open file stays readable after the kubelet has deleted it. */
   private final Map<Path, ContainerLog> logs = new LinkedHashMap<>();
 
+  private final Path clusterDir;
+
   private record ContainerLog(String pod, FileChannel file) {}
+
+  PodHistory(Path clusterDir) {
+    this.clusterDir = clusterDir;
+  }
 
   @Override
   public synchronized void onAdd(Pod pod) {
@@ -39,8 +45,9 @@ final class PodHistory implements ResourceEventHandler<Pod> {
       }
       openLog(
           name,
-          Path.of(
-              "/var/log/pods",
+          clusterDir.resolve(
+              pod.getSpec().getNodeName(),
+              "var/log/pods",
               String.join("_", TestKubernetes.NAMESPACE, name, uid),
               container.getName(),
               container.getRestartCount() + ".log"));
@@ -68,6 +75,10 @@ final class PodHistory implements ResourceEventHandler<Pod> {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  synchronized List<String> names() {
+    return namesByUid.values().stream().distinct().toList();
   }
 
   synchronized int creationCount(String pod) {

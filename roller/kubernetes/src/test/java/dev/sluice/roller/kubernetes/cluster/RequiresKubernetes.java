@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Gives a test class the Kubernetes node to itself, or skips the class if there is no node. */
+/** Gives a test class the Kubernetes cluster to itself, or skips the class if there is none. */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("acceptance")
 @Tag("kubernetes")
-@ResourceLock(TestKubernetes.NODE)
+@ResourceLock("kubernetes")
 @EnabledIfEnvironmentVariable(
-    named = "SLUICE_TEST_NODE",
+    named = "SLUICE_TEST_CLUSTER",
     matches = ".+",
-    disabledReason = "needs a Kubernetes node, which '.ci/run kubernetes' starts as root")
+    disabledReason = "needs a Kubernetes cluster, which '.ci/run kubernetes' starts as root")
 public @interface RequiresKubernetes {}

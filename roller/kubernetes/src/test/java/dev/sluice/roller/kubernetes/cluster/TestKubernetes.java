@@ -12,6 +12,8 @@ import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import io.fabric8.kubernetes.client.readiness.Readiness;
 import java.io.IOException;
@@ -27,17 +29,25 @@ import java.util.stream.Collectors;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * The cluster of {@code tests/kubernetes/node}, for a test class that has {@link
+ * The cluster of {@code tests/kubernetes/cluster}, for a test class that has {@link
  * RequiresKubernetes}. It is empty at the start, and closing it deletes what the test has created.
  *
- * <p>The test runs on the cluster's only node, so it resolves cluster DNS names and reaches pods
- * and Services. Names refer to the namespace {@value #NAMESPACE}. Thread-safe.
+ * <p>The test runs on the control plane, where it resolves cluster DNS names and reaches pods and
+ * Services. Names refer to the namespace {@value #NAMESPACE}. Thread-safe.
  */
 public final class TestKubernetes implements AutoCloseable {
 
   public static final String NAMESPACE = "kafka";
 
-  public static final String NODE = "node-1";
+  public static final List<String> WORKERS = List.of("node-1", "node-2", "node-3", "node-4");
+
+  /** The label of a volume that only one worker can attach. */
+  public static final String HOSTNAME = "kubernetes.io/hostname";
+
+  /** The last two workers are in {@code zone-3}. */
+  public static final String ZONE = "topology.kubernetes.io/zone";
+
+  private static final String WORKER_SCRIPT = "../../tests/kubernetes/worker";
 
   /** The image of a container that sleeps until it is stopped. */
   public static final String PAUSE_IMAGE = "localhost/pause:test";
@@ -64,6 +74,8 @@ public final class TestKubernetes implements AutoCloseable {
           "/apis/networking.k8s.io/v1/namespaces/%s/networkpolicies",
           "/apis/rbac.authorization.k8s.io/v1/namespaces/%s/rolebindings",
           "/apis/rbac.authorization.k8s.io/v1/namespaces/%s/roles",
+          "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings?labelSelector=helm.sh/chart",
+          "/apis/rbac.authorization.k8s.io/v1/clusterroles?labelSelector=helm.sh/chart",
           "/apis/coordination.k8s.io/v1/namespaces/%s/leases",
           "/api/v1/namespaces/%s/pods",
           "/api/v1/namespaces/%s/services",
@@ -74,10 +86,10 @@ public final class TestKubernetes implements AutoCloseable {
           "/api/v1/persistentvolumes",
           "/api/v1/namespaces/%s/events");
 
-  private final Path nodeDir = Path.of(System.getenv("SLUICE_TEST_NODE"));
-  private final Path dir = Files.createTempDirectory(nodeDir, "test");
+  private final Path clusterDir = Path.of(System.getenv("SLUICE_TEST_CLUSTER"));
+  private final Path dir = Files.createTempDirectory(clusterDir, "test");
   private final KubernetesClient client = createClient("test", API_SERVER_PORT);
-  private final PodHistory history = new PodHistory();
+  private final PodHistory history = new PodHistory(clusterDir);
   private final SharedIndexInformer<Pod> informer = client.pods().inform(history);
   private final AtomicInteger fileCount = new AtomicInteger();
 
@@ -114,7 +126,7 @@ public final class TestKubernetes implements AutoCloseable {
   }
 
   public Path caCertificate() {
-    return nodeDir.resolve("ca.crt");
+    return clusterDir.resolve("ca.crt");
   }
 
   public String createToken(String serviceAccount) {
@@ -165,8 +177,13 @@ public final class TestKubernetes implements AutoCloseable {
     }
   }
 
-  /** Creates the volume that a claim will be bound to, and returns its directory on the node. */
+  /** Creates a volume for a claim, which follows its pod to any worker. Returns its directory. */
   public Path provisionVolume(String claim) {
+    return provisionVolume(claim, "kubernetes.io/os", "linux");
+  }
+
+  /** Creates a volume for a claim, which only the workers that have the label can attach. */
+  public Path provisionVolume(String claim, String label, String value) {
     Path directory = dir.resolve("volumes").resolve(claim);
     client
         .resource(
@@ -179,8 +196,10 @@ public final class TestKubernetes implements AutoCloseable {
               capacity: { storage: 1Gi }
               claimRef: { namespace: %2$s, name: %1$s }
               hostPath: { path: %3$s, type: DirectoryOrCreate }
+              nodeAffinity:
+                required: { nodeSelectorTerms: [ { matchExpressions: [ { key: %4$s, operator: In, values: [ %5$s ] } ] } ] }
             """
-                .formatted(claim, NAMESPACE, directory))
+                .formatted(claim, NAMESPACE, directory, label, value))
         .create();
     return directory;
   }
@@ -198,8 +217,8 @@ public final class TestKubernetes implements AutoCloseable {
     var builder = new ProcessBuilder(command);
 
     // Keeps caches out of the user's home directory.
-    builder.environment().put("HOME", nodeDir.toString());
-    return new Command(builder, newFile(program));
+    builder.environment().put("HOME", clusterDir.toString());
+    return new Command(builder, newFile("output"));
   }
 
   private String awaitSuccess(Command command) {
@@ -213,6 +232,37 @@ public final class TestKubernetes implements AutoCloseable {
 
   private Path newFile(String prefix) {
     return dir.resolve(prefix + "-" + fileCount.incrementAndGet());
+  }
+
+  // Workers
+
+  /** Runs an action of {@code tests/kubernetes/worker}, such as {@code kill}, on a worker. */
+  public void worker(String action, String worker) {
+    awaitSuccess(startCommand(WORKER_SCRIPT, action, worker));
+  }
+
+  /** Returns the worker of a pod. */
+  public String workerOf(String pod) {
+    return client.pods().withName(pod).require().getSpec().getNodeName();
+  }
+
+  /** Keeps new pods off the workers with a taint, which Sluice does not take for a drain. */
+  public void refuseNewPods(List<String> workers) {
+    workers.forEach(worker -> kubectl("taint", "node", worker, "test:NoSchedule"));
+  }
+
+  /** Undoes every cordon, taint and fault. */
+  public void restoreWorkers() {
+    for (String worker : WORKERS) {
+      boolean hasPower = Files.exists(clusterDir.resolve(worker).resolve("pid"));
+      worker(hasPower ? "heal" : "start", worker);
+      client
+          .nodes()
+          .withName(worker)
+          .patch(
+              PatchContext.of(PatchType.JSON_MERGE),
+              "{\"spec\":{\"unschedulable\":null,\"taints\":null}}");
+    }
   }
 
   // Pods
@@ -236,6 +286,11 @@ public final class TestKubernetes implements AutoCloseable {
     return Readiness.isPodReady(pod) && pod.getMetadata().getDeletionTimestamp() == null;
   }
 
+  /** Returns the name of every pod that has existed, oldest first. */
+  public List<String> podNames() {
+    return history.names();
+  }
+
   /** Returns how many pods with this name have been created. */
   public int creationCount(String podName) {
     return history.creationCount(podName);
@@ -251,11 +306,21 @@ public final class TestKubernetes implements AutoCloseable {
     return history.logs(podName);
   }
 
-  /** Sends SIGKILL to a pod's process, which the kubelet then restarts. */
-  public void killContainer(String podName) {
+  /** Sends a signal such as KILL to a pod's process. The kubelet restarts a process that ends. */
+  public void signalContainer(String podName, String signal) {
     var status = client.pods().withName(podName).require().getStatus().getContainerStatuses();
     String id = status.getFirst().getContainerID().replace("containerd://", "");
-    awaitSuccess(startCommand("ctr", "--namespace=k8s.io", "task", "kill", "--signal=KILL", id));
+    awaitSuccess(
+        startCommand(
+            WORKER_SCRIPT,
+            "run",
+            workerOf(podName),
+            "ctr",
+            "--namespace=k8s.io",
+            "task",
+            "kill",
+            "--signal=" + signal,
+            id));
   }
 
   /** Returns the status of every pod and the end of the logs of those that are not ready. */
@@ -286,13 +351,13 @@ public final class TestKubernetes implements AutoCloseable {
       Path logs = Path.of("target", "pod-logs").resolve(dir.getFileName()).toAbsolutePath();
       history.saveLogs(logs);
       System.out.println("The logs of the pods are in " + logs);
+      restoreWorkers();
       // A controller can still create a pod for an owner that was just deleted.
       await("the test's objects are deleted")
           .atMost(TIMEOUT)
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(500))
           .until(() -> COLLECTIONS.stream().mapToInt(this::deleteAll).sum() == 0);
-      kubectl("uncordon", NODE);
       awaitSuccess(startCommand("rm", "-rf", dir.resolve("volumes").toString()));
     }
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Gives tests access to the real node that {@code tests/kubernetes/node} starts. */
+/** Gives tests access to the real cluster that {@code tests/kubernetes/cluster} starts. */
 @NullMarked
 package dev.sluice.roller.kubernetes.cluster;
 
