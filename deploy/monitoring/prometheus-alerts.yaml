@@ -225,7 +225,7 @@ groups:
           runbook: docs/roller/troubleshooting.md#a-roll-is-waiting
 
       - alert: SluiceRollNodeNotReady
-        expr: sluice_roll_node_state{state=~"not_running|not_ready"} == 1
+        expr: sluice_roll_node_state{state=~"not_running|not_ready|unknown"} == 1
         for: 10m
         labels: { severity: critical }
         annotations:

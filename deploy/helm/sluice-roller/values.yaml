@@ -33,6 +33,10 @@ webhook:
   # expression, such as kafka-ui-.+. Evictions of these pods are never checked, so it must not match a Kafka pod.
   ignoredPods: ""
   port: 8443
+  # Ends the webhook's path, so that only the API server can call it: 16 to 63 lowercase letters and digits. By default, the chart
+  # creates one and keeps it across upgrades. `helm template` and Argo CD cannot look it up, so set it there, or every
+  # rendering replaces the pods and interrupts drains.
+  pathSecret: ""
   # Either supply a certificate for the name SERVICE.NAMESPACE.svc ...
   tls:
     # A Secret with the keys tls.crt and tls.key.
@@ -71,7 +75,9 @@ extraArgs: []
 rbac:
   # Creates a Role in the Kafka pods' namespace with only the permissions that the functions and config above need.
   create: true
-  # More rules for that Role, for example to get a Secret that a sluice.dev/configuration annotation names.
+  # Also creates a ClusterRole to read nodes and PersistentVolumes. Without it, Sluice sees no cordon and no dead node.
+  readNodes: true
+  # More rules for the Role, for example to get a Secret that a sluice.dev/configuration annotation names.
   extraRules: []
 
 # Lets the roller through Strimzi's NetworkPolicy to the controller listener (9090), the replication listener (9091) and

@@ -71,6 +71,18 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end }}
 
+{{/* The secret that ends the webhook's path. It is kept in the values, so that all templates get the same random one. */}}
+{{- define "sluice-roller.pathSecret" -}}
+{{- if not .Values.webhook.pathSecret -}}
+  {{- $stored := lookup "v1" "Secret" .Release.Namespace (printf "%s-webhook-path" (include "sluice-roller.fullname" .)) -}}
+  {{- $_ := dig "data" "secret" "" $stored | b64dec | default (randAlphaNum 32 | lower) | set .Values.webhook "pathSecret" -}}
+{{- end -}}
+{{- if not (regexMatch "^[a-z0-9]{16,63}$" .Values.webhook.pathSecret) -}}
+  {{- fail "webhook.pathSecret must be 16 to 63 lowercase letters and digits, as from 'openssl rand -hex 16'." -}}
+{{- end -}}
+{{- .Values.webhook.pathSecret -}}
+{{- end }}
+
 {{/* The prefix that the Bitnami Kafka chart gives the resources of the release clusterName. */}}
 {{- define "sluice-roller.bitnamiName" -}}
 {{ .Values.clusterName }}{{ if not (contains "kafka" .Values.clusterName) }}-kafka{{ end }}

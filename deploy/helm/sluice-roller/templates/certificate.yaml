@@ -43,6 +43,8 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "sluice-roller.labels" . | nindent 4 }}
 spec:
+  # A self-signed certificate takes its issuer's name from here, and Java refuses an empty one.
+  commonName: {{ $name }}-webhook
   dnsNames: [{{ $name }}.{{ .Release.Namespace }}.svc]
   secretName: {{ include "sluice-roller.webhookSecret" . }}
   privateKey: { encoding: PKCS8 }

@@ -16,8 +16,11 @@ spec:
         {{- include "sluice-roller.selectorLabels" . | nindent 8 }}
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
       annotations:
-        # The roller reads roll.yaml only at startup.
+        # The roller reads these only at startup.
         checksum/config: {{ include "sluice-roller.config" . | sha256sum }}
+        {{- if .Values.webhook.enabled }}
+        checksum/webhook-path: {{ include "sluice-roller.pathSecret" . | sha256sum }}
+        {{- end }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       serviceAccountName: {{ include "sluice-roller.fullname" . }}
@@ -56,6 +59,7 @@ spec:
             - --webhook-port={{ .Values.webhook.port }}
             - --webhook-cert-file=/etc/sluice/webhook/tls.crt
             - --webhook-key-file=/etc/sluice/webhook/tls.key
+            - --webhook-secret-file=/etc/sluice/webhook-path/secret
             {{- end }}
             {{- if not .Values.roll.enabled }}
             - --no-roll
@@ -106,6 +110,7 @@ spec:
             {{- end }}
             {{- if .Values.webhook.enabled }}
             - { name: webhook, mountPath: /etc/sluice/webhook, readOnly: true }
+            - { name: webhook-path, mountPath: /etc/sluice/webhook-path, readOnly: true }
             {{- end }}
             {{- range $directory, $secret := .Values.secretMounts }}
             {{- if $secret }}
@@ -126,6 +131,8 @@ spec:
         {{- if .Values.webhook.enabled }}
         - name: webhook
           secret: { secretName: {{ include "sluice-roller.webhookSecret" . | quote }} }
+        - name: webhook-path
+          secret: { secretName: {{ include "sluice-roller.fullname" . }}-webhook-path }
         {{- end }}
         {{- range $directory, $secret := .Values.secretMounts }}
         {{- if $secret }}

@@ -13,6 +13,7 @@ rules:
   - { apiGroups: [apps], resources: [statefulsets], verbs: [list] }
   - { apiGroups: [core.strimzi.io], resources: [strimzipodsets], verbs: [list] }
   - { apiGroups: [kafka.strimzi.io], resources: [kafkas], verbs: [get] }
+  - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get] }
   # The desired configuration, the approved evictions and the journal. Kubernetes cannot restrict create to a name.
   - { apiGroups: [""], resources: [configmaps], verbs: [get, create] }
   {{- if .Values.roll.enabled }}
@@ -30,7 +31,6 @@ rules:
   {{- if .Values.roll.enabled }}
   - { apiGroups: [""], resources: [pods], verbs: [watch] }
   - { apiGroups: [""], resources: [pods/log], verbs: [get] }
-  - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get] }
   - { apiGroups: [""], resources: [events], verbs: [create] }
   - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update] }
   {{- if $evicts }}
@@ -68,4 +68,32 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "sluice-roller.fullname" . }}
     namespace: {{ .Release.Namespace }}
+{{- /* `helm upgrade --reuse-values` leaves the value unset if the release is older than the value. */}}
+{{- if ne (toString .Values.rbac.readNodes) "false" }}
+{{- $clusterName := printf "%s.%s" (include "sluice-roller.fullname" .) .Release.Namespace }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $clusterName }}
+  labels: {{- include "sluice-roller.labels" . | nindent 4 }}
+rules:
+  # Whether a pod could come back: the cordons, the dead nodes, and the nodes that its volumes fit.
+  - { apiGroups: [""], resources: [nodes], verbs: [get, list] }
+  - { apiGroups: [""], resources: [persistentvolumes], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ $clusterName }}
+  labels: {{- include "sluice-roller.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: {{ $clusterName }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "sluice-roller.fullname" . }}
+    namespace: {{ .Release.Namespace }}
+{{- end }}
 {{- end }}

@@ -7,6 +7,15 @@
 {{- /* Fails if the expression is invalid. The API server would notice only at the first eviction. */}}
 {{- $_ := mustRegexMatch $pattern "" -}}
 apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ $name }}-webhook-path
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "sluice-roller.labels" . | nindent 4 }}
+data:
+  secret: {{ include "sluice-roller.pathSecret" . | b64enc }}
+---
+apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "sluice-roller.fullname" . }}
@@ -30,7 +39,11 @@ webhooks:
   - name: evictions.sluice.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      service: { name: {{ $name }}, namespace: {{ quote .Release.Namespace }}, port: 443, path: /validate-eviction }
+      service:
+        name: {{ $name }}
+        namespace: {{ quote .Release.Namespace }}
+        port: 443
+        path: /validate-eviction/{{ include "sluice-roller.pathSecret" . }}
       {{- with .Values.webhook.tls.caBundle }}
       caBundle: {{ b64enc . }}
       {{- end }}

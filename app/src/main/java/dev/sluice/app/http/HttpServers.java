@@ -156,7 +156,8 @@ public final class HttpServers {
   private static void onUnexpectedError(Exception error, Context ctx) {
     LOG.atError()
         .setCause(error)
-        .addKeyValue("path", ctx.path())
+        // The route, because the path of the eviction webhook holds a secret.
+        .addKeyValue("path", ctx.endpoint().path)
         .log("Unexpected error while handling a management request");
     respondWithProblem(
         ctx, new ProblemException(500, "An unexpected error occurred. Check the server's log."));

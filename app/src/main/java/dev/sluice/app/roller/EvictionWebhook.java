@@ -44,14 +44,16 @@ public final class EvictionWebhook implements AutoCloseable {
   /**
    * Starts the server, and connects to Kafka in the background.
    *
+   * @param rolls whether this process also rolls the cluster
    * @param health receives the state of the connections to Kafka and Kubernetes
    * @param progress receives a message whenever the reason for waiting for Kafka changes
    * @param onDecision called concurrently for each review
-   * @throws IOException if the platform is not Kubernetes, or the certificate is unusable
+   * @throws IOException if the platform is not Kubernetes, or the certificate or secret is unusable
    */
   public static EvictionWebhook start(
       RollConfig config,
       EvictionWebhookServer.Config serverConfig,
+      boolean rolls,
       RollControllerHealth health,
       Consumer<String> progress,
       Consumer<Decision> onDecision)
@@ -76,7 +78,7 @@ public final class EvictionWebhook implements AutoCloseable {
     }
     var webhook = new EvictionWebhook(kubernetes, reviewer, server);
     var connector = new RetryingClusterConnector(config, health, progress);
-    webhook.executor.execute(() -> webhook.run(connector, config, health));
+    webhook.executor.execute(() -> webhook.run(connector, config, rolls, health));
     var _ =
         webhook.executor.scheduleWithFixedDelay(
             server::reloadCertificate, 0, POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -89,13 +91,17 @@ public final class EvictionWebhook implements AutoCloseable {
   }
 
   private void run(
-      RetryingClusterConnector connector, RollConfig config, RollControllerHealth health) {
+      RetryingClusterConnector connector,
+      RollConfig config,
+      boolean rolls,
+      RollControllerHealth health) {
     try (var session = connector.connect()) {
       var runner = session.runner();
       reviewer.onConnected(
           runner.clusterId(),
           () -> runner.observe(kubernetes.kafkaLockOwnerPrefix()),
-          config.policy());
+          config.policy(),
+          rolls);
       LOG.atInfo().log("Checking pod evictions for Kafka cluster {}", runner.clusterId());
       while (true) {
         poll(session, health);

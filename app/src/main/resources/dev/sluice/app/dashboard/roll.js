@@ -42,6 +42,7 @@ const WAIT_TITLES = {
   maintenance_window: "Waiting for a maintenance window",
   pause: "Waiting for the operator to resume the roll",
   concurrent_roll: "Waiting for another roll",
+  kubernetes: "Waiting for Kubernetes",
 };
 
 const STAGE_LABELS = {

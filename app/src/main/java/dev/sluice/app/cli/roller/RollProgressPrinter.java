@@ -289,6 +289,10 @@ public final class RollProgressPrinter implements RollListener {
       }
       warnedOfUnsafeStop = warning.isPresent();
     }
+    if (wait.reason() instanceof WaitReason.WaitsForKubernetes) {
+      printWaitReason(wait); // A node's status line would cut off the remedy.
+      return;
+    }
     for (NodeAssessment node : wait.nodes()) {
       if (node.isChanging()
           && timings.containsKey(node.nodeId())
@@ -478,6 +482,12 @@ public final class RollProgressPrinter implements RollListener {
   public void onUnrelatedTrouble(Incident trouble) {
     now = trouble.time();
     println("Warning: " + trouble.message());
+  }
+
+  @Override
+  public void onUnverifiedPod(Instant time, String message) {
+    now = time;
+    println("Not verified: " + message);
   }
 
   @Override

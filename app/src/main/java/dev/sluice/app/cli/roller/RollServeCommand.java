@@ -55,7 +55,7 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  sluice roll serve -c roll.yaml",
       "  sluice roll serve -c roll.yaml --bind-address 0.0.0.0 --port 9191",
-      "  sluice roll serve -c roll.yaml --no-roll --webhook-cert-file tls.crt --webhook-key-file tls.key"
+      "  sluice roll serve -c roll.yaml --no-roll --webhook-cert-file tls.crt --webhook-key-file tls.key --webhook-secret-file secret"
     })
 final class RollServeCommand implements Callable<Integer> {
 
@@ -106,6 +106,13 @@ final class RollServeCommand implements Callable<Integer> {
       paramLabel = "FILE",
       description = "The PEM private key of the webhook certificate.")
   private @Nullable Path webhookKeyFile;
+
+  @Option(
+      names = "--webhook-secret-file",
+      paramLabel = "FILE",
+      description =
+          "A file with the secret that ends the webhook's path, so that only the API server can call it.")
+  private @Nullable Path webhookSecretFile;
 
   @Option(
       names = "--webhook-port",
@@ -180,19 +187,20 @@ final class RollServeCommand implements Callable<Integer> {
   }
 
   private Optional<EvictionWebhookServer.Config> webhookConfig() {
-    if (webhookCertFile != null && webhookKeyFile != null) {
+    if (webhookCertFile != null && webhookKeyFile != null && webhookSecretFile != null) {
       return Optional.of(
           new EvictionWebhookServer.Config(
-              bindAddress, webhookPort, webhookCertFile, webhookKeyFile));
+              bindAddress, webhookPort, webhookCertFile, webhookKeyFile, webhookSecretFile));
     }
     if (noRoll
         || webhookCertFile != null
         || webhookKeyFile != null
+        || webhookSecretFile != null
         || spec.commandLine().getParseResult().hasMatchedOption("--webhook-port")) {
       throw new ParameterException(
           spec.commandLine(),
           (noRoll ? "--no-roll runs only the eviction webhook, which" : "The eviction webhook")
-              + " requires --webhook-cert-file and --webhook-key-file.");
+              + " requires --webhook-cert-file, --webhook-key-file and --webhook-secret-file.");
     }
     return Optional.empty();
   }
@@ -208,13 +216,14 @@ final class RollServeCommand implements Callable<Integer> {
         EvictionWebhook.start(
             config,
             serverConfig,
+            !noRoll,
             noRoll ? health : new RollControllerHealth(Clock.systemUTC()),
             noRoll ? terminal.err()::println : _ -> {},
             decision -> metrics.onEvictionReviewed(decision.allowed()));
     terminal
         .err()
         .println(
-            "Eviction webhook: https://%s:%d%s"
+            "Eviction webhook: https://%s:%d%s/SECRET"
                 .formatted(bindAddress, webhook.port(), EvictionWebhookServer.PATH));
     return webhook;
   }

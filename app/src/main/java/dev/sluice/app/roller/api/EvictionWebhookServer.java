@@ -11,6 +11,7 @@ import dev.sluice.proxy.runtime.tls.AllowDenyList;
 import dev.sluice.proxy.runtime.tls.FileReference;
 import dev.sluice.proxy.runtime.tls.PrivateKeyConfig;
 import dev.sluice.proxy.runtime.tls.SslContextLoader;
+import dev.sluice.proxy.runtime.tls.TextFile;
 import dev.sluice.proxy.runtime.tls.TlsConfig;
 import dev.sluice.proxy.runtime.tls.TlsMaterialException;
 import dev.sluice.proxy.runtime.tls.TrustConfig;
@@ -24,6 +25,7 @@ import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -41,6 +43,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves the validating admission webhook for pod evictions over HTTPS, using {@code
  * admission.k8s.io/v1}.
+ *
+ * <p>The path ends in a secret, which only the API server knows from the webhook's registration.
+ * Any other caller could read topic names in a denial, and hold up drains and rolls.
  *
  * <p>A denial has status 429, which makes {@code kubectl drain} print the reason and retry. Any
  * other status would abort the drain. Thread-safe.
@@ -70,8 +75,10 @@ public final class EvictionWebhookServer implements AutoCloseable {
    * @param port the port, or 0 for an ephemeral port
    * @param certificateFile the certificate chain in PEM format
    * @param keyFile the unencrypted private key in PEM format
+   * @param secretFile holds the last segment of the path
    */
-  public record Config(String bindAddress, int port, Path certificateFile, Path keyFile) {}
+  public record Config(
+      String bindAddress, int port, Path certificateFile, Path keyFile, Path secretFile) {}
 
   record AdmissionReview(String apiVersion, String kind, AdmissionResponse response) {}
 
@@ -84,6 +91,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
 
   private final Config config;
   private final Reviewer reviewer;
+  private final byte[] secretPath;
   private final SslContextFactory.Server sslContextFactory = new SslContextFactory.Server();
   private final Javalin javalin;
 
@@ -95,6 +103,7 @@ public final class EvictionWebhookServer implements AutoCloseable {
   private EvictionWebhookServer(Config config, Reviewer reviewer) throws IOException {
     this.config = config;
     this.reviewer = reviewer;
+    this.secretPath = readSecretPath(config.secretFile());
     this.currentKey = readKey(config);
     sslContextFactory.setSslContext(load(currentKey));
     this.javalin =
@@ -113,13 +122,38 @@ public final class EvictionWebhookServer implements AutoCloseable {
 
   private void register(RoutesConfig routes) {
     Probes.registerLiveness(routes, () -> true);
-    routes.post(PATH, this::respond);
+    // The handler takes every path, because Javalin would quote an unknown one in its response.
+    routes.post("/*", this::respond);
+  }
+
+  /**
+   * The API server accepts only such a segment in the path of a Service (ValidateWebhookService).
+   */
+  private static byte[] readSecretPath(Path file) throws IOException {
+    String secret;
+    try {
+      secret = TextFile.readFirstLine(file).strip();
+    } catch (IOException e) {
+      throw new IOException(
+          "--webhook-secret-file "
+              + FileReference.describeSecretFile(file)
+              + " "
+              + e.getMessage()
+              + ".",
+          e);
+    }
+    if (!secret.matches("[a-z0-9]{16,63}")) {
+      throw new IOException(
+          "--webhook-secret-file %s must hold 16 to 63 lowercase letters and digits, as from 'openssl rand -hex 16'."
+              .formatted(file));
+    }
+    return (PATH + "/" + secret).getBytes(StandardCharsets.UTF_8);
   }
 
   /**
    * Starts a server.
    *
-   * @throws IOException if the certificate or key is unusable
+   * @throws IOException if the certificate, key or secret is unusable
    * @throws io.javalin.util.JavalinBindException if the port is in use
    */
   public static EvictionWebhookServer start(Config config, Reviewer reviewer) throws IOException {
@@ -134,6 +168,10 @@ public final class EvictionWebhookServer implements AutoCloseable {
   private void respond(Context ctx) throws InterruptedException {
     // The API server would keep using an open connection after the Service has dropped this pod.
     ctx.header("Connection", "close");
+    if (!MessageDigest.isEqual(secretPath, ctx.path().getBytes(StandardCharsets.UTF_8))) {
+      throw new ProblemException(
+          404, "The path does not end in the secret from --webhook-secret-file.");
+    }
     var request = toAdmissionRequest(parseRequest(readBody(ctx)));
     LimitedConnector.exemptFromEviction(ctx);
     Decision decision = review(request.eviction());

@@ -66,10 +66,11 @@ public record RollJson(
             case WaitReason.OutOfWindow _ -> "maintenance_window";
             case WaitReason.Paused _ -> "pause";
             case WaitReason.ConcurrentRoll _ -> "concurrent_roll";
+            case WaitReason.WaitsForKubernetes _ -> "kubernetes";
           };
       return new Wait(
           kind,
-          wait.reason().message(),
+          wait.cause(),
           RollState.of(wait) instanceof RollState.Rolling(var nodeIds) ? nodeIds : List.of());
     }
   }

@@ -32,7 +32,9 @@ import dev.sluice.roller.planner.snapshot.NodeChecks;
 import dev.sluice.roller.planner.snapshot.NodeRole;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Obstacles;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartTrigger;
+import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
 import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollOutcome;
@@ -312,7 +314,15 @@ class RollProgressPrinterTest {
         state,
         outdated ? RESTART : new RequiredAction.None(),
         Optional.empty(),
-        Optional.of(Instant.ofEpochSecond(outdated ? 0 : 1)),
+        Optional.of(
+            new PlatformStatus(
+                ProcessState.RUNNING,
+                Instant.ofEpochSecond(outdated ? 0 : 1),
+                true,
+                "",
+                "",
+                "",
+                List.of())),
         0,
         false,
         false,

@@ -40,6 +40,7 @@ class EvictionWebhookServerTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+  private static final String SECRET = "0123456789abcdef";
   private static final String REVIEW =
       """
       {"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview",
@@ -164,6 +165,34 @@ class EvictionWebhookServerTest {
   }
 
   @Test
+  void shouldReviewNothingWithoutSecretAndNeverQuoteIt() throws Exception {
+    writeCertificate(authority);
+    try (var server = start();
+        var http = newClient(authority)) {
+      for (String pathEnd :
+          List.of("", "/", "/0123456789abcde", "/" + SECRET + "0", "/" + SECRET + "/x")) {
+        var response =
+            http.send(
+                request(server, pathEnd, REVIEW.formatted("kafka-0")),
+                HttpResponse.BodyHandlers.ofString());
+
+        assertThat(response.statusCode()).as(pathEnd).isEqualTo(404);
+        assertThat(response.body()).doesNotContain("0123456789");
+      }
+      assertThat(requests).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldNotStartWithSecretThatIsWeakOrInvalidInPath() {
+    writeCertificate(authority);
+    for (String secret : List.of("", "tooshort", "0123456789ABCDEF")) {
+      assertThatThrownBy(() -> start(secret))
+          .hasMessageContaining("16 to 63 lowercase letters and digits");
+    }
+  }
+
+  @Test
   void shouldRejectOversizedReview() throws Exception {
     writeCertificate(authority);
     try (var server = start()) {
@@ -214,9 +243,17 @@ class EvictionWebhookServerTest {
   }
 
   private EvictionWebhookServer start() throws IOException {
+    return start(SECRET + "\r\n");
+  }
+
+  private EvictionWebhookServer start(String secretFile) throws IOException {
     return EvictionWebhookServer.start(
         new EvictionWebhookServer.Config(
-            "127.0.0.1", 0, dir.resolve("tls.crt"), dir.resolve("tls.key")),
+            "127.0.0.1",
+            0,
+            dir.resolve("tls.crt"),
+            dir.resolve("tls.key"),
+            Files.writeString(dir.resolve("secret"), secretFile)),
         request -> {
           requests.add(request);
           if (request.podName().equals("slow")) {
@@ -246,7 +283,12 @@ class EvictionWebhookServerTest {
   }
 
   private static HttpRequest request(EvictionWebhookServer server, String body) {
-    var uri = URI.create("https://127.0.0.1:" + server.port() + EvictionWebhookServer.PATH);
+    return request(server, "/" + SECRET, body);
+  }
+
+  private static HttpRequest request(EvictionWebhookServer server, String pathEnd, String body) {
+    var uri =
+        URI.create("https://127.0.0.1:" + server.port() + EvictionWebhookServer.PATH + pathEnd);
     return HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.ofString(body)).build();
   }
 

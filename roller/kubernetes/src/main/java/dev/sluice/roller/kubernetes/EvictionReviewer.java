@@ -12,6 +12,7 @@ import dev.sluice.roller.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.roller.kubernetes.observe.RolloutDetector;
 import dev.sluice.roller.planner.EvictionPlanner;
 import dev.sluice.roller.planner.EvictionPlanner.PodState;
+import dev.sluice.roller.planner.PodReplacementRules;
 import dev.sluice.roller.planner.journal.EvictionApprovals;
 import dev.sluice.roller.planner.journal.EvictionApprovals.Approval;
 import dev.sluice.roller.planner.journal.EvictionApprovals.Approver;
@@ -103,7 +104,11 @@ public final class EvictionReviewer implements AutoCloseable {
     }
   }
 
-  private record Cluster(EvictionApprovalStore store, KafkaObserver observer, RollPolicy policy) {}
+  private record Cluster(
+      EvictionApprovalStore store,
+      ReplacementRulesReader rules,
+      KafkaObserver observer,
+      RollPolicy policy) {}
 
   /**
    * The state on which decisions are based.
@@ -152,16 +157,24 @@ public final class EvictionReviewer implements AutoCloseable {
       LongSupplier nanoTime,
       Duration reviewTimeout) {
     this.api = api;
-    this.reader = new PodSnapshotReader(api, settings);
+    // Budgets apply to a drain even if a roll deletes its pods.
+    this.reader =
+        new PodSnapshotReader(api, settings.withAction(PodRollSettings.RestartMethod.EVICT));
     this.clock = clock;
     this.nanoTime = nanoTime;
     this.reviewTimeout = reviewTimeout;
     this.nextSelectorCheckNanos = nanoTime.getAsLong();
   }
 
-  /** Supplies the Kafka cluster. Until then, evictions of Kafka pods are denied. */
-  public void onConnected(String clusterId, KafkaObserver observer, RollPolicy policy) {
-    cluster = new Cluster(new EvictionApprovalStore(api, clusterId), observer, policy);
+  /**
+   * Supplies the Kafka cluster. Until then, evictions of Kafka pods are denied.
+   *
+   * @param rolls whether this Sluice also rolls the cluster
+   */
+  public void onConnected(
+      String clusterId, KafkaObserver observer, RollPolicy policy, boolean rolls) {
+    var rules = new ReplacementRulesReader(api, clusterId, rolls);
+    cluster = new Cluster(new EvictionApprovalStore(api, clusterId), rules, observer, policy);
   }
 
   /** Decides on an eviction. Denies it if the checks fail or exceed {@link #REVIEW_TIMEOUT}. */
@@ -291,8 +304,7 @@ public final class EvictionReviewer implements AutoCloseable {
       if (nodeId.isEmpty()) {
         return Decision.deny("its Kafka node ID is unknown; check platform.kubernetes.pods");
       }
-      Optional<String> reason =
-          findDenialReason(connected.policy(), observation, nodeId.get(), pod);
+      Optional<String> reason = findDenialReason(connected, observation, nodeId.get(), pod);
       if (reason.isPresent()) {
         return Decision.deny(reason.get());
       }
@@ -309,8 +321,11 @@ public final class EvictionReviewer implements AutoCloseable {
 
   /** Returns why the node must not stop now, or empty if it can stop safely. */
   private Optional<String> findDenialReason(
-      RollPolicy policy, Observation observation, int nodeId, PodInfo pod) {
-    PodSetSnapshot pods = observation.pods();
+      Cluster connected, Observation observation, int nodeId, PodInfo pod)
+      throws IOException, InterruptedException {
+    RollPolicy policy = connected.policy();
+    // A revision or a budget may have changed since the observation of Kafka began.
+    PodSetSnapshot pods = readFreshPods();
     Optional<String> rollout = pod.isRunning() ? RolloutDetector.detect(pods) : Optional.empty();
     if (rollout.isPresent()) {
       return rollout;
@@ -332,7 +347,8 @@ public final class EvictionReviewer implements AutoCloseable {
     }
     Instant cutoff = clock.instant().minus(policy.timeouts().maxObservationAge());
     ClusterSnapshot snapshot = observation.snapshot().expireBefore(cutoff);
-    return EvictionPlanner.findReasonToDeny(nodeId, approvals, snapshot, policy)
+    PodReplacementRules rules = connected.rules().read(pods, reader::firstSeen);
+    return EvictionPlanner.findReasonToDeny(nodeId, approvals, snapshot, rules, policy)
         .map(reason -> reason + notes);
   }
 

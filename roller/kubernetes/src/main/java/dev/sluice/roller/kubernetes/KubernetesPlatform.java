@@ -21,6 +21,7 @@ import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.runtime.StepExecutor;
 import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.platform.Platform;
+import dev.sluice.roller.runtime.platform.Platform.ProcessExit;
 import dev.sluice.roller.runtime.platform.ProcessExits;
 import java.io.IOException;
 import java.time.Clock;
@@ -117,13 +118,11 @@ final class KubernetesPlatform implements Platform {
     PodInfo pod = snapshot.podOf(node.id()).orElse(null);
     if (pod == null) {
       Instant since = absentSince.computeIfAbsent(node.id(), _ -> clock.instant());
-      return PodStateMapper.absent(since, absenceReason(node, snapshot));
+      return PodStateMapper.absent(node.id(), snapshot, since);
     }
     absentSince.remove(node.id());
     recordExits(pod);
-    var unreadyHost = Optional.ofNullable(snapshot.notReadyNodes().get(pod.nodeName()));
-    return PodStateMapper.toStatus(
-        pod, snapshot.ownerOf(pod), snapshot.budgets(), unreadyHost, reader::firstSeen);
+    return PodStateMapper.toStatus(pod, snapshot, reader::firstSeen);
   }
 
   /** Remembers how a pod's Kafka containers have ended, which is lost when the pod is deleted. */
@@ -173,13 +172,6 @@ final class KubernetesPlatform implements Platform {
   @Override
   public boolean identifiesOnlyVolumes() {
     return true;
-  }
-
-  private static String absenceReason(RollNode node, PodSetSnapshot snapshot) {
-    return snapshot
-        .ownerOf(node.id())
-        .map(owner -> "%s %s has not created the pod".formatted(owner.kind(), owner.name()))
-        .orElse("the node has no pod and no known owner to create one");
   }
 
   @Override

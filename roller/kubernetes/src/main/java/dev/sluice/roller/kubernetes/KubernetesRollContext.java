@@ -182,6 +182,10 @@ public final class KubernetesRollContext implements AutoCloseable {
     leaseUid = lease.uid();
   }
 
+  boolean holdsLease() {
+    return leaseGuard.get().isHeld();
+  }
+
   /** The Lease's UID tells apart namespaces of the same name in different Kubernetes clusters. */
   String kafkaLockOwner() {
     return kafkaLockOwnerPrefix() + leaseUid;

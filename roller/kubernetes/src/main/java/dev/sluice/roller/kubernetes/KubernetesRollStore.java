@@ -44,6 +44,11 @@ public final class KubernetesRollStore implements RollStore {
   }
 
   @Override
+  public boolean isStillLocked() {
+    return cluster.holdsLease();
+  }
+
+  @Override
   public String kafkaLockOwner() {
     return cluster.kafkaLockOwner();
   }

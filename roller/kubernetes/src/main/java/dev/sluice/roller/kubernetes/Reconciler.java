@@ -8,15 +8,21 @@ import dev.sluice.roller.planner.journal.RollRequest;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.KnownHalt;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollPlan;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import dev.sluice.roller.runtime.session.RollOptions;
+import dev.sluice.roller.runtime.session.RollRunner;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,8 +30,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides at each poll of {@code roll serve} whether to start or resume a roll.
  *
- * <p>A halted roll runs again if the operator asks for a retry, or if the planner no longer reaches
- * the same halt. Not thread-safe.
+ * <p>A pod that is down starts no roll unless some node needs a change. A halted roll runs again if
+ * the operator asks for a retry, or if the planner no longer reaches the same halt. Not
+ * thread-safe.
  */
 final class Reconciler {
 
@@ -36,6 +43,8 @@ final class Reconciler {
 
   /** The halt that this process last ran into, while the journal still ends with a halt. */
   private Optional<KnownHalt> knownHalt = Optional.empty();
+
+  private String loggedUnreadyNodes = "";
 
   /** The operations of {@link RollRunner} that need Kafka. */
   interface Roller {
@@ -76,16 +85,63 @@ final class Reconciler {
       return;
     }
 
-    RollDecision preview = roller.nextDecision(options, new HaltReporter());
+    RollDecision preview = roller.nextDecision(options, new PreviewReporter(unfinished.isEmpty()));
     LOG.debug("A roll would begin with this decision: {}", preview.message());
-    if (unfinished.isEmpty() && preview instanceof RollDecision.Done) {
+    if (unfinished.isEmpty() && hasNothingToChange(preview)) {
       saveConfigFingerprints(journal, preview);
-      health.reportLeading("idle: no action required");
+      reportIdle(preview);
     } else if (leadsToKnownHalt(preview)) {
       health.reportLeading(haltMessage.orElseThrow());
     } else {
       roll(roller, options);
     }
+  }
+
+  /**
+   * Returns whether a roll would change no node, and would at most wait or halt for a node that is
+   * down. Other halts need the operator, such as one for a rejected configuration.
+   */
+  private static boolean hasNothingToChange(RollDecision preview) {
+    if (preview instanceof RollDecision.Halt halt
+        && !(halt.reason() instanceof HaltReason.UpToDateNodeDown)) {
+      return false;
+    }
+    return preview instanceof RollDecision.Done
+        || preview.nodes().stream()
+            .noneMatch(
+                node ->
+                    node.selected()
+                        && (node.needsRestart() || node.needsConfigUpdate() || node.isChanging()));
+  }
+
+  /** Logs each Kubernetes node that has failed once, because no roll is there to name it. */
+  private void reportIdle(RollDecision preview) {
+    health.reportLeading("idle: " + describeIdle(preview));
+    String unreadyNodes =
+        PodStatus.describeUnreadyNodes(
+            preview.nodes().stream().flatMap(node -> node.platform().stream()).toList());
+    if (!unreadyNodes.isEmpty() && !unreadyNodes.equals(loggedUnreadyNodes)) {
+      LOG.warn("{}", unreadyNodes.strip());
+    }
+    loggedUnreadyNodes = unreadyNodes;
+  }
+
+  private static String describeIdle(RollDecision preview) {
+    var problems = new StringJoiner("; ").setEmptyValue("no action required");
+    for (NodeAssessment node : preview.nodes()) {
+      if (node.selected() && !node.state().isServing()) {
+        problems.add("node " + node.nodeId() + " is " + node.state().message());
+      } else if (cannotBeCompared(node)) {
+        problems.add("node " + node.nodeId() + ": " + node.requiredAction().message());
+      }
+    }
+    return problems.toString();
+  }
+
+  private static boolean cannotBeCompared(NodeAssessment node) {
+    return node.selected()
+        && node.isActive()
+        && node.requiredAction() instanceof RequiredAction.Undetermined;
   }
 
   /**
@@ -116,10 +172,15 @@ final class Reconciler {
   }
 
   /**
-   * Forwards a previewed decision to the listener. If the decision would only lead to the last halt
-   * again, reports that halt instead, so that the status and the metrics keep showing it.
+   * Forwards a previewed decision to the listener, as what {@code serve} does about it. If it
+   * starts no roll, the status and the metrics show that it is idle, or keep showing the last halt.
    */
-  private final class HaltReporter implements RollListener {
+  private final class PreviewReporter implements RollListener {
+    private final boolean betweenRolls;
+
+    PreviewReporter(boolean betweenRolls) {
+      this.betweenRolls = betweenRolls;
+    }
 
     @Override
     public void onPlan(Supplier<RollPlan> planSupplier) {
@@ -129,7 +190,15 @@ final class Reconciler {
     @Override
     public void onDecision(Observation observation, RollDecision decision) {
       RollDecision reported = decision;
-      if (leadsToKnownHalt(decision)) {
+      if (betweenRolls && hasNothingToChange(decision)) {
+        // A change that cannot be seen stays a wait, which has an alert.
+        boolean mayMissChange =
+            decision instanceof RollDecision.Wait
+                && decision.nodes().stream().anyMatch(Reconciler::cannotBeCompared);
+        if (!mayMissChange && !(decision instanceof RollDecision.Done)) {
+          reported = new RollDecision.Done(decision.time(), decision.nodes(), List.of(), List.of());
+        }
+      } else if (leadsToKnownHalt(decision)) {
         HaltReason reason = knownHalt.orElseThrow().reason();
         reported = new RollDecision.Halt(decision.time(), decision.nodes(), reason);
       }

@@ -9,6 +9,7 @@ import dev.sluice.roller.kubernetes.EvictionReviewer.Decision;
 import dev.sluice.roller.kubernetes.EvictionReviewer.KafkaObserver;
 import dev.sluice.roller.kubernetes.EvictionReviewer.Request;
 import dev.sluice.roller.kubernetes.client.NamespacedApi;
+import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.roller.kubernetes.coordination.EvictionApprovalStore;
 import dev.sluice.roller.kubernetes.model.Annotations;
 import dev.sluice.roller.kubernetes.model.PodInfo;
@@ -21,6 +22,7 @@ import dev.sluice.roller.kubernetes.restart.RestartApprover;
 import dev.sluice.roller.planner.EvictionPlanner;
 import dev.sluice.roller.planner.config.ConfigDiff;
 import dev.sluice.roller.planner.journal.EvictionApprovals.Approval;
+import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.LogRecoveryStatus;
@@ -188,6 +190,19 @@ class EvictionReviewerTest {
   }
 
   @Test
+  void shouldMovePodToRevisionOnlyOnceJournalHasItsProof() throws Exception {
+    kubelet.setUpdateRevision("kafka", "two");
+    var reviewer = connect();
+    assertDenied(evict(reviewer, "kafka-0"), "revision kafka-two, which has not proved itself");
+    assertThat(approvedPods()).isEmpty();
+
+    ConfigMapJournal.open(api, CLUSTER_ID)
+        .saveRevisions(new RevisionHistory(List.of("kafka-two"), new TreeMap<>()));
+
+    assertThat(evict(reviewer, "kafka-0").allowed()).isTrue();
+  }
+
+  @Test
   void shouldNotRecordDryRun() throws Exception {
     var request = new Request(SimKubelet.NAMESPACE, "kafka-0", Map.of(), true);
 
@@ -215,7 +230,8 @@ class EvictionReviewerTest {
           nanoTime.addAndGet(Duration.ofSeconds(20).toNanos());
           return kafka;
         },
-        POLICY);
+        POLICY,
+        true);
 
     assertDenied(evict(reviewer, "kafka-0"), "still checking");
     finish.release();
@@ -254,7 +270,7 @@ class EvictionReviewerTest {
   void shouldDenyUnselectedPodIfKafkaHasNodeWithoutPod() throws Exception {
     createUnselectedPod("controller-0");
     var reviewer = newReviewer(SETTINGS, TIMEOUT);
-    reviewer.onConnected(CLUSTER_ID, () -> kafka, RollPolicy.DEFAULT);
+    reviewer.onConnected(CLUSTER_ID, () -> kafka, RollPolicy.DEFAULT, true);
 
     assertThatThrownBy(reviewer::releaseApprovals)
         .hasMessageContaining("Kafka nodes [100] have no pod");
@@ -348,7 +364,7 @@ class EvictionReviewerTest {
     strimzi.applyKafka(false);
     strimzi.createBrokerPodSet();
     var reviewer = newReviewer(settings(PodNodeMapping.strimzi(SimStrimzi.CLUSTER)), TIMEOUT);
-    reviewer.onConnected(CLUSTER_ID, () -> kafka, POLICY);
+    reviewer.onConnected(CLUSTER_ID, () -> kafka, POLICY, true);
 
     assertDenied(
         evict(reviewer, SimStrimzi.POD), "Strimzi has yet to restart pod " + SimStrimzi.POD);
@@ -371,7 +387,7 @@ class EvictionReviewerTest {
 
   private EvictionReviewer connect(KafkaObserver observer) {
     var reviewer = newReviewer(SETTINGS, TIMEOUT);
-    reviewer.onConnected(CLUSTER_ID, observer, POLICY);
+    reviewer.onConnected(CLUSTER_ID, observer, POLICY, true);
     return reviewer;
   }
 

@@ -15,6 +15,8 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import java.net.ConnectException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -108,6 +110,14 @@ class ListAndWatchTest {
       await("the watch is restarted").atMost(TIMEOUT).until(() -> watchCount() > before);
       awaitNotifications(3);
     }
+  }
+
+  @Test
+  void shouldNameFailureThatHasNoMessage() {
+    var failure = new KubernetesClientException(null, new ConnectException());
+
+    assertThat(NamespacedApi.describeWatchFailure(failure, "kafka"))
+        .isEqualTo("Failed to watch pods in namespace kafka: ConnectException");
   }
 
   @Test

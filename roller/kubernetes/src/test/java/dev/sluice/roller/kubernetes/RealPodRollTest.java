@@ -18,6 +18,7 @@ import dev.sluice.roller.kubernetes.restart.PodEvictor;
 import dev.sluice.roller.kubernetes.restart.RestartAnnotationCleaner;
 import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.rbac.RoleBuilder;
@@ -78,6 +79,37 @@ class RealPodRollTest {
             () -> new PodEvictor(cluster.api(), () -> true, retryPolicy).evict(pod, "token"))
         .hasMessageContaining("Eviction of pod kafka-0 was still rejected after 1s");
     assertThat(cluster.creationCount("kafka-0")).isEqualTo(1);
+  }
+
+  @Test
+  void shouldSeeThatCordonStrandsOnlyPodWithHostPathAndSayWhenItMayNotLook() throws Exception {
+    var kubernetes = cluster.kubernetes();
+    kubernetes.kubectl(
+        "patch",
+        "statefulset",
+        "kafka",
+        "-p",
+        "spec: { template: { spec: { volumes: [ { name: data, hostPath: { path: /var/lib } } ], containers: [ { name: kafka, volumeMounts: [ { name: data, mountPath: /data } ] } ] } } }");
+    cluster.awaitStatus(FIRST_NODE, PlatformStatus::isOutdated);
+    kubernetes.kubectl("delete", "pod", "kafka-0");
+    cluster.awaitStatus(FIRST_NODE, status -> status.ready() && !status.isOutdated());
+    String worker = kubernetes.workerOf("kafka-0");
+    kubernetes.kubectl("cordon", worker, kubernetes.workerOf("kafka-1"));
+
+    assertThat(podStatus(0).noAvailableNode().orElseThrow()).contains("kubectl uncordon " + worker);
+    assertThat(podStatus(1).noAvailableNode()).isEmpty();
+    assertThat(podStatus(0).blindSpot()).isEmpty();
+
+    kubernetes.kubectl("delete", "clusterrolebinding", "sluice-roll.kafka");
+    cluster.awaitStatus(FIRST_NODE, status -> status.pod().orElseThrow().blindSpot().isPresent());
+  }
+
+  private PodStatus podStatus(int nodeId) throws Exception {
+    return cluster
+        .platform(RestartMethod.EVICT)
+        .status(RealKubernetesFixture.node(nodeId))
+        .pod()
+        .orElseThrow();
   }
 
   @Test

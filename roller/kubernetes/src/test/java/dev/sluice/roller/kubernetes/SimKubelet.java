@@ -83,6 +83,7 @@ public final class SimKubelet implements AutoCloseable {
                 .withNewSpec()
                 .withReplicas(replicas)
                 .withServiceName(name)
+                .withPodManagementPolicy("Parallel")
                 .withNewUpdateStrategy()
                 .withType("OnDelete")
                 .endUpdateStrategy()

@@ -79,16 +79,32 @@ public final class EvictionPlanner {
   }
 
   /**
-   * Applies {@link Planner#checkStop} to a node, counting every node with an approval as down.
-   * While another roller may be acting, only a node that is down may be evicted.
+   * Applies the {@link PodReplacementRules} and {@link Planner#checkStop} to a node, counting every
+   * node with an approval as down. While another roller may be acting, only a node that is down may
+   * be evicted.
    *
    * @return why the node must not be evicted now, or empty if it may be
    */
   public static Optional<String> findReasonToDeny(
-      int nodeId, EvictionApprovals approvals, ClusterSnapshot snapshot, RollPolicy policy) {
-    if (!snapshot.nodes().containsKey(nodeId)) {
+      int nodeId,
+      EvictionApprovals approvals,
+      ClusterSnapshot snapshot,
+      PodReplacementRules replacement,
+      RollPolicy policy) {
+    List<NodeAssessment> nodes = Planner.assess(snapshot, RollHistory.EMPTY, policy);
+    Optional<NodeAssessment> node =
+        nodes.stream().filter(known -> known.nodeId() == nodeId).findFirst();
+    if (node.isEmpty()) {
       return Optional.of("node " + nodeId + " has not been observed yet");
     }
+    return replacement
+        .findReasonToDeny(node.get(), nodes, approvals)
+        .or(() -> checkStop(nodeId, approvals, snapshot, policy))
+        .map(replacement::withPodsThatAreAway);
+  }
+
+  private static Optional<String> checkStop(
+      int nodeId, EvictionApprovals approvals, ClusterSnapshot snapshot, RollPolicy policy) {
     Set<Integer> stoppingIds = new HashSet<>(Set.of(nodeId));
     List<String> inProgress = new ArrayList<>();
     for (Approval approval : approvals.approvals()) {

@@ -16,8 +16,10 @@ import dev.sluice.roller.planner.plan.NextStepPlanner;
 import dev.sluice.roller.planner.plan.RollPlanBuilder;
 import dev.sluice.roller.planner.plan.StopChecker;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.steps.StepScheduler;
+import dev.sluice.roller.planner.verify.ChangeVerifier;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -56,6 +58,8 @@ import java.util.TreeSet;
  *       never done, and rolls no node back twice.
  *   <li>A roll is done only if it has itself restarted every requested node, and {@link
  *       HealthTracker} has seen no unannounced harm and finds the cluster as healthy as before.
+ *   <li>A running pod stops only if Kubernetes would bring it back, and a pod that a drain has
+ *       taken away is waited for. See {@code PodChecks}.
  *   <li>A serving node is changed only while the roller holds the cluster's lock.
  * </ul>
  *

@@ -779,7 +779,8 @@ public final class MockCluster {
                     node.since,
                     node.recoveryCpuTime,
                     node.bootId,
-                    Optional.of(new PlatformStatus.Unit("unit-" + node.id, node.dependents))),
+                    Optional.of(new PlatformStatus.Unit("unit-" + node.id, node.dependents)),
+                    Optional.empty()),
                 now),
         node.recovery
             .map(status -> Observed.known(status, now))

@@ -5,7 +5,6 @@ import static dev.sluice.roller.planner.MockCluster.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.change.MaintenanceStep;
-import dev.sluice.roller.planner.journal.EvictionApprovals;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import java.time.Duration;
@@ -59,7 +58,6 @@ class OneActorTest {
   }
 
   private Optional<String> checkEviction(int nodeId) {
-    return EvictionPlanner.findReasonToDeny(
-        nodeId, EvictionApprovals.NONE, cluster.snapshot(), RollPolicy.DEFAULT);
+    return MockPods.findReasonToDeny(nodeId, cluster.snapshot(), Optional.empty());
   }
 }

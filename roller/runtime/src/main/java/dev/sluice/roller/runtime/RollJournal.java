@@ -4,6 +4,7 @@ package dev.sluice.roller.runtime;
 import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
+import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.snapshot.Pause;
@@ -32,6 +33,14 @@ public interface RollJournal extends Closeable {
 
   /** Atomically replaces the result of {@link #managedConfigs}. */
   void saveManagedConfigs(ManagedConfigs configs);
+
+  /** Returns what the rolls have seen of the pods' revisions. Only Kubernetes has pods. */
+  default RevisionHistory revisions() {
+    return RevisionHistory.NONE;
+  }
+
+  /** Atomically replaces the result of {@link #revisions}. */
+  default void saveRevisions(RevisionHistory revisions) {}
 
   /**
    * Reads whether the operator has paused the roll. The request is stored with the journal, so that

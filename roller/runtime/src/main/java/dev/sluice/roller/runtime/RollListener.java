@@ -44,6 +44,9 @@ public interface RollListener {
   /** Called once for each problem of the cluster in which the roll has no part. */
   default void onUnrelatedTrouble(Incident trouble) {}
 
+  /** Called when a drain or a deletion has given a pod another revision, without any check. */
+  default void onUnverifiedPod(Instant time, String message) {}
+
   /** Called when the rollback of a failed node begins. */
   default void onRollbackStarted(int nodeId, String cause) {}
 

@@ -9,6 +9,7 @@ import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.NodeEvent;
 import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.journal.JournalEntry;
+import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.HaltReason;
@@ -144,6 +145,7 @@ public final class RollLoop {
         history = history.withoutUpdateAttempts();
         decision = haltForDeniedUpdate(deniedAcls, decision, history);
       }
+      recordRevisions(decision, history);
       reportDecision(observation, decision, history, policy);
 
       Instant now = decision.time();
@@ -235,6 +237,20 @@ public final class RollLoop {
                 + String.join("; ", acls));
     return new RollDecision.Halt(
         decision.time(), decision.nodes(), history.direction().explain(denial));
+  }
+
+  /**
+   * Comes before the checkpoint, so that no failure is journaled while its revision has a proof.
+   */
+  private void recordRevisions(RollDecision decision, RollHistory history) {
+    RevisionHistory before = journal.revisions();
+    for (String clause : before.findUnverifiedPods(decision, history)) {
+      listener.onUnverifiedPod(decision.time(), clause);
+    }
+    RevisionHistory after = before.after(decision, history);
+    if (!after.equals(before)) {
+      journal.saveRevisions(after);
+    }
   }
 
   private void reportDecision(

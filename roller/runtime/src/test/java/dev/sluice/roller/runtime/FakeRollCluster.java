@@ -133,6 +133,7 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
                     reportsHostTime ? startTime(id) : startTime(id).minus(clockLag),
                     Optional.empty(),
                     Optional.empty(),
+                    Optional.empty(),
                     Optional.empty()),
                 now),
             Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),

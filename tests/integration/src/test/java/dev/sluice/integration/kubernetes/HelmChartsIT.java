@@ -14,7 +14,9 @@ import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.roller.kubernetes.HelmChart;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
@@ -303,6 +305,7 @@ class HelmChartsIT {
           webhook.ignoredPods=k-*,webhook.certManager.enabled=true    | not a wildcard pattern
           webhook.port=9191,webhook.certManager.enabled=true          | must differ from management.port
           replicaCount=0,webhook.certManager.enabled=true             | Raise replicaCount
+          webhook.pathSecret=Short,webhook.certManager.enabled=true   | 16 to 63 lowercase letters
           webhook.ignoredPods=(,webhook.certManager.enabled=true      | missing closing )
           """)
   void shouldRejectInvalidWebhookValue(String setting, String message) {
@@ -326,6 +329,34 @@ class HelmChartsIT {
   }
 
   @Test
+  void shouldRegisterWebhookWithSecretThatPodsGet() {
+    String options = WEBHOOK + ",webhook.certManager.enabled=true";
+    var resources = ROLLER.render(STATEFUL_SET_VALUES, options);
+    String secret =
+        new String(
+            Base64.getDecoder().decode(find(resources, "Secret").at("/data/secret").asText()),
+            StandardCharsets.UTF_8);
+
+    assertThat(find(resources, "ValidatingWebhookConfiguration").findValuesAsText("path"))
+        .containsExactly("/validate-eviction/" + secret);
+    assertThat(ROLLER.render(STATEFUL_SET_VALUES, options + ",webhook.pathSecret=" + secret))
+        .isEqualTo(resources);
+    assertThat(podTemplate(ROLLER.render(STATEFUL_SET_VALUES, options)))
+        .isNotEqualTo(podTemplate(resources));
+  }
+
+  @Test
+  void shouldCreateClusterRoleUnlessTurnedOff() {
+    assertThat(
+            find(ROLLER.render(STATEFUL_SET_VALUES, "--set=rbac.readNodes=null"), "ClusterRole")
+                .findValues("resources")
+                .toString())
+        .contains("nodes", "persistentvolumes");
+    assertThat(ROLLER.render(STATEFUL_SET_VALUES, "--set=rbac.readNodes=false"))
+        .noneMatch(resource -> resource.getKind().startsWith("Cluster"));
+  }
+
+  @Test
   void shouldMountAndTrustCertificateFromCertManager() {
     var resources =
         ROLLER.render(
@@ -337,7 +368,8 @@ class HelmChartsIT {
     assertThat(certificate.at("/spec/issuerRef/name").asText()).isEqualTo("internal");
     assertThat(certificate.at("/spec/dnsNames/0").asText()).isEqualTo("sluice-roller.kafka.svc");
     assertThat(podTemplate(resources).findValuesAsText("secretName"))
-        .containsExactly(certificate.at("/spec/secretName").asText());
+        .containsExactly(certificate.at("/spec/secretName").asText(), "sluice-roller-webhook-path");
+    assertThat(certificate.at("/spec/commonName").asText()).isNotEmpty();
     assertThat(
             find(resources, "ValidatingWebhookConfiguration")
                 .findValuesAsText("cert-manager.io/inject-ca-from"))

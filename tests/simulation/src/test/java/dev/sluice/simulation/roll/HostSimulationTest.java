@@ -171,7 +171,8 @@ class HostSimulationTest {
                         status.localSince(),
                         status.recoveryCpuTime(),
                         status.bootId().map(bootId -> bootId + " of node " + node.id()),
-                        status.unit()));
+                        status.unit(),
+                        status.pod()));
     return new NodeStatus(
         node.id(),
         node.roles(),

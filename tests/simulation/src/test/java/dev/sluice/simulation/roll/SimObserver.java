@@ -252,7 +252,8 @@ final class SimObserver {
             node.processStartedAt,
             recoveryCpuTime(node, now),
             node.bootId,
-            Optional.of(unitOf(node))),
+            Optional.of(unitOf(node)),
+            Optional.empty()),
         now);
   }
 

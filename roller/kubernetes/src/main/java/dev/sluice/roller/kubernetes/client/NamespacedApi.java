@@ -11,8 +11,11 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.GroupVersionForDiscovery;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.KubernetesResourceList;
+import io.fabric8.kubernetes.api.model.ListOptions;
 import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
 import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.NodeList;
+import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.policy.v1.EvictionBuilder;
 import io.fabric8.kubernetes.client.Client;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -26,7 +29,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Supplier;
@@ -41,6 +46,7 @@ public final class NamespacedApi {
 
   public static final String EVICTION_SUBRESOURCE = "eviction";
 
+  private static final Set<String> CLUSTER_SCOPED = Set.of("nodes", "persistentvolumes");
   private static final long PAGE_SIZE = 500;
 
   /** Limits how often a listing starts over after its continue token has expired. */
@@ -82,6 +88,15 @@ public final class NamespacedApi {
 
   public Optional<Node> getNode(String name) throws KubernetesApiException {
     return find("nodes", () -> client.nodes().withName(name).get());
+  }
+
+  public Optional<PersistentVolume> getPersistentVolume(String name) throws KubernetesApiException {
+    return find("persistentvolumes", () -> client.persistentVolumes().withName(name).get());
+  }
+
+  /** Returns one page of the nodes, of which a large cluster has too many to hold in memory. */
+  public NodeList listNodes(ListOptions options) throws KubernetesApiException {
+    return call("list", "nodes", () -> client.nodes().list(options));
   }
 
   /** Returns the resource types of the core API group. */
@@ -291,35 +306,33 @@ public final class NamespacedApi {
 
   private static KubernetesApiException toApiException(
       String verb, String resource, String namespace, KubernetesClientException e) {
-    String detail =
-        e.getStatus() == null || e.getStatus().getMessage() == null
-            ? String.valueOf(e.getMessage())
-            : e.getStatus().getMessage();
+    String detail = describe(e);
+    String where = CLUSTER_SCOPED.contains(resource) ? "" : " in namespace " + namespace;
+    String role = CLUSTER_SCOPED.contains(resource) ? "ClusterRole" : "Role";
     String message =
         switch (e.getCode()) {
           case KubernetesApiException.FORBIDDEN ->
-              resource.equals("nodes")
-                  ? "Missing permission to get nodes, which is optional; grant it in a ClusterRole"
-                  : "Missing permission to %s %s in namespace %s; grant it in a Role (%s)"
-                      .formatted(verb, resource, namespace, TextExcerpts.excerpt(detail));
+              "Missing permission to %s %s%s; grant it in a %s (%s)"
+                  .formatted(verb, resource, where, role, detail);
           case KubernetesApiException.UNAUTHORIZED ->
-              "The Kubernetes API server rejected the credentials (%s)"
-                  .formatted(TextExcerpts.excerpt(detail));
+              "The Kubernetes API server rejected the credentials (%s)".formatted(detail);
           case KubernetesApiException.NOT_FOUND ->
-              "Failed to %s %s in namespace %s: not found (%s)"
-                  .formatted(verb, resource, namespace, TextExcerpts.excerpt(detail));
-          default ->
-              "Failed to %s %s in namespace %s: %s"
-                  .formatted(
-                      verb, resource, namespace, TextExcerpts.excerpt(appendCause(e, detail)));
+              "Failed to %s %s%s: not found (%s)".formatted(verb, resource, where, detail);
+          default -> "Failed to %s %s%s: %s".formatted(verb, resource, where, detail);
         };
     return new KubernetesApiException(message, e.getCode(), e);
   }
 
-  private static String appendCause(KubernetesClientException e, String detail) {
-    Throwable cause = e.getCause();
-    return cause == null || cause.getMessage() == null
-        ? detail
-        : detail + ": " + cause.getMessage();
+  /** Uses the API server's words, or else the root cause, which may have nothing but its type. */
+  private static String describe(KubernetesClientException e) {
+    if (e.getStatus() != null && e.getStatus().getMessage() != null) {
+      return TextExcerpts.excerpt(e.getStatus().getMessage());
+    }
+    Throwable root = e;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    return TextExcerpts.excerpt(
+        Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName()));
   }
 }

@@ -12,6 +12,7 @@ import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.Resolution;
+import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.snapshot.Pause;
@@ -48,8 +49,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ConfigMapJournal implements RollJournal {
 
-  /** Stays well below etcd's 1.5 MB object limit, including metadata added by the API server. */
-  static final int MAX_BYTES = 900_000;
+  /** The API server's limit for all values of a ConfigMap together (ValidateConfigMap). */
+  static final int MAX_BYTES = 1 << 20;
 
   /** Older entries can be dropped because the latest checkpoint holds the complete history. */
   static final int MAX_ENTRIES = 300;
@@ -63,6 +64,7 @@ public final class ConfigMapJournal implements RollJournal {
   private final String name;
   private @Nullable ConfigMap configMap;
   private ManagedConfigs managedConfigs;
+  private RevisionHistory revisions;
   private Pause lastPause;
 
   private ConfigMapJournal(NamespacedApi api, String clusterId) throws IOException {
@@ -80,6 +82,11 @@ public final class ConfigMapJournal implements RollJournal {
     String configs = data.get(JournalCodec.MANAGED_CONFIGS_FILE);
     this.managedConfigs =
         configs == null ? ManagedConfigs.NONE : JournalCodec.decodeManagedConfigs(configs);
+    String storedRevisions = data.get(RevisionsCodec.KEY);
+    this.revisions =
+        storedRevisions == null
+            ? RevisionHistory.NONE
+            : RevisionsCodec.decode(storedRevisions, name);
   }
 
   /**
@@ -109,14 +116,34 @@ public final class ConfigMapJournal implements RollJournal {
 
   @Override
   public void saveManagedConfigs(ManagedConfigs configs) {
+    save(JournalCodec.MANAGED_CONFIGS_FILE, JournalCodec.encode(configs));
+    managedConfigs = configs;
+  }
+
+  @Override
+  public RevisionHistory revisions() {
+    return revisions;
+  }
+
+  @Override
+  public void saveRevisions(RevisionHistory newRevisions) {
+    save(RevisionsCodec.KEY, RevisionsCodec.encode(newRevisions));
+    revisions = newRevisions;
+  }
+
+  private void save(String key, String text) {
     try {
-      configMap = write(JournalCodec.MANAGED_CONFIGS_FILE, JournalCodec.encode(configs));
+      configMap = write(Map.of(key, text));
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Failed to update ConfigMap %s/%s: %s".formatted(api.namespace(), name, e.getMessage()),
           e);
     }
-    managedConfigs = configs;
+  }
+
+  /** Returns whether the ConfigMap existed when it was last read or written. */
+  public boolean exists() {
+    return configMap != null;
   }
 
   /**
@@ -148,7 +175,7 @@ public final class ConfigMapJournal implements RollJournal {
    */
   public void createIfAbsent() throws IOException {
     if (configMap == null) {
-      configMap = write(JOURNAL_KEY, "");
+      configMap = write(Map.of(JOURNAL_KEY, ""));
     }
   }
 
@@ -223,11 +250,10 @@ public final class ConfigMapJournal implements RollJournal {
 
     entries.add(entry);
     if (entries.size() > MAX_ENTRIES) {
-      // Drop the oldest entry other than the request, which comes first, and the checkpoint.
-      entries.remove(entries.get(1) instanceof JournalEntry.Checkpoint ? 2 : 1);
+      boolean _ = dropOldestDetail();
     }
     try {
-      configMap = write(JOURNAL_KEY, serialize());
+      configMap = write(Map.of(JOURNAL_KEY, serialize()));
     } catch (IOException e) {
       throw new UncheckedIOException(
           "Failed to write the journal to ConfigMap %s/%s (%s); the roll cannot continue without it"
@@ -237,19 +263,51 @@ public final class ConfigMapJournal implements RollJournal {
     replay.accept(entry);
   }
 
-  private String serialize() throws IOException {
+  private String serialize() {
     StringBuilder text = new StringBuilder();
     for (JournalEntry entry : entries) {
       text.append(JournalCodec.encode(entry)).append('\n');
     }
-    if (text.toString().getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
-      throw new IOException(
-          "the journal exceeds " + MAX_BYTES + " bytes; delete the ConfigMap to start a new roll");
-    }
     return text.toString();
   }
 
-  private ConfigMap write(String key, String text) throws KubernetesApiException {
+  /**
+   * Drops an entry that is only there for the operator to read. The request and the checkpoint are
+   * the state of the roll, and the last outcome and the last batch tell whether it has halted.
+   *
+   * @return false if there is no such entry
+   */
+  private boolean dropOldestDetail() {
+    for (int i = 0; i < entries.size(); i++) {
+      JournalEntry entry = entries.get(i);
+      boolean superseded =
+          entries.subList(i + 1, entries.size()).stream().anyMatch(entry.getClass()::isInstance);
+      if (entry instanceof JournalEntry.Event
+          || (superseded && !(entry instanceof JournalEntry.Checkpoint))) {
+        entries.remove(i);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Replaces some keys, and shortens the journal if all keys together would not fit otherwise. */
+  private ConfigMap write(Map<String, String> changes) throws IOException {
+    Map<String, String> data = new TreeMap<>();
+    if (configMap != null && configMap.getData() != null) {
+      data.putAll(configMap.getData());
+    }
+    data.putAll(changes);
+    while (data.values().stream()
+            .mapToLong(text -> text.getBytes(StandardCharsets.UTF_8).length)
+            .sum()
+        > MAX_BYTES) {
+      if (!dropOldestDetail()) {
+        throw new IOException(
+            "the state of the roll exceeds the 1 MiB that a ConfigMap holds; lower policy.maxParallel");
+      }
+      data.put(JOURNAL_KEY, serialize());
+    }
     if (configMap == null) {
       ConfigMap initial =
           new ConfigMapBuilder()
@@ -258,13 +316,13 @@ public final class ConfigMapJournal implements RollJournal {
               .withNamespace(api.namespace())
               .addToLabels("app.kubernetes.io/managed-by", "sluice")
               .endMetadata()
-              .withData(Map.of(key, text))
+              .withData(data)
               .build();
       return api.create(initial);
     }
     ConfigMap known = requireNonNull(configMap);
     try {
-      return update(known, key, text);
+      return update(known, data);
     } catch (KubernetesApiException e) {
       if (e.statusCode() != KubernetesApiException.CONFLICT) {
         throw e;
@@ -273,7 +331,7 @@ public final class ConfigMapJournal implements RollJournal {
       if (current.isEmpty() || !hasSameContents(known, current.get())) {
         throw e;
       }
-      return update(current.get(), key, text);
+      return update(current.get(), data);
     }
   }
 
@@ -283,10 +341,10 @@ public final class ConfigMapJournal implements RollJournal {
         && resolutionOf(known).equals(resolutionOf(current));
   }
 
-  private ConfigMap update(ConfigMap base, String key, String text) throws KubernetesApiException {
+  private ConfigMap update(ConfigMap base, Map<String, String> data) throws KubernetesApiException {
     ConfigMap updated =
         new ConfigMapBuilder(base)
-            .addToData(key, text)
+            .withData(data)
             .editMetadata()
             .removeFromAnnotations(Annotations.RETRY)
             .removeFromAnnotations(Annotations.WAIVE)

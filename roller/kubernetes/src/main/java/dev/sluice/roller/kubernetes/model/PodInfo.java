@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param unschedulableCause present if the scheduler failed to place the pod
  * @param ready whether the Ready condition is true
  * @param notReadyCause present if the Ready condition is false
+ * @param claimNames the PersistentVolumeClaims of all its containers
  * @param owner the controller that would recreate the pod
  * @param annotationTimes the last write time of each annotation according to {@code managedFields}
  */
@@ -34,6 +35,7 @@ public record PodInfo(
     List<ContainerInfo> initContainers,
     ContainerInfo kafkaContainer,
     List<VolumeMountInfo> kafkaMounts,
+    List<String> claimNames,
     Optional<Owner> owner,
     Map<String, String> labels,
     Map<String, String> annotations,
@@ -42,6 +44,7 @@ public record PodInfo(
   public PodInfo {
     initContainers = List.copyOf(initContainers);
     kafkaMounts = List.copyOf(kafkaMounts);
+    claimNames = List.copyOf(claimNames);
     labels = Map.copyOf(labels);
     annotations = Map.copyOf(annotations);
     annotationTimes = Map.copyOf(annotationTimes);

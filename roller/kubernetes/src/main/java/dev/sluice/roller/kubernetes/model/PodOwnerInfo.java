@@ -3,6 +3,7 @@ package dev.sluice.roller.kubernetes.model;
 
 import java.time.Instant;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -14,6 +15,8 @@ import java.util.TreeMap;
  * @param podLabels the labels of each desired pod, by pod name
  * @param podRevisions the desired revisions of individual pods, by pod name
  * @param updateRevision the desired revision of all other pods, if known
+ * @param creationOrder the pods of an {@code OrderedReady} StatefulSet, lowest first; otherwise
+ *     empty
  * @param forbiddenReason the reason why Sluice must not restart the pods, if any
  * @param annotationTimes the last write time of each annotation according to {@code managedFields}
  */
@@ -25,6 +28,7 @@ public record PodOwnerInfo(
     SortedMap<String, Map<String, String>> podLabels,
     SortedMap<String, String> podRevisions,
     Optional<String> updateRevision,
+    List<String> creationOrder,
     Optional<String> forbiddenReason,
     Map<String, String> annotations,
     Map<String, Instant> annotationTimes) {
@@ -49,6 +53,11 @@ public record PodOwnerInfo(
     return Optional.of(podRevision);
   }
 
+  /** Returns the pods that must be ready before this owner creates the given pod. */
+  public List<String> predecessorsOf(String pod) {
+    return creationOrder.subList(0, Math.max(0, creationOrder.indexOf(pod)));
+  }
+
   public PodOwnerInfo withForbiddenReason(Optional<String> reason) {
     return new PodOwnerInfo(
         apiVersion,
@@ -58,6 +67,7 @@ public record PodOwnerInfo(
         podLabels,
         podRevisions,
         updateRevision,
+        creationOrder,
         reason,
         annotations,
         annotationTimes);

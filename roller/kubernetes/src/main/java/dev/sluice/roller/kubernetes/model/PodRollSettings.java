@@ -29,6 +29,10 @@ public record PodRollSettings(
     }
   }
 
+  public PodRollSettings withAction(RestartMethod newAction) {
+    return new PodRollSettings(context, namespace, selections, container, newAction, configuration);
+  }
+
   /** The API used to terminate a pod. Both methods honor its grace period. */
   public enum RestartMethod {
     /** Uses the Eviction API, which respects disruption budgets. */

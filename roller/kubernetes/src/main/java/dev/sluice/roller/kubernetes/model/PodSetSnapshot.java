@@ -18,21 +18,21 @@ import java.util.TreeMap;
  * A snapshot of the Kafka pods and their related resources.
  *
  * @param owners the pod owners, by UID
- * @param budgets the disruption budgets; empty if pods are deleted instead of evicted
- * @param notReadyNodes the Kubernetes nodes that host Kafka pods and are not ready, by name
+ * @param budgets the disruption budgets; empty if the reader evicts no pod
+ * @param placements the placement of each pod, by the pod's UID
  */
 public record PodSetSnapshot(
     List<PodNodeMapping> selections,
     List<PodInfo> pods,
     Map<String, PodOwnerInfo> owners,
     List<DisruptionBudgetInfo> budgets,
-    Map<String, UnreadyKubernetesNode> notReadyNodes) {
+    Map<String, PodPlacement> placements) {
 
   public PodSetSnapshot {
     pods = List.copyOf(pods);
     owners = Collections.unmodifiableMap(new TreeMap<>(owners));
     budgets = List.copyOf(budgets);
-    notReadyNodes = Map.copyOf(notReadyNodes);
+    placements = Map.copyOf(placements);
   }
 
   public Optional<PodOwnerInfo> ownerOf(PodInfo pod) {

@@ -16,7 +16,12 @@ public record VolumeMountInfo(String mountPath, String subPath, Source source) {
     /** The data is deleted with the pod. */
     record Ephemeral() implements Source {}
 
-    /** The pod does not say. For example, any disk or none may be mounted at a {@code hostPath}. */
+    /**
+     * A directory of the pod's node that Kafka can write to. Any disk or none may be mounted there.
+     */
+    record HostPath() implements Source {}
+
+    /** The pod does not say. */
     record Unknown() implements Source {}
   }
 }

@@ -11,7 +11,6 @@ import dev.sluice.roller.kubernetes.model.PodOwnerKinds;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
-import dev.sluice.roller.kubernetes.model.UnreadyKubernetesNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -28,8 +27,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads snapshots of the Kafka pods from the API server.
@@ -41,26 +38,23 @@ public final class PodSnapshotReader {
   /** The maximum age of a cached snapshot, measured from the start of its fetch. */
   public static final Duration CACHE_TTL = Duration.ofMillis(200);
 
-  /** The maximum number of Kubernetes nodes fetched per snapshot. */
-  private static final int MAX_NODE_LOOKUPS = 20;
-
   private static final String STRIMZI_VERSION = "v1beta2";
-  private static final Logger LOG = LoggerFactory.getLogger(PodSnapshotReader.class);
 
   private final NamespacedApi api;
   private final PodRollSettings settings;
   private final StrimziGuard strimziGuard;
+  private final PodPlacementReader placementReader;
   private final RestartRequestTracker requestTracker = new RestartRequestTracker();
   private final ReentrantLock lock = new ReentrantLock();
   private @Nullable PodSetSnapshot cachedSnapshot;
   private long cachedAtNanos;
   private long cacheEpoch;
-  private boolean nodesForbidden;
 
   public PodSnapshotReader(NamespacedApi api, PodRollSettings settings) {
     this.api = api;
     this.settings = settings;
     this.strimziGuard = new StrimziGuard(api);
+    this.placementReader = new PodPlacementReader(api);
   }
 
   /** Returns the cached snapshot, or fetches a new one if it has expired. */
@@ -127,7 +121,7 @@ public final class PodSnapshotReader {
         selectedPods,
         fetchOwners(selectedPods),
         fetchBudgets(),
-        fetchNotReadyNodes(selectedPods));
+        placementReader.read(selectedPods));
   }
 
   private Map<String, PodOwnerInfo> fetchOwners(List<PodInfo> pods) throws KubernetesApiException {
@@ -148,7 +142,7 @@ public final class PodSnapshotReader {
             .allMatch(selection -> selection.strimziCluster().isPresent());
     if (!selectsOnlyStrimzi || pods.stream().anyMatch(PodInfo::isOwnedByStatefulSet)) {
       for (var set : api.list(StatefulSet.class, "")) {
-        PodOwnerInfo owner = StatefulSetMapper.toOwnerInfo(set);
+        PodOwnerInfo owner = StatefulSetMapper.toOwnerInfo(set, pods);
         owners.put(owner.uid(), owner);
       }
     }
@@ -176,39 +170,5 @@ public final class PodSnapshotReader {
       result.add(ResourceMapper.toBudgetInfo(budget));
     }
     return result;
-  }
-
-  /**
-   * Checks the Kubernetes nodes of unready or terminating pods. The result is only diagnostic, so
-   * failures are tolerated.
-   */
-  private Map<String, UnreadyKubernetesNode> fetchNotReadyNodes(List<PodInfo> pods) {
-    List<String> names =
-        pods.stream()
-            .filter(pod -> !pod.ready() || pod.deletionRequestedAt().isPresent())
-            .map(PodInfo::nodeName)
-            .filter(name -> !name.isEmpty())
-            .distinct()
-            .limit(MAX_NODE_LOOKUPS)
-            .toList();
-    Map<String, UnreadyKubernetesNode> notReady = new TreeMap<>();
-    for (String name : names) {
-      if (nodesForbidden) {
-        break;
-      }
-      try {
-        api.getNode(name)
-            .flatMap(ResourceMapper::toNotReadyNode)
-            .ifPresent(node -> notReady.put(name, node));
-      } catch (KubernetesApiException e) {
-        nodesForbidden = e.statusCode() == KubernetesApiException.FORBIDDEN;
-        // Reading nodes needs a ClusterRole, which is optional.
-        (nodesForbidden ? LOG.atDebug() : LOG.atInfo())
-            .addKeyValue("node", name)
-            .addKeyValue("reason", e.getMessage())
-            .log("Failed to read the Kubernetes node status");
-      }
-    }
-    return notReady;
   }
 }

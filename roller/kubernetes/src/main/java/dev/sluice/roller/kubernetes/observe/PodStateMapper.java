@@ -4,15 +4,16 @@ package dev.sluice.roller.kubernetes.observe;
 import dev.sluice.roller.kubernetes.model.Annotations;
 import dev.sluice.roller.kubernetes.model.ContainerInfo;
 import dev.sluice.roller.kubernetes.model.ContainerInfo.State;
-import dev.sluice.roller.kubernetes.model.DisruptionBudgetInfo;
 import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerKinds;
+import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
 import dev.sluice.roller.kubernetes.model.TextExcerpts;
-import dev.sluice.roller.kubernetes.model.UnreadyKubernetesNode;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartRequest;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.planner.snapshot.ProcessState;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,8 +33,7 @@ public final class PodStateMapper {
 
   private final PodInfo pod;
   private final Optional<PodOwnerInfo> owner;
-  private final List<DisruptionBudgetInfo> budgets;
-  private final Optional<UnreadyKubernetesNode> notReadyNode;
+  private final PodStatus podStatus;
   private final FirstSeenLookup firstSeen;
 
   /** Looks up when a restart annotation without a timestamp was first observed. */
@@ -42,32 +42,17 @@ public final class PodStateMapper {
     Instant get(String uid, String annotation, String value);
   }
 
-  private PodStateMapper(
-      PodInfo pod,
-      Optional<PodOwnerInfo> owner,
-      List<DisruptionBudgetInfo> budgets,
-      Optional<UnreadyKubernetesNode> notReadyNode,
-      FirstSeenLookup firstSeen) {
+  private PodStateMapper(PodInfo pod, PodSetSnapshot snapshot, FirstSeenLookup firstSeen) {
     this.pod = pod;
-    this.owner = owner;
-    this.budgets = budgets;
-    this.notReadyNode = notReadyNode;
+    this.owner = snapshot.ownerOf(pod);
+    this.podStatus = PodStatusMapper.of(pod, snapshot);
     this.firstSeen = firstSeen;
   }
 
-  /**
-   * Returns the status of a pod.
-   *
-   * @param budgets the namespace's disruption budgets; empty if pods are not evicted
-   * @param notReadyNode the pod's Kubernetes node, if it is not ready
-   */
+  /** Returns the status of a pod in the snapshot. */
   public static PlatformStatus toStatus(
-      PodInfo pod,
-      Optional<PodOwnerInfo> owner,
-      List<DisruptionBudgetInfo> budgets,
-      Optional<UnreadyKubernetesNode> notReadyNode,
-      FirstSeenLookup firstSeen) {
-    return new PodStateMapper(pod, owner, budgets, notReadyNode, firstSeen).buildStatus();
+      PodInfo pod, PodSetSnapshot snapshot, FirstSeenLookup firstSeen) {
+    return new PodStateMapper(pod, snapshot, firstSeen).buildStatus();
   }
 
   /**
@@ -75,9 +60,26 @@ public final class PodStateMapper {
    *
    * @param since when the pod was first found missing
    */
-  public static PlatformStatus absent(Instant since, String reason) {
-    return new PlatformStatus(
-        ProcessState.ABSENT, since, false, reason, UNKNOWN_REVISION, UNKNOWN_REVISION, List.of());
+  public static PlatformStatus absent(int nodeId, PodSetSnapshot snapshot, Instant since)
+      throws IOException {
+    var status =
+        new PlatformStatus(
+            ProcessState.ABSENT,
+            since,
+            false,
+            "the node has no pod and no known owner to create one",
+            UNKNOWN_REVISION,
+            UNKNOWN_REVISION,
+            List.of());
+    Optional<PodOwnerInfo> owner = snapshot.ownerOf(nodeId);
+    if (owner.isEmpty()) {
+      return status;
+    }
+    PodStatus pod =
+        PodStatusMapper.ofMissing(snapshot.podNameOf(nodeId).orElseThrow(), owner.get(), snapshot);
+    String reason =
+        "%s %s has not created the pod".formatted(owner.get().kind(), owner.get().name());
+    return status.withReason(joinClauses(reason, pod.unreadyPredecessor().orElse(""))).withPod(pod);
   }
 
   private PlatformStatus buildStatus() {
@@ -89,14 +91,15 @@ public final class PodStateMapper {
     String runningRevision = desired.isPresent() ? revision() : UNKNOWN_REVISION;
     boolean ready = processState == ProcessState.RUNNING && pod.ready();
     return new PlatformStatus(
-        processState,
-        since,
-        ready,
-        statusMessage(processState),
-        runningRevision,
-        desired.orElse(UNKNOWN_REVISION),
-        restartRequests(),
-        forbiddenReason(ready));
+            processState,
+            since,
+            ready,
+            statusMessage(processState),
+            runningRevision,
+            desired.orElse(UNKNOWN_REVISION),
+            restartRequests(),
+            forbiddenReason())
+        .withPod(podStatus);
   }
 
   private ProcessState processState() {
@@ -169,8 +172,10 @@ public final class PodStateMapper {
     }
     if (pod.unschedulableCause().isPresent()) {
       PodInfo.Cause cause = pod.unschedulableCause().get();
-      return "pod %s cannot be scheduled%s"
-          .formatted(pod.name(), details(cause.reason(), cause.message()));
+      String verdict =
+          "pod %s cannot be scheduled%s"
+              .formatted(pod.name(), details(cause.reason(), cause.message()));
+      return joinClauses(podStatus.noAvailableNode().orElse(""), verdict);
     }
     if (hasTerminated()) {
       return "pod %s terminated in phase %s%s"
@@ -186,13 +191,12 @@ public final class PodStateMapper {
       PodInfo.Cause cause = pod.notReadyCause().get();
       summary += details(cause.reason(), cause.message());
     }
-    return joinClauses(summary, describeRestarts(pod.kafkaContainer()), describeUnreadyNode());
+    return joinClauses(summary, describeRestarts(pod.kafkaContainer()));
   }
 
   private String withContainerDetails(String summary) {
     ContainerInfo container = failingContainer().orElse(pod.kafkaContainer());
-    return joinClauses(
-        summary, describeState(container), describeRestarts(container), describeUnreadyNode());
+    return joinClauses(summary, describeState(container), describeRestarts(container));
   }
 
   private static String describeState(ContainerInfo container) {
@@ -212,10 +216,6 @@ public final class PodStateMapper {
     }
     return "restart count %d, last %s"
         .formatted(container.restartCount(), container.lastTermination().get().describe());
-  }
-
-  private String describeUnreadyNode() {
-    return notReadyNode.map(UnreadyKubernetesNode::describe).orElse("");
   }
 
   /** Formats Kubernetes' explanation as " (reason): message", without the parts that are blank. */
@@ -257,7 +257,7 @@ public final class PodStateMapper {
   }
 
   /** Returns why the pod must not be restarted now, or empty if nothing forbids a restart. */
-  private Optional<String> forbiddenReason(boolean ready) {
+  private Optional<String> forbiddenReason() {
     if (pod.deletionRequestedAt().isPresent()) {
       // Deleting the pod again would not speed up its termination, and Sluice would lose the record
       // of how Kafka exited.
@@ -269,12 +269,7 @@ public final class PodStateMapper {
     }
     Optional<String> ownerReason =
         owner.isEmpty() ? missingOwnerReason() : owner.get().forbiddenReason();
-    if (ownerReason.isPresent()) {
-      return ownerReason;
-    }
-    // A PodDisruptionBudget counts only ready pods, so evicting a pod that is not ready does not
-    // use it up.
-    return ready ? findBudgetConflict() : Optional.empty();
+    return ownerReason.or(podStatus::budgetRefusal);
   }
 
   /**
@@ -291,22 +286,6 @@ public final class PodStateMapper {
       return Optional.of(
           "the StatefulSet of pod %s was deleted or recreated; wait until a StatefulSet adopts the pod"
               .formatted(pod.name()));
-    }
-    return Optional.empty();
-  }
-
-  /** Returns why the PodDisruptionBudgets would make the pod's eviction fail, if they would. */
-  private Optional<String> findBudgetConflict() {
-    List<DisruptionBudgetInfo> matching =
-        budgets.stream().filter(budget -> budget.selector().matches(pod.labels())).toList();
-    if (matching.size() > 1) {
-      List<String> names = matching.stream().map(DisruptionBudgetInfo::name).toList();
-      return Optional.of(
-          "%d PodDisruptionBudgets match pod %s (%s), but eviction supports only one; remove the overlap"
-              .formatted(matching.size(), pod.name(), String.join(", ", names)));
-    }
-    if (matching.size() == 1 && matching.getFirst().disruptionsAllowed() <= 0) {
-      return Optional.of(matching.getFirst().message());
     }
     return Optional.empty();
   }

@@ -39,7 +39,7 @@ public final class PodStorageReader {
         switch (mount.source()) {
           case Source.Claim(String name) -> claimId(name);
           case Source.Ephemeral _ -> Optional.of("pod " + pod.uid());
-          case Source.Unknown _ -> Optional.empty();
+          case Source.HostPath _, Source.Unknown _ -> Optional.empty();
         };
     Path pathInVolume = Path.of("/", mount.subPath()).resolve(mountPoint(mount).relativize(dir));
     return volume.map(id -> id + ":" + pathInVolume);

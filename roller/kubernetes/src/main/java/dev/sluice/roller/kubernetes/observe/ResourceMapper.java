@@ -8,10 +8,10 @@ import dev.sluice.roller.kubernetes.model.ContainerInfo;
 import dev.sluice.roller.kubernetes.model.ContainerInfo.State;
 import dev.sluice.roller.kubernetes.model.ContainerInfo.Termination;
 import dev.sluice.roller.kubernetes.model.DisruptionBudgetInfo;
+import dev.sluice.roller.kubernetes.model.LabelSelector;
 import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerKinds;
-import dev.sluice.roller.kubernetes.model.UnreadyKubernetesNode;
 import dev.sluice.roller.kubernetes.model.VolumeMountInfo;
 import dev.sluice.roller.kubernetes.model.VolumeMountInfo.Source;
 import io.fabric8.kubernetes.api.model.Container;
@@ -20,7 +20,6 @@ import io.fabric8.kubernetes.api.model.ContainerStateTerminated;
 import io.fabric8.kubernetes.api.model.ContainerStatus;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
-import io.fabric8.kubernetes.api.model.Node;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Pod;
@@ -37,7 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Maps Kubernetes API objects to model types, replacing missing fields with empty values. */
@@ -60,6 +58,8 @@ final class ResourceMapper {
     List<PodCondition> conditions = requireNonNullElse(status.getConditions(), List.of());
     List<ContainerStatus> initContainers =
         requireNonNullElse(status.getInitContainerStatuses(), List.of());
+    // The kubelet sorts the statuses by name, so only the spec shows which container is the first.
+    Optional<Container> kafka = namedOrFirst(spec.getContainers(), containerName);
     boolean ready = conditions.stream().anyMatch(condition -> matches(condition, "Ready", "True"));
     return new PodInfo(
         metadata.getName(),
@@ -74,43 +74,50 @@ final class ResourceMapper {
         ready,
         notReadyCause(conditions),
         initContainers.stream().map(ResourceMapper::toContainerInfo).toList(),
-        kafkaContainer(status, containerName),
-        toMounts(spec, containerName),
+        containerStatus(status, kafka.map(Container::getName).orElse(containerName)),
+        kafka.map(container -> toMounts(spec, container)).orElse(List.of()),
+        claimNames(spec),
         controllerOwner(metadata),
         requireNonNullElse(metadata.getLabels(), Map.of()),
         requireNonNullElse(metadata.getAnnotations(), Map.of()),
         annotationTimes(metadata));
   }
 
-  private static ContainerInfo kafkaContainer(PodStatus status, String containerName) {
-    List<ContainerStatus> containers = requireNonNullElse(status.getContainerStatuses(), List.of());
-    if (containers.isEmpty()) {
-      return new ContainerInfo(containerName, new State.Unknown(), Optional.empty(), 0);
-    }
-    return toContainerInfo(namedOrFirst(containers, ContainerStatus::getName, containerName));
-  }
-
-  private static <T> T namedOrFirst(List<T> containers, Function<T, String> nameOf, String name) {
-    for (T container : containers) {
-      if (name.equals(nameOf.apply(container))) {
-        return container;
+  private static ContainerInfo containerStatus(PodStatus status, String name) {
+    for (ContainerStatus container :
+        requireNonNullElse(status.getContainerStatuses(), List.<ContainerStatus>of())) {
+      if (name.equals(container.getName())) {
+        return toContainerInfo(container);
       }
     }
-    return containers.getFirst();
+    return new ContainerInfo(name, new State.Unknown(), Optional.empty(), 0);
   }
 
-  private static List<VolumeMountInfo> toMounts(PodSpec spec, String containerName) {
-    if (spec.getContainers().isEmpty()) {
-      return List.of();
-    }
+  private static Optional<Container> namedOrFirst(List<Container> containers, String name) {
+    return containers.stream()
+        .filter(container -> name.equals(container.getName()))
+        .findFirst()
+        .or(() -> containers.stream().findFirst());
+  }
+
+  private static List<String> claimNames(PodSpec spec) {
+    return spec.getVolumes().stream()
+        .filter(volume -> volume.getPersistentVolumeClaim() != null)
+        .map(volume -> volume.getPersistentVolumeClaim().getClaimName())
+        .toList();
+  }
+
+  private static List<VolumeMountInfo> toMounts(PodSpec spec, Container container) {
     Map<String, Source> sources = new HashMap<>();
     spec.getVolumes().forEach(volume -> sources.put(volume.getName(), toSource(volume)));
-    Container container = namedOrFirst(spec.getContainers(), Container::getName, containerName);
     List<VolumeMountInfo> mounts = new ArrayList<>();
     for (var mount : container.getVolumeMounts()) {
       // Kubernetes allows at most one of these two fields.
       String subPath = nullToEmpty(mount.getSubPath()) + nullToEmpty(mount.getSubPathExpr());
       Source source = sources.getOrDefault(mount.getName(), new Source.Unknown());
+      if (source instanceof Source.HostPath && Boolean.TRUE.equals(mount.getReadOnly())) {
+        source = new Source.Unknown(); // Such as /etc/localtime, which every node has.
+      }
       mounts.add(new VolumeMountInfo(mount.getMountPath(), subPath, source));
     }
     return mounts;
@@ -119,6 +126,9 @@ final class ResourceMapper {
   private static Source toSource(Volume volume) {
     if (volume.getPersistentVolumeClaim() != null) {
       return new Source.Claim(volume.getPersistentVolumeClaim().getClaimName());
+    }
+    if (volume.getHostPath() != null) {
+      return new Source.HostPath();
     }
     return volume.getEmptyDir() != null || volume.getEphemeral() != null
         ? new Source.Ephemeral()
@@ -151,6 +161,7 @@ final class ResourceMapper {
         podLabels,
         revisions,
         Optional.empty(),
+        List.of(),
         Optional.empty(),
         requireNonNullElse(metadata.getAnnotations(), Map.of()),
         annotationTimes(metadata));
@@ -161,13 +172,18 @@ final class ResourceMapper {
     return new DisruptionBudgetInfo(
         budget.getMetadata().getName(),
         toSelector(budget),
+        "AlwaysAllow".equals(budget.<Object>get("spec", "unhealthyPodEvictionPolicy")),
         statusInt(budget, "disruptionsAllowed"),
         statusInt(budget, "currentHealthy"),
         statusInt(budget, "desiredHealthy"));
   }
 
-  private static DisruptionBudgetInfo.Selector toSelector(GenericKubernetesResource budget) {
-    List<DisruptionBudgetInfo.Expression> expressions = new ArrayList<>();
+  /** Without a selector, a budget covers no pod (metav1.LabelSelectorAsSelector). */
+  private static Optional<LabelSelector> toSelector(GenericKubernetesResource budget) {
+    if (budget.<Object>get("spec", "selector") == null) {
+      return Optional.empty();
+    }
+    List<LabelSelector.Expression> expressions = new ArrayList<>();
     List<Map<String, Object>> matchExpressions =
         requireNonNullElse(
             budget.<List<Map<String, Object>>>get("spec", "selector", "matchExpressions"),
@@ -178,36 +194,21 @@ final class ResourceMapper {
         list.forEach(value -> values.add(String.valueOf(value)));
       }
       expressions.add(
-          new DisruptionBudgetInfo.Expression(
+          new LabelSelector.Expression(
               String.valueOf(expression.get("key")),
               String.valueOf(expression.get("operator")),
               values));
     }
-    return new DisruptionBudgetInfo.Selector(
-        toStringMap(budget.get("spec", "selector", "matchLabels")), expressions);
+    toStringMap(budget.get("spec", "selector", "matchLabels"))
+        .forEach(
+            (key, value) ->
+                expressions.add(new LabelSelector.Expression(key, "In", List.of(value))));
+    return Optional.of(new LabelSelector(expressions));
   }
 
   private static int statusInt(GenericKubernetesResource budget, String key) {
     Object value = budget.get("status", key);
     return value instanceof Number number ? number.intValue() : 0;
-  }
-
-  /** Maps a Kubernetes node, or returns empty if it is ready. */
-  static Optional<UnreadyKubernetesNode> toNotReadyNode(Node node) {
-    var status = node.getStatus();
-    if (status == null || status.getConditions() == null) {
-      return Optional.empty();
-    }
-    for (var condition : status.getConditions()) {
-      if ("Ready".equals(condition.getType()) && !"True".equals(condition.getStatus())) {
-        Instant since = parseInstant(condition.getLastTransitionTime()).orElse(Instant.EPOCH);
-        String reason = nullToEmpty(condition.getReason());
-        String message = nullToEmpty(condition.getMessage());
-        return Optional.of(
-            new UnreadyKubernetesNode(node.getMetadata().getName(), since, reason, message));
-      }
-    }
-    return Optional.empty();
   }
 
   private static Optional<Instant> deletionRequestedAt(ObjectMeta metadata) {

@@ -3,20 +3,26 @@ package dev.sluice.roller.kubernetes.observe;
 
 import static java.util.Objects.requireNonNullElse;
 
+import dev.sluice.roller.kubernetes.model.Annotations;
+import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerKinds;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.apps.StatefulSetStatus;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /** Maps a StatefulSet to a {@link PodOwnerInfo}. */
 final class StatefulSetMapper {
 
   private final StatefulSet statefulSet;
+  private final List<PodInfo> pods;
   private final String name;
   private final Optional<StatefulSetStatus> status;
 
@@ -29,7 +35,8 @@ final class StatefulSetMapper {
   /** The number of leading pods excluded from a rolling update; 0 if unset. */
   private final int partition;
 
-  private StatefulSetMapper(StatefulSet statefulSet) {
+  private StatefulSetMapper(StatefulSet statefulSet, List<PodInfo> pods) {
+    this.pods = pods;
     this.statefulSet = statefulSet;
     this.name = statefulSet.getMetadata().getName();
     this.status = Optional.ofNullable(statefulSet.getStatus());
@@ -44,8 +51,8 @@ final class StatefulSetMapper {
         rollingUpdate == null ? 0 : requireNonNullElse(rollingUpdate.getPartition(), 0);
   }
 
-  static PodOwnerInfo toOwnerInfo(StatefulSet statefulSet) {
-    return new StatefulSetMapper(statefulSet).toOwnerInfo();
+  static PodOwnerInfo toOwnerInfo(StatefulSet statefulSet, List<PodInfo> pods) {
+    return new StatefulSetMapper(statefulSet, pods).toOwnerInfo();
   }
 
   private PodOwnerInfo toOwnerInfo() {
@@ -58,6 +65,7 @@ final class StatefulSetMapper {
         podLabels(),
         partitionedRevisions(),
         statusUpToDate ? revision(StatefulSetStatus::getUpdateRevision) : Optional.empty(),
+        creationOrder(),
         forbiddenReason(),
         requireNonNullElse(metadata.getAnnotations(), Map.of()),
         ResourceMapper.annotationTimes(metadata));
@@ -74,6 +82,15 @@ final class StatefulSetMapper {
       podLabels.put(podName(i), labels);
     }
     return podLabels;
+  }
+
+  private List<String> creationOrder() {
+    boolean parallel = "Parallel".equals(statefulSet.getSpec().getPodManagementPolicy());
+    return parallel ? List.of() : podNamesFrom(0);
+  }
+
+  private List<String> podNamesFrom(int index) {
+    return IntStream.range(index, replicas).mapToObj(this::podName).toList();
   }
 
   private String podName(int index) {
@@ -108,16 +125,28 @@ final class StatefulSetMapper {
       return Optional.of(
           "Kubernetes has not yet observed the latest generation of StatefulSet " + name);
     }
-    Optional<String> updateRevision = revision(StatefulSetStatus::getUpdateRevision);
-    boolean updatePending =
-        updateRevision.isPresent()
-            && !updateRevision.equals(revision(StatefulSetStatus::getCurrentRevision));
-    boolean controllerReplacesPods = !onDelete && partition < replicas;
-    if (updatePending && controllerReplacesPods) {
+    if (!onDelete && hasPodToUpdate()) {
       return Optional.of(
           "StatefulSet %s is running its own rolling update; switch it to OnDelete: kubectl patch statefulset %s -n %s -p '{\"spec\":{\"updateStrategy\":{\"type\":\"OnDelete\",\"rollingUpdate\":null}}}'"
               .formatted(name, name, statefulSet.getMetadata().getNamespace()));
     }
     return Optional.empty();
+  }
+
+  /**
+   * Looks at the pods, as the controller does (updateStatefulSet). After an undo, the StatefulSet's
+   * own two revisions are equal while the controller still replaces pods.
+   */
+  private boolean hasPodToUpdate() {
+    Optional<String> updateRevision = revision(StatefulSetStatus::getUpdateRevision);
+    if (updateRevision.isEmpty()) {
+      return false;
+    }
+    Set<String> updatedNames = Set.copyOf(podNamesFrom(partition));
+    return pods.stream()
+        .filter(pod -> updatedNames.contains(pod.name()))
+        .anyMatch(
+            pod ->
+                !updateRevision.get().equals(pod.labels().get(Annotations.STATEFUL_SET_REVISION)));
   }
 }

@@ -22,6 +22,7 @@ import io.fabric8.kubernetes.api.model.EventBuilder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
@@ -96,6 +97,11 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
       Thread.currentThread().interrupt();
     }
     events.forEach(this::publish);
+  }
+
+  @Override
+  public void onUnverifiedPod(Instant time, String message) {
+    warnOwners("RollNotVerified", "Not verified: " + message);
   }
 
   @Override

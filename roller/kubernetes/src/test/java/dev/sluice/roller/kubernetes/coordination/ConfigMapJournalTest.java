@@ -20,6 +20,7 @@ import dev.sluice.roller.planner.journal.HealthHistory;
 import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.RollRequest;
 import dev.sluice.roller.planner.model.PartitionSet;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -222,6 +224,25 @@ class ConfigMapJournalTest {
 
     assertThat(open().entries()).hasSize(ConfigMapJournal.MAX_ENTRIES);
     assertThat(open().unfinishedRoll().orElseThrow().history()).isEqualTo(history(1));
+  }
+
+  @Test
+  void shouldDropOldEventsSoThatAllKeysFitIntoConfigMap() throws Exception {
+    var journal = open();
+    journal.append(REQUEST);
+    journal.checkpoint(history(1), NOW);
+    journal.append(new JournalEntry.Outcome(NOW, JournalEntry.Outcome.HALTED, "halted"));
+    for (int i = 0; i < 4; i++) {
+      journal.append(new JournalEntry.Event(NOW, 1, "e".repeat(200_000)));
+    }
+
+    journal.saveRevisions(new RevisionHistory(List.of("r".repeat(400_000)), new TreeMap<>()));
+
+    var data = api.get(ConfigMap.class, ResourceNames.forCluster("c")).orElseThrow().getData();
+    assertThat(String.join("", data.values()).length()).isLessThan(1 << 20);
+    assertThat(open().unfinishedRoll().orElseThrow().history()).isEqualTo(history(1));
+    assertThat(open().unfinishedRoll().orElseThrow().halt()).hasValue("halted");
+    assertThat(open().revisions()).isEqualTo(journal.revisions());
   }
 
   @Test

@@ -11,10 +11,15 @@ import dev.sluice.roller.kubernetes.model.DisruptionBudgetInfo;
 import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerKinds;
-import dev.sluice.roller.kubernetes.model.UnreadyKubernetesNode;
+import dev.sluice.roller.kubernetes.model.PodPlacement;
+import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
+import dev.sluice.roller.kubernetes.model.UnavailableNode;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.ProcessState;
+import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResourceBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -165,17 +171,20 @@ class PodStateMapperTest {
 
   @Test
   void shouldReportNotReadyKubernetesNode() {
-    var node =
-        new UnreadyKubernetesNode("n1", LATER, "NodeStatusUnknown", "Kubelet stopped posting");
-    var status =
-        PodStateMapper.toStatus(
-            pod().ready(false).build(),
-            Optional.of(owner()),
-            List.of(),
-            Optional.of(node),
-            FIRST_SEEN_LOOKUP);
+    var node = new UnavailableNode("n1", Map.of(), Optional.of(LATER), false);
+    var pod = pod().ready(false).build();
+    var placements =
+        Map.<String, PodPlacement>of(pod.uid(), new PodPlacement.OnUnavailableNode(node, false));
+    var snapshot = new PodSetSnapshot(List.of(), List.of(pod), Map.of(), List.of(), placements);
 
-    assertThat(status.reason()).contains("Kubernetes node n1 has not been ready since " + LATER);
+    assertThat(
+            PodStateMapper.toStatus(pod, snapshot, FIRST_SEEN_LOOKUP)
+                .pod()
+                .orElseThrow()
+                .unreadyNode()
+                .orElseThrow())
+        .startsWith("Kubernetes node n1 has not been ready since " + LATER)
+        .contains("kubectl taint node n1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute");
   }
 
   @Test
@@ -255,38 +264,80 @@ class PodStateMapperTest {
 
   @Test
   void shouldForbidRestartOfReadyPodWhenBudgetIsExhausted() {
-    var budget =
-        new DisruptionBudgetInfo(
-            "kafka", new DisruptionBudgetInfo.Selector(Map.of("app", "kafka"), List.of()), 0, 2, 2);
+    var budgets = List.of(budget("selector: { matchLabels: { app: kafka } }", 2, 2));
 
-    assertThat(forbiddenReason(pod().build(), List.of(budget)))
+    assertThat(forbiddenReason(pod().build(), budgets))
         .hasValue("PodDisruptionBudget kafka allows no evictions (healthy pods: 2, required: 2)");
-    assertThat(forbiddenReason(pod().ready(false).build(), List.of(budget)))
-        .as("the budget does not block an unready pod")
+    assertThat(forbiddenReason(pod().ready(false).build(), budgets))
+        .as("a healthy budget does not block an unready pod")
         .isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2", "0, 0"})
+  void shouldNamePolicyThatLetsUnreadyPodGo(int currentHealthy, int desiredHealthy) {
+    var byDefault = List.of(budget("selector: {}", currentHealthy, desiredHealthy));
+    var lenient =
+        List.of(
+            budget(
+                "selector: {}, unhealthyPodEvictionPolicy: AlwaysAllow",
+                currentHealthy,
+                desiredHealthy));
+
+    assertThat(forbiddenReason(pod().ready(false).build(), byDefault).orElseThrow())
+        .contains("unhealthyPodEvictionPolicy: AlwaysAllow");
+    assertThat(forbiddenReason(pod().ready(false).build(), lenient)).isEmpty();
+    assertThat(forbiddenReason(pod().phase("Pending").build(), byDefault)).isEmpty();
   }
 
   @Test
   void shouldForbidRestartWhenMultipleBudgetsMatch() {
-    var first =
-        new DisruptionBudgetInfo(
-            "a", new DisruptionBudgetInfo.Selector(Map.of("app", "kafka"), List.of()), 1, 3, 2);
-    var anyApp = new DisruptionBudgetInfo.Expression("app", "Exists", List.of());
-    var second =
-        new DisruptionBudgetInfo(
-            "b", new DisruptionBudgetInfo.Selector(Map.of(), List.of(anyApp)), 1, 3, 2);
+    var budgets =
+        List.of(
+            budget("selector: {}", 3, 2),
+            budget("selector: { matchExpressions: [ { key: app, operator: Exists } ] }", 3, 2));
 
-    assertThat(forbiddenReason(pod().build(), List.of(first, second)).orElse("")).contains("a, b");
+    assertThat(forbiddenReason(pod().build(), budgets).orElse("")).contains("remove the overlap");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "selector: { matchExpressions: [ { key: app, operator: NotIn, values: [ kafka ] } ] }",
+        "minAvailable: 1"
+      })
+  void shouldIgnoreBudgetOfOtherPodsOrOfNone(String spec) {
+    assertThat(forbiddenReason(pod().build(), List.of(budget(spec, 0, 1)))).isEmpty();
+  }
+
+  private static DisruptionBudgetInfo budget(String spec, int currentHealthy, int desiredHealthy) {
+    String yaml =
+        """
+        metadata: { name: kafka }
+        spec: { %s }
+        status: { currentHealthy: %d, desiredHealthy: %d, disruptionsAllowed: %d }
+        """
+            .formatted(
+                spec, currentHealthy, desiredHealthy, Math.max(0, currentHealthy - desiredHealthy));
+    return ResourceMapper.toBudgetInfo(
+        Serialization.unmarshal(yaml, GenericKubernetesResource.class));
   }
 
   @Test
-  void shouldIgnoreBudgetOfOtherPods() {
-    var otherApps = new DisruptionBudgetInfo.Expression("app", "NotIn", List.of("kafka"));
-    var budget =
-        new DisruptionBudgetInfo(
-            "a", new DisruptionBudgetInfo.Selector(Map.of(), List.of(otherApps)), 0, 0, 1);
+  void shouldWatchFirstContainerOfSpecIfNoneHasConfiguredName() {
+    String yaml =
+        """
+        metadata: { name: kafka-0 }
+        spec: { containers: [ { name: kafka-broker }, { name: jmx-exporter } ] }
+        status: { containerStatuses: [ { name: jmx-exporter }, { name: kafka-broker, restartCount: 3 } ] }
+        """;
 
-    assertThat(forbiddenReason(pod().build(), List.of(budget))).isEmpty();
+    var container =
+        ResourceMapper.toPodInfo(Serialization.unmarshal(yaml, Pod.class), "kafka")
+            .kafkaContainer();
+
+    assertThat(container.name()).isEqualTo("kafka-broker");
+    assertThat(container.restartCount()).isEqualTo(3);
   }
 
   @Test
@@ -325,9 +376,7 @@ class PodStateMapperTest {
 
   private static Optional<String> forbiddenReasonWithoutOwnerInfo(PodInfo.Owner owner) {
     var pod = pod().owner(owner).build();
-    return PodStateMapper.toStatus(
-            pod, Optional.empty(), List.of(), Optional.empty(), FIRST_SEEN_LOOKUP)
-        .forbiddenReason();
+    return toStatus(pod, Map.of(), List.of()).forbiddenReason();
   }
 
   @Test
@@ -354,14 +403,17 @@ class PodStateMapperTest {
   private static final PodStateMapper.FirstSeenLookup FIRST_SEEN_LOOKUP = (_, _, _) -> FIRST_SEEN;
 
   private static PlatformStatus toStatus(PodInfo pod, PodOwnerInfo owner) {
-    return PodStateMapper.toStatus(
-        pod, Optional.of(owner), List.of(), Optional.empty(), FIRST_SEEN_LOOKUP);
+    return toStatus(pod, Map.of(owner.uid(), owner), List.of());
+  }
+
+  private static PlatformStatus toStatus(
+      PodInfo pod, Map<String, PodOwnerInfo> owners, List<DisruptionBudgetInfo> budgets) {
+    var snapshot = new PodSetSnapshot(List.of(), List.of(pod), owners, budgets, Map.of());
+    return PodStateMapper.toStatus(pod, snapshot, FIRST_SEEN_LOOKUP);
   }
 
   private static Optional<String> forbiddenReason(PodInfo pod, List<DisruptionBudgetInfo> budgets) {
-    return PodStateMapper.toStatus(
-            pod, Optional.of(owner()), budgets, Optional.empty(), FIRST_SEEN_LOOKUP)
-        .forbiddenReason();
+    return toStatus(pod, Map.of(owner().uid(), owner()), budgets).forbiddenReason();
   }
 
   private static Arguments row(
@@ -392,6 +444,7 @@ class PodStateMapperTest {
         new TreeMap<>(),
         new TreeMap<>(),
         Optional.of("kafka-b"),
+        List.of(),
         Optional.empty(),
         annotations,
         annotationTimes);
@@ -406,6 +459,7 @@ class PodStateMapperTest {
         new TreeMap<>(),
         new TreeMap<>(revisions),
         Optional.empty(),
+        List.of(),
         Optional.empty(),
         Map.of(),
         Map.of());
@@ -513,6 +567,7 @@ class PodStateMapperTest {
           unready,
           init,
           new ContainerInfo("kafka", state, lastTermination, lastTermination.isPresent() ? 1 : 0),
+          List.of(),
           List.of(),
           owner,
           labels,

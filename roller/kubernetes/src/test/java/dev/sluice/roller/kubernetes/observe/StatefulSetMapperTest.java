@@ -3,7 +3,9 @@ package dev.sluice.roller.kubernetes.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import java.util.List;
@@ -28,6 +30,20 @@ class StatefulSetMapperTest {
         .startsWith("StatefulSet kafka is running its own rolling update");
     assertThat(owner(partition(2), "two").forbiddenReason()).isPresent();
     assertThat(owner(ROLLING, "one").forbiddenReason()).as("no update is pending").isEmpty();
+  }
+
+  @Test
+  void shouldJudgeRollingUpdateByPodsBecauseUndoMakesRevisionsEqual() {
+    assertThat(owner(ROLLING, "one", 2, "two").forbiddenReason()).isPresent();
+    assertThat(owner(partition(2), "two", 2, "two").forbiddenReason())
+        .as("the partition is done")
+        .isEmpty();
+  }
+
+  @Test
+  void shouldCreatePodsInOrderByDefault() {
+    assertThat(owner(ON_DELETE, "one").predecessorsOf("kafka-6"))
+        .containsExactly("kafka-4", "kafka-5");
   }
 
   @Test
@@ -73,6 +89,14 @@ class StatefulSetMapperTest {
 
   private static PodOwnerInfo owner(
       String strategy, String updateRevision, int observedGeneration) {
+    return owner(strategy, updateRevision, observedGeneration, "one");
+  }
+
+  /** The last pod has the given revision, and the others have revision {@code one}. */
+  private static PodOwnerInfo owner(
+      String strategy, String updateRevision, int observedGeneration, String lastPodRevision) {
+    List<PodInfo> pods =
+        List.of(pod("kafka-4", "one"), pod("kafka-5", "one"), pod("kafka-6", lastPodRevision));
     return StatefulSetMapper.toOwnerInfo(
         Serialization.unmarshal(
             """
@@ -87,6 +111,14 @@ class StatefulSetMapperTest {
             status: { observedGeneration: %d, currentRevision: one, updateRevision: %s }
             """
                 .formatted(strategy, observedGeneration, updateRevision),
-            StatefulSet.class));
+            StatefulSet.class),
+        pods);
+  }
+
+  private static PodInfo pod(String name, String revision) {
+    String yaml =
+        "metadata: { name: %s, labels: { controller-revision-hash: %s } }"
+            .formatted(name, revision);
+    return ResourceMapper.toPodInfo(Serialization.unmarshal(yaml, Pod.class), "kafka");
   }
 }

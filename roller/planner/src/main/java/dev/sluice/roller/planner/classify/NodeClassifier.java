@@ -29,6 +29,7 @@ import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.Observed.Missing;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.planner.verify.ChangeVerifier;
 import dev.sluice.roller.planner.verify.FollowerTracker;
@@ -98,7 +99,6 @@ final class NodeClassifier {
     if (!selected) {
       configDiff = configDiff.map(ConfigDiff::withChangesMarkedSkipped);
     }
-    Optional<Instant> processStartedAt = node.platform().toOptional().map(PlatformStatus::since);
 
     return new NodeAssessment(
         node.id(),
@@ -107,7 +107,7 @@ final class NodeClassifier {
         state,
         action,
         configDiff.toOptional(),
-        processStartedAt,
+        node.platform().toOptional(),
         snapshot.knownPartitions().outOfSyncCount(node.id()),
         node.isFenced(),
         node.servesRequests() && !(state instanceof NodeState.NotRunning),
@@ -177,6 +177,14 @@ final class NodeClassifier {
       return new NodeState.Unknown(reason);
     }
     PlatformStatus platform = node.platform().toOptional().orElseThrow();
+    Optional<String> unreadyNode = platform.pod().flatMap(PodStatus::unreadyNode);
+    if (unreadyNode.isPresent()) {
+      // Only the kubelet updates a container's status, so a process that is reported as running may
+      // be long gone, or cut off and in any state.
+      return platform.isRunning()
+          ? new NodeState.Unknown(unreadyNode.get())
+          : new NodeState.NotRunning(unreadyNode.get(), platform.since());
+    }
     if (!platform.isRunning() && history.forNode(node.id()).change().expectsDowntime()) {
       return new NodeState.NotRunning("stopped by this roll", platform.since());
     }
@@ -413,7 +421,7 @@ final class NodeClassifier {
     List<RestartReason> reasons = new ArrayList<>();
     String running = platform.runningRevision();
     String desired = platform.desiredRevision();
-    if (!running.equals(desired)) {
+    if (platform.isOutdated()) {
       reasons.add(new RestartReason.RevisionChanged(running, desired));
     }
     for (PlatformStatus.RestartRequest request : platform.restartRequests()) {

@@ -257,6 +257,19 @@ public sealed interface BlockReason {
     }
   }
 
+  /** Kubernetes cannot run the node's pod, or could not schedule a new one. */
+  record WaitsForKubernetes(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PLATFORM;
+    }
+
+    @Override
+    public String message() {
+      return "cannot be restarted: " + reason;
+    }
+  }
+
   /** The node's own state does not allow the action. */
   record UnsafeState(NodeState state) implements BlockReason {
     /** Returns the reason if the node's own state does not allow it to be stopped. */

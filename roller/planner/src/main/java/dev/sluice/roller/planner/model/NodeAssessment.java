@@ -11,6 +11,8 @@ import dev.sluice.roller.planner.model.NodeState.Ready;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.planner.snapshot.NodeChecks;
 import dev.sluice.roller.planner.snapshot.NodeRole;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.planner.snapshot.ServedCertificate;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
 import java.time.Instant;
@@ -27,9 +29,7 @@ import java.util.Set;
  *
  * @param selected whether the roll may act on the node
  * @param configDiff the difference from the desired configuration; empty if unknown
- * @param processStartedAt when the process started or, if it is not running, entered its current
- *     state; empty if the platform status is unknown. Compared with the value recorded before a
- *     restart to tell whether the restart has begun.
+ * @param platform empty if the platform could not be read
  * @param outOfSyncCount the number of the node's replicas that are not in the ISR
  * @param fenced whether the broker is known to be fenced
  * @param change what the roll is doing to the node, after this observation
@@ -43,7 +43,7 @@ public record NodeAssessment(
     NodeState state,
     RequiredAction requiredAction,
     Optional<ConfigDiff> configDiff,
-    Optional<Instant> processStartedAt,
+    Optional<PlatformStatus> platform,
     int outOfSyncCount,
     boolean fenced,
     boolean servesRequests,
@@ -52,6 +52,26 @@ public record NodeAssessment(
     NodeChecks checks,
     Optional<String> failedCheck,
     FollowerStatus followers) {
+
+  /**
+   * Returns when the process started or, if it is not running, entered its current state. Compared
+   * with the value recorded before a restart to tell whether the restart has begun.
+   */
+  public Optional<Instant> processStartedAt() {
+    return platform.map(PlatformStatus::since);
+  }
+
+  public Optional<PodStatus> pod() {
+    return platform.flatMap(PlatformStatus::pod);
+  }
+
+  /**
+   * Returns whether the node awaits a repair, and its pod waits to be scheduled with a revision
+   * that is no longer desired. Replacing that pod keeps the bad revision from ever starting.
+   */
+  public boolean needsPendingPodReplaced() {
+    return needsRepair() && platform.isPresent() && platform.get().hasOutdatedPendingPod();
+  }
 
   /** Returns whether the roll must wait for the node to complete a restart or a config update. */
   public boolean isChanging() {
@@ -99,7 +119,7 @@ public record NodeAssessment(
         state,
         requiredAction,
         configDiff,
-        processStartedAt,
+        platform,
         outOfSyncCount,
         fenced,
         servesRequests,
@@ -118,7 +138,7 @@ public record NodeAssessment(
         state,
         action,
         configDiff,
-        processStartedAt,
+        platform,
         outOfSyncCount,
         fenced,
         servesRequests,

@@ -4,6 +4,7 @@ package dev.sluice.roller.planner.model;
 import dev.sluice.roller.planner.change.RestartReason;
 import dev.sluice.roller.planner.config.ConfigChange;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,6 +25,12 @@ public sealed interface RollDecision {
 
   /** Describes the decision in one line. */
   String message();
+
+  /** A dead Kubernetes node often explains the rest of a message, so it comes first. */
+  private static String describeUnreadyNodes(List<NodeAssessment> nodes) {
+    return PodStatus.describeUnreadyNodes(
+        nodes.stream().flatMap(node -> node.platform().stream()).toList());
+  }
 
   /**
    * The roll is complete.
@@ -62,7 +69,12 @@ public sealed interface RollDecision {
 
     @Override
     public String message() {
-      return "waiting: " + reason.message();
+      return "waiting: " + cause();
+    }
+
+    /** Says what the roll waits for. */
+    public String cause() {
+      return describeUnreadyNodes(nodes) + reason.message();
     }
 
     /** Returns the lag of the replicas whose catching up can unblock the roll. */
@@ -217,6 +229,7 @@ public sealed interface RollDecision {
     @Override
     public String message() {
       return (reason instanceof HaltReason.RolledBack ? "rolled back: " : "halted: ")
+          + describeUnreadyNodes(nodes)
           + reason.message();
     }
   }

@@ -38,6 +38,7 @@ public record RollPlan(
     return nextDecision instanceof RollDecision.Halt
         || nextDecision.nodes().stream().anyMatch(node -> node.failedCheck().isPresent())
         || (nextDecision instanceof RollDecision.Wait wait && wait.reason().isBlocked())
+        || nextDecision instanceof RollDecision.Wait(_, _, WaitReason.WaitsForKubernetes _)
         || blocked.stream().anyMatch(node -> !(node.reason() instanceof BlockReason.Skipped));
   }
 

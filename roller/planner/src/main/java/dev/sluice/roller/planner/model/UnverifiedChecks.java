@@ -7,6 +7,7 @@ import dev.sluice.roller.planner.config.SecurityConfigs;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.planner.snapshot.NodeChecks;
 import dev.sluice.roller.planner.snapshot.Observed;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.planner.snapshot.StorageReport;
 import dev.sluice.roller.planner.snapshot.VerificationGap;
 import java.util.ArrayList;
@@ -74,6 +75,7 @@ public final class UnverifiedChecks {
       if (!node.selected()) {
         continue;
       }
+      node.pod().flatMap(PodStatus::blindSpot).ifPresent(limits::add);
       SecurityConfigs.describeHidden(listenerReport(node).security()).ifPresent(limits::add);
       findStorageGap(node)
           .filter(VerificationGap::isLimit)

@@ -81,6 +81,9 @@ public sealed interface WaitReason {
     }
   }
 
+  /** A drain, a cordon or a failed Kubernetes node holds up the roll. This wait has no timeout. */
+  record WaitsForKubernetes(String message) implements WaitReason {}
+
   /** No maintenance window is open. */
   record OutOfWindow(Instant nextOpening) implements WaitReason {
     @Override

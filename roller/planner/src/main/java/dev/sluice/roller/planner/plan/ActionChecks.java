@@ -13,6 +13,7 @@ import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.planner.verify.ClientChecks;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,6 +118,8 @@ record ActionChecks(
     pending.addAll(stages.candidatesFor(RollStage.COMBINED));
     pending.removeIf(
         node -> !node.isController()); // A broker can be in those stages with its host.
+    // A cordon can last for hours, and its drain may be waiting for the roll to prove a revision.
+    pending.removeIf(node -> node.pod().flatMap(PodStatus::noAvailableNode).isPresent());
     if (pending.isEmpty()) {
       return Optional.empty();
     }
@@ -132,10 +135,9 @@ record ActionChecks(
         && holdsOnlyCopy(node.nodeId())) {
       return Optional.of(new BlockReason.OnlyCopy());
     }
-    Optional<PlatformStatus> platform =
-        cluster.snapshot().node(node.nodeId()).platform().toOptional();
-    Optional<String> forbiddenReason = platform.flatMap(PlatformStatus::forbiddenReason);
-    return forbiddenReason.map(BlockReason.ForbiddenByPlatform::new);
+    Optional<String> forbiddenReason = node.platform().flatMap(PlatformStatus::forbiddenReason);
+    return PodChecks.checkRestart(node)
+        .or(() -> forbiddenReason.map(BlockReason.ForbiddenByPlatform::new));
   }
 
   /** Returns whether the node is the only voter, or the only in-sync replica of a partition. */

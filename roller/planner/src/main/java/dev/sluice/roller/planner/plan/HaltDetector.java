@@ -31,9 +31,9 @@ public record HaltDetector(List<NodeAssessment> nodes, RollHistory history, Roll
   Optional<HaltReason> detect() {
     return checkFailedSteps()
         .or(() -> findFirst(this::checkRestartFailed))
-        .or(() -> findFirst(this::checkRestartLoop))
-        .or(() -> findFirst(this::checkRestartLimit))
-        .or(() -> findFirst(this::checkNodeDown))
+        .or(() -> findFirstPresent(this::checkRestartLoop))
+        .or(() -> findFirstPresent(this::checkRestartLimit))
+        .or(() -> findFirstPresent(this::checkNodeDown))
         .or(() -> findFirst(this::checkReconfigurationLimit));
   }
 
@@ -45,6 +45,12 @@ public record HaltDetector(List<NodeAssessment> nodes, RollHistory history, Roll
       }
     }
     return Optional.empty();
+  }
+
+  /** Skips the pods that are away, which look like nodes that their restart has not helped. */
+  private Optional<HaltReason> findFirstPresent(
+      Function<NodeAssessment, Optional<HaltReason>> check) {
+    return findFirst(node -> PodChecks.isAway(node) ? Optional.empty() : check.apply(node));
   }
 
   private Optional<HaltReason> checkFailedSteps() {

@@ -102,6 +102,7 @@ public final class NextStepPlanner {
         .or(this::waitForChangedNodes)
         .or(this::repairOrHaltAfterIncident)
         .or(this::haltOnRejectedConfig)
+        .or(this::waitForPodsThatAreAway)
         .or(this::finishIfNoActionRemains)
         .or(this::waitWhilePaused)
         .or(this::waitForConcurrentRoll)
@@ -152,7 +153,39 @@ public final class NextStepPlanner {
     if (!obstacles.permanentErrors().isEmpty() && !blockers.brokenNodeMayCauseAccessErrors()) {
       return Optional.of(halt(blockers.findAccessError().orElseThrow()));
     }
+    if (changing.stream().anyMatch(PodChecks::isAway)) {
+      return Optional.of(waitFor(PodChecks.describeWait(podsThatAreAway(), List.of())));
+    }
     return Optional.of(waitFor(new WaitReason.RestartInProgress(changing)));
+  }
+
+  /**
+   * Neither goes on nor ends while a pod is away. Broken nodes are still restarted, because the pod
+   * may be waiting for one of them.
+   */
+  private Optional<RollDecision> waitForPodsThatAreAway() {
+    if (!mustWaitForPods()) {
+      return Optional.empty();
+    }
+    Optional<RollDecision.Execute> batch = batches.findNextBatch().batch();
+    if (batch.isPresent() && changesOnlyBrokenNodes(batch.get())) {
+      return Optional.empty();
+    }
+    return Optional.of(waitFor(PodChecks.describeWait(podsThatAreAway(), List.of())));
+  }
+
+  private boolean mustWaitForPods() {
+    return !policy.continueWithNodesDown() && !podsThatAreAway().isEmpty();
+  }
+
+  private List<NodeAssessment> podsThatAreAway() {
+    return nodes.stream().filter(PodChecks::isAway).toList();
+  }
+
+  private boolean changesOnlyBrokenNodes(RollDecision.Execute batch) {
+    return nodes.stream()
+        .filter(node -> batch.targets().containsKey(node.nodeId()))
+        .allMatch(CandidateFilter::isBroken);
   }
 
   /** After an incident, such as an offline partition, repairs broken nodes and then halts. */
@@ -303,7 +336,7 @@ public final class NextStepPlanner {
   private boolean mustWaitOrHaltBefore(List<NodeAssessment> batch) {
     boolean changesHealthyNode = !batch.stream().allMatch(CandidateFilter::isBroken);
     return configRejection().isPresent()
-        || (hasIncidents() && changesHealthyNode)
+        || ((hasIncidents() || mustWaitForPods()) && changesHealthyNode)
         || !nodesToWaitFor().isEmpty()
         || new HaltDetector(nodes, history, policy).detect().isPresent();
   }
@@ -351,6 +384,13 @@ public final class NextStepPlanner {
     }
     boolean repairIsStuck =
         nodes.stream().anyMatch(new RemedyFinder(cluster, blocked)::needsExemption);
+    boolean waitsForKubernetes =
+        !podsThatAreAway().isEmpty()
+            || blocked.stream()
+                .anyMatch(node -> node.reason() instanceof BlockReason.WaitsForKubernetes);
+    if (waitsForKubernetes && !repairIsStuck) {
+      return waitFor(PodChecks.describeWait(podsThatAreAway(), blocked));
+    }
     if (repairIsStuck || hasBeenBlockedFor(policy.timeouts().blockedTimeout())) {
       return halt(new HaltReason.BlockedTimeout(blockedDuration(), blocked));
     }

@@ -170,7 +170,7 @@ public final class RollPlanBuilder {
     }
     PartitionSafety partitions = safety.partitions().get();
     addParallelSteps(partitions, remaining);
-    if (policy.maxParallel() > 1) {
+    if (policy.maxParallel() > 1 || finder.batchSelector().hasOrderedBrokers()) {
       return Optional.empty();
     }
     return suggestParallelism(partitions, NodeAssessment.ids(remaining), trialCount);
@@ -178,9 +178,10 @@ public final class RollPlanBuilder {
 
   private void addParallelSteps(PartitionSafety partitions, List<NodeAssessment> brokers) {
     List<Integer> ids = NodeAssessment.ids(brokers);
-    List<int[]> batches = predictBatches(partitions, ids, policy.maxParallel());
+    int limit = finder.batchSelector().batchLimit();
+    List<int[]> batches = predictBatches(partitions, ids, limit);
     List<List<BatchConflict>> conflicts =
-        new BatchLimitAnalyzer(partitions, ids, batches, policy.maxParallel()).analyze();
+        new BatchLimitAnalyzer(partitions, ids, batches, limit).analyze();
     for (int i = 0; i < batches.size(); i++) {
       List<NodeAssessment> batch = Arrays.stream(batches.get(i)).mapToObj(brokers::get).toList();
       addStep(RollStage.BROKER, batch, conflicts.get(i));

@@ -26,6 +26,7 @@ import java.util.Optional;
  * @param bootId the random ID that Linux gives each boot of the node's host, if the platform reads
  *     it
  * @param unit the node's systemd unit, if the platform reads it
+ * @param pod present on Kubernetes
  */
 public record PlatformStatus(
     ProcessState processState,
@@ -39,7 +40,8 @@ public record PlatformStatus(
     Instant localSince,
     Optional<Duration> recoveryCpuTime,
     Optional<String> bootId,
-    Optional<Unit> unit) {
+    Optional<Unit> unit,
+    Optional<PodStatus> pod) {
 
   /** The value of {@code since} for a process that is not running, if the platform has no time. */
   public static final Instant UNKNOWN_SINCE = Instant.EPOCH;
@@ -74,6 +76,7 @@ public record PlatformStatus(
         restartRequests,
         forbiddenReason,
         since,
+        Optional.empty(),
         Optional.empty(),
         Optional.empty(),
         Optional.empty());
@@ -113,7 +116,8 @@ public record PlatformStatus(
         localSince,
         recoveryCpuTime,
         bootId,
-        unit);
+        unit,
+        pod);
   }
 
   /** Returns a copy with another explanation of why the process does not start. */
@@ -130,7 +134,8 @@ public record PlatformStatus(
         localSince,
         recoveryCpuTime,
         bootId,
-        unit);
+        unit,
+        pod);
   }
 
   /** Returns a copy in which the platform rejects a restart for the given reason. */
@@ -147,7 +152,36 @@ public record PlatformStatus(
         localSince,
         recoveryCpuTime,
         bootId,
-        unit);
+        unit,
+        pod);
+  }
+
+  /** Returns a copy that describes the given pod. */
+  public PlatformStatus withPod(PodStatus newPod) {
+    return new PlatformStatus(
+        processState,
+        since,
+        ready,
+        reason,
+        runningRevision,
+        desiredRevision,
+        restartRequests,
+        forbiddenReason,
+        localSince,
+        recoveryCpuTime,
+        bootId,
+        unit,
+        Optional.of(newPod));
+  }
+
+  /** Returns whether a new process would start with another revision. */
+  public boolean isOutdated() {
+    return !runningRevision.equals(desiredRevision);
+  }
+
+  /** Returns whether a pod waits to be scheduled with a revision that is no longer desired. */
+  public boolean hasOutdatedPendingPod() {
+    return isOutdated() && pod.isPresent() && pod.get().phase() == PodStatus.Phase.UNSCHEDULED;
   }
 
   /** Returns the platform's explanation, or says that it gave none. */

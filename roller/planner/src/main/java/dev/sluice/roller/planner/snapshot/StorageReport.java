@@ -23,6 +23,9 @@ public record StorageReport(
 
   public static final StorageReport EMPTY = new StorageReport(List.of(), List.of(), 0, Map.of());
 
+  /** The most logs without another in-sync replica that a report lists. */
+  public static final int MAX_ONLY_COPIES = 200;
+
   /** The broker defaults that decide which records are deleted. */
   public static final Set<String> RETENTION_KEYS =
       Set.of(

@@ -16,6 +16,7 @@ import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.planner.verify.ChangedNode.Effect;
 import java.time.Duration;
 import java.time.Instant;
@@ -165,6 +166,9 @@ public final class ChangeVerifier {
     if (isStorageLoss(failure)) {
       return new NodeEvent.CheckFailed(node.change(), failure.orElseThrow());
     }
+    if (waitsForKubernetes()) {
+      return startOver();
+    }
     if (restartHasHadNoEffect()) {
       return eventForRestartWithoutEffect();
     }
@@ -201,6 +205,23 @@ public final class ChangeVerifier {
       return new NodeEvent.RepairDue(updated, progress);
     }
     return new NodeEvent.Unfinished(updated, progress, /* inEffect= */ false);
+  }
+
+  /** Returns whether a drain or a failure of its Kubernetes node keeps the pod from running. */
+  private boolean waitsForKubernetes() {
+    if (node.pod().flatMap(PodStatus::findObstacle).isEmpty()) {
+      return false;
+    }
+    PlatformStatus platform = node.status().platform().toOptional().orElseThrow();
+    return !(repair.runsSupersededChange() && platform.hasOutdatedPendingPod());
+  }
+
+  /** Resets the node's timers, so that its next process is verified from the beginning. */
+  private NodeEvent startOver() {
+    // The count of starts stays, so that a log recovery is not blamed on the roll's own stop.
+    Progress reset =
+        Progress.since(node.now()).with(Optional.empty(), Optional.empty(), progress.starts());
+    return new NodeEvent.Unfinished(node.change(), reset, /* inEffect= */ node.hasFullEffect());
   }
 
   /** Returns whether a node that the roll has restarted is still exactly as it was before. */

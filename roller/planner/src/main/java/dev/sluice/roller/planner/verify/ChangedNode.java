@@ -13,6 +13,7 @@ import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -71,8 +72,17 @@ record ChangedNode(
     return history.forNode(id()).change();
   }
 
+  Optional<PodStatus> pod() {
+    return status.platform().toOptional().flatMap(PlatformStatus::pod);
+  }
+
+  /** A drain may replace a pod that is being watched. That is no crash, and begins a new watch. */
   Optional<Progress.Watch> watch() {
-    return previous().progress().watch();
+    return previous().progress().watch().filter(watch -> !wasPodReplacedSince(watch.process()));
+  }
+
+  private boolean wasPodReplacedSince(Instant process) {
+    return !runs(process) && pod().isPresent() && pod().get().createdAt().isAfter(process);
   }
 
   Instant healthySince() {

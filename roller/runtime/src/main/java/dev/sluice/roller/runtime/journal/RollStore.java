@@ -32,6 +32,11 @@ public interface RollStore {
    */
   String kafkaLockOwner() throws IOException;
 
+  /** Returns false if the lock that the caller acquired may have passed to another roller. */
+  default boolean isStillLocked() {
+    return true;
+  }
+
   /** Tells another operator where the journal is, in words that can follow "in". */
   String describeJournal();
 

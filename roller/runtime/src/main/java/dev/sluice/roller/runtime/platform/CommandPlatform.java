@@ -9,6 +9,7 @@ import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.runtime.StepExecutor;
 import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.platform.CommandPreflightCheck.StatusReader;
+import dev.sluice.roller.runtime.platform.Platform.ProcessExit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -247,7 +248,8 @@ public final class CommandPlatform implements Platform {
         localSince,
         status.recoveryCpuTime(),
         status.bootId(),
-        status.unit());
+        status.unit(),
+        Optional.empty());
   }
 
   /** Returns the output of the revision command, or an empty map if there is no such command. */

@@ -80,4 +80,9 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
   public void onHostEvent(Instant time, String message) {
     listeners.forEach(listener -> listener.onHostEvent(time, message));
   }
+
+  @Override
+  public void onUnverifiedPod(Instant time, String message) {
+    listeners.forEach(listener -> listener.onUnverifiedPod(time, message));
+  }
 }

@@ -25,6 +25,7 @@ import dev.sluice.roller.runtime.RollLoopConfig;
 import dev.sluice.roller.runtime.act.ClusterRollActionExecutor;
 import dev.sluice.roller.runtime.journal.RollStore;
 import dev.sluice.roller.runtime.lock.ForeignMarkException;
+import dev.sluice.roller.runtime.lock.GuardedLockEntries;
 import dev.sluice.roller.runtime.lock.KafkaRollLock;
 import dev.sluice.roller.runtime.lock.KafkaRollLockInspector;
 import dev.sluice.roller.runtime.lock.LockHeldException;
@@ -336,7 +337,8 @@ public final class RollRunner {
   }
 
   private KafkaRollLock newKafkaLock(Consumer<String> notices) throws IOException {
-    var entries = new QuotaLockEntries(context.adminClients(), context.timeout());
+    var quotas = new QuotaLockEntries(context.adminClients(), context.timeout());
+    var entries = new GuardedLockEntries(quotas, store::isStillLocked);
     return new KafkaRollLock(
         entries, store.kafkaLockOwner(), System::nanoTime, Thread::sleep, notices);
   }

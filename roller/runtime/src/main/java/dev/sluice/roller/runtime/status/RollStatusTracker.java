@@ -273,6 +273,7 @@ public final class RollStatusTracker implements RollListener {
       case WaitReason.OutOfWindow _ -> "no maintenance window is open";
       case WaitReason.Paused _ -> "the roll is paused";
       case WaitReason.ConcurrentRoll(String description) -> description;
+      case WaitReason.WaitsForKubernetes _ -> "a drain, a cordon or a Kubernetes node";
     };
   }
 

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -89,6 +90,22 @@ class KafkaRollLockTest {
     acquire("alice");
 
     assertThat(acquire("alice").whyNotHeld()).isEmpty();
+  }
+
+  @Test
+  void shouldLeaveEntriesToSuccessorAfterLosingJournal() throws Exception {
+    var holdsJournal = new AtomicBoolean(true);
+    var entries = new GuardedLockEntries(cluster, holdsJournal::get);
+    var replaced = new KafkaRollLock(entries, "alice", () -> 0, cluster::advance, notices::add);
+    replaced.tryRenew();
+    holdsJournal.set(false);
+    acquire("alice");
+    var entriesOfSuccessor = cluster.read();
+
+    replaced.tryRenew();
+    replaced.close();
+
+    assertThat(cluster.read()).isEqualTo(entriesOfSuccessor).containsKey("alice");
   }
 
   @Test

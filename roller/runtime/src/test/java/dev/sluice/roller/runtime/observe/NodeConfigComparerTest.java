@@ -346,7 +346,8 @@ class NodeConfigComparerTest {
             new NodeState.Ready(),
             new RequiredAction.None(),
             Optional.of(compare()),
-            Optional.of(startedAt),
+            Optional.of(
+                new PlatformStatus(ProcessState.RUNNING, startedAt, true, "", "", "", List.of())),
             0,
             false,
             false,
@@ -377,6 +378,7 @@ class NodeConfigComparerTest {
             List.of(),
             Optional.empty(),
             startedAt,
+            Optional.empty(),
             Optional.empty(),
             Optional.empty(),
             Optional.empty());

@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.observe.check;
 
 import dev.sluice.roller.planner.snapshot.PartitionTable;
+import dev.sluice.roller.planner.snapshot.StorageReport;
 import dev.sluice.roller.planner.snapshot.StorageReport.Log;
 import dev.sluice.roller.runtime.client.EndOffsets;
 import dev.sluice.roller.runtime.client.NodeConnection;
@@ -39,9 +40,6 @@ import org.jspecify.annotations.Nullable;
  * methods block.
  */
 record StorageProbe(Brokers brokers, int brokerId) {
-
-  /** Keeps the baselines of a batch within the size of a ConfigMap. */
-  static final int MAX_ONLY_COPIES = 200;
 
   /** The largest replicas take longest to copy, so they show an empty directory for longest. */
   private static final int REPLICATED_LOGS_PER_DIRECTORY = 5;
@@ -91,7 +89,7 @@ record StorageProbe(Brokers brokers, int brokerId) {
           replicated.add(replica.partition());
         }
       }
-      int limit = Math.ceilDiv(MAX_ONLY_COPIES, directories.size());
+      int limit = Math.ceilDiv(StorageReport.MAX_ONLY_COPIES, directories.size());
       omitted += Math.max(0, onlyCopies.size() - limit);
       onlyCopies.stream().limit(limit).forEach(selected::add);
       replicated.stream().limit(REPLICATED_LOGS_PER_DIRECTORY).forEach(selected::add);

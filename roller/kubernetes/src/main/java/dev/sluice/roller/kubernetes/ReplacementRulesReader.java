@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.kubernetes;
+
+import dev.sluice.roller.kubernetes.client.NamespacedApi;
+import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.roller.kubernetes.model.Annotations;
+import dev.sluice.roller.kubernetes.model.PodInfo;
+import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
+import dev.sluice.roller.kubernetes.model.ResourceNames;
+import dev.sluice.roller.kubernetes.observe.PodStateMapper;
+import dev.sluice.roller.planner.PodReplacementRules;
+import dev.sluice.roller.planner.PodReplacementRules.Journal;
+import dev.sluice.roller.planner.journal.RevisionHistory;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.journal.UnfinishedRoll;
+import dev.sluice.roller.planner.snapshot.Pause;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Reads what the {@link PodReplacementRules} need from Kubernetes, for each review anew. */
+final class ReplacementRulesReader {
+  private final NamespacedApi api;
+  private final String clusterId;
+  private final boolean rolls;
+
+  /**
+   * Creates a reader.
+   *
+   * @param rolls whether this Sluice also rolls, in which case a missing journal proves nothing
+   */
+  ReplacementRulesReader(NamespacedApi api, String clusterId, boolean rolls) {
+    this.api = api;
+    this.clusterId = clusterId;
+    this.rolls = rolls;
+  }
+
+  PodReplacementRules read(PodSetSnapshot pods, PodStateMapper.FirstSeenLookup firstSeen) {
+    Map<Integer, PlatformStatus> statuses = new TreeMap<>();
+    for (PodInfo pod : pods.pods()) {
+      pods.nodeIdOf(pod)
+          .ifPresent(id -> statuses.put(id, PodStateMapper.toStatus(pod, pods, firstSeen)));
+    }
+    return new PodReplacementRules(statuses, readJournal());
+  }
+
+  private Optional<Journal> readJournal() {
+    try (var journal = ConfigMapJournal.open(api, clusterId)) {
+      if (!rolls && !journal.exists()) {
+        return Optional.empty();
+      }
+      RollHistory history =
+          journal.unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
+      return Optional.of(new Journal(journal.revisions(), history, findStandstill(journal)));
+    } catch (IOException e) {
+      // An eviction that changes nothing needs no journal, and must not fail because of it.
+      String problem = "the journal cannot be read: " + e.getMessage();
+      return Optional.of(
+          new Journal(RevisionHistory.NONE, RollHistory.EMPTY, Optional.of(problem)));
+    }
+  }
+
+  private Optional<String> findStandstill(ConfigMapJournal journal) {
+    Optional<UnfinishedRoll> roll = journal.unfinishedRoll();
+    if (roll.flatMap(UnfinishedRoll::halt).isPresent()) {
+      return Optional.of("the roll has halted; its RollHalted Event says why");
+    }
+    if (journal.readPause() instanceof Pause.Requested) {
+      return Optional.of(
+          "the roll is paused by the annotation %s on ConfigMap %s"
+              .formatted(Annotations.PAUSE, ResourceNames.forCluster(clusterId)));
+    }
+    if (!rolls && roll.isEmpty()) {
+      return Optional.of("no roll is running; start one with 'sluice roll run'");
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.planner;
+
+import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.journal.EvictionApprovals;
+import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.RevisionHistory;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PodStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Decides whether what Kubernetes does after an eviction is acceptable. {@link EvictionPlanner}
+ * decides whether Kafka can spare the pod meanwhile.
+ *
+ * @param pods the pods by node ID, read after Kafka was observed
+ * @param journal empty if Sluice runs only as a webhook, and no roll has left a journal
+ */
+public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Journal> journal) {
+
+  /**
+   * What the rolls have recorded.
+   *
+   * @param history the history of the unfinished roll; empty if there is none
+   * @param standstill why the roll does not go on, as a clause such as "the roll is paused"
+   */
+  public record Journal(
+      RevisionHistory revisions, RollHistory history, Optional<String> standstill) {}
+
+  /** Returns why the node's pod must not be evicted now, or empty if these rules allow it. */
+  Optional<String> findReasonToDeny(
+      NodeAssessment node, List<NodeAssessment> nodes, EvictionApprovals approvals) {
+    PlatformStatus status = pods.get(node.nodeId());
+    if (status == null || status.pod().isEmpty()) {
+      return Optional.of("the pod of node " + node.nodeId() + " could not be read");
+    }
+    PodStatus pod = status.pod().get();
+    // Each retry of the drain would renew an approval, which blocks other evictions.
+    if (pod.budgetRefusal().isPresent()) {
+      return pod.budgetRefusal();
+    }
+    if (!status.isRunning()) {
+      return Optional.empty();
+    }
+    boolean hangs = node.isConfirmedDown() && !node.servesRequests();
+    Optional<String> change = hangs ? Optional.empty() : findUnprovedChange(node, status, nodes);
+    if (change.isPresent()) {
+      return Optional.of(describeUnproved(change.get(), pod));
+    }
+    // A pod without another node stays down until the uncordon, whatever the lower pods do. Denying
+    // its eviction would keep two such pods on one node from ever being drained.
+    return pod.noAvailableNode().isPresent() ? Optional.empty() : findOrderConflict(pod, approvals);
+  }
+
+  /** Names what the pod would come back with, unless that is what it has, or has proved itself. */
+  private Optional<String> findUnprovedChange(
+      NodeAssessment node, PlatformStatus status, List<NodeAssessment> nodes) {
+    if (status.isOutdated() && !isProved(status.desiredRevision(), nodes)) {
+      return Optional.of("revision " + status.desiredRevision());
+    }
+    if (hasChangedConfig(node) && nodes.stream().noneMatch(other -> provesConfigFor(node, other))) {
+      return Optional.of("a changed configuration");
+    }
+    return Optional.empty();
+  }
+
+  private boolean isProved(String revision, List<NodeAssessment> nodes) {
+    if (journal.isPresent()) {
+      return journal.get().revisions().proved().contains(revision);
+    }
+    return nodes.stream()
+        .anyMatch(
+            other ->
+                other.isReady()
+                    && other.platform().orElseThrow().runningRevision().equals(revision));
+  }
+
+  private static boolean hasChangedConfig(NodeAssessment node) {
+    boolean needsRestart =
+        node.configDiff().isPresent() && !node.configDiff().get().restartKeys().isEmpty();
+    return needsRestart || node.needsConfigUpdate();
+  }
+
+  /**
+   * A configuration has no revision, and differs from node to node. So its proof is another node
+   * with the same roles that has all of its own, and has passed in a roll that has seen no failure.
+   */
+  private boolean provesConfigFor(NodeAssessment node, NodeAssessment other) {
+    boolean hasConfig = other.configDiff().isPresent() && !hasChangedConfig(other);
+    if (!other.roles().equals(node.roles()) || !other.isReady() || !hasConfig) {
+      return false;
+    }
+    if (journal.isEmpty()) {
+      return true;
+    }
+    RollHistory history = journal.get().history();
+    boolean hasFailure =
+        !history.blockingIncidents().isEmpty()
+            || history.nodes().values().stream().anyMatch(NodeHistory::hasFailed);
+    return !hasFailure && history.forNode(other.nodeId()).change() instanceof NodeChange.Accepted;
+  }
+
+  private String describeUnproved(String change, PodStatus pod) {
+    if (journal.isEmpty()) {
+      return "it would come back with %s, which no other pod serves with. Delete one pod and check its replacement, or undo the change"
+          .formatted(change);
+    }
+    var text =
+        new StringBuilder(
+            "it would come back with %s, which has not proved itself. The wait ends when a pod passes a roll's checks with it, or when you undo the change"
+                .formatted(change));
+    journal.get().standstill().ifPresent(reason -> text.append(", but ").append(reason));
+    pod.noAvailableNode()
+        .ifPresent(
+            reason ->
+                text.append(". The roll can try it only on other pods, because ").append(reason));
+    return text.toString();
+  }
+
+  private static Optional<String> findOrderConflict(PodStatus pod, EvictionApprovals approvals) {
+    if (pod.unreadyPredecessor().isPresent()) {
+      return pod.unreadyPredecessor();
+    }
+    for (EvictionApprovals.Approval approval : approvals.approvals()) {
+      if (pod.predecessorIds().contains(approval.nodeId())) {
+        return Optional.of(
+            "its StatefulSet is OrderedReady, so Kubernetes would recreate it only after "
+                + approval.message());
+      }
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Adds the other pods that only the operator can bring back, which every denial may be due to.
+   */
+  String withPodsThatAreAway(String reason) {
+    var text = new StringBuilder(PodStatus.describeUnreadyNodes(pods.values())).append(reason);
+    for (PlatformStatus status : pods.values()) {
+      PodStatus pod = status.pod().orElseThrow();
+      if (pod.phase() == PodStatus.Phase.UNSCHEDULED && pod.unreadyNode().isEmpty()) {
+        pod.noAvailableNode().ifPresent(clause -> text.append(". Also, ").append(clause));
+      }
+    }
+    return text.toString();
+  }
+}

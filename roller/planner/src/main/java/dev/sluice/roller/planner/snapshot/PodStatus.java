@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.planner.snapshot;
+
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What decides whether Kubernetes would replace a node's pod. Each text is a clause that names its
+ * objects, and a remedy if there is one.
+ *
+ * @param createdAt the epoch if the pod is missing
+ * @param unreadyNode present if the Kubernetes node that the pod runs on, or needs, is not ready
+ * @param noAvailableNode present if a cordon or a node failure keeps this pod, or would keep its
+ *     replacement, from being scheduled
+ * @param predecessorIds the Kafka nodes whose pods must be ready before Kubernetes recreates this
+ *     pod. Only a StatefulSet that is {@code OrderedReady} has such pods.
+ * @param unreadyPredecessor present if one of those pods is not ready
+ * @param budgetRefusal present if a PodDisruptionBudget would refuse the pod's eviction
+ * @param blindSpot present if Sluice lacks the permissions to know {@code unreadyNode} and {@code
+ *     noAvailableNode}
+ */
+public record PodStatus(
+    String name,
+    Instant createdAt,
+    Phase phase,
+    Optional<String> unreadyNode,
+    Optional<String> noAvailableNode,
+    List<Integer> predecessorIds,
+    Optional<String> unreadyPredecessor,
+    Optional<String> budgetRefusal,
+    Optional<String> blindSpot) {
+
+  /** How far Kubernetes has come with the pod. */
+  public enum Phase {
+    MISSING,
+    UNSCHEDULED,
+    SCHEDULED,
+    TERMINATING
+  }
+
+  public PodStatus {
+    predecessorIds = List.copyOf(predecessorIds);
+  }
+
+  /**
+   * Returns why the pod cannot run now, if the cause lies in Kubernetes. Neither a restart nor a
+   * change to Kafka would help such a pod, and its downtime says nothing about a change.
+   */
+  public Optional<String> findObstacle() {
+    if (unreadyNode.isPresent()) {
+      return unreadyNode;
+    }
+    return switch (phase) {
+      case MISSING -> unreadyPredecessor;
+      case UNSCHEDULED -> noAvailableNode;
+      case SCHEDULED -> Optional.empty();
+      case TERMINATING -> Optional.of("pod " + name + " is terminating");
+    };
+  }
+
+  /** Returns the {@link #unreadyNode} of each pod as a sentence, to put in front of a message. */
+  public static String describeUnreadyNodes(Collection<PlatformStatus> statuses) {
+    var text = new StringBuilder();
+    for (PlatformStatus status : statuses) {
+      Optional<String> problem = status.pod().flatMap(PodStatus::unreadyNode);
+      problem.ifPresent(clause -> text.append(clause).append(". "));
+    }
+    return text.toString();
+  }
+}

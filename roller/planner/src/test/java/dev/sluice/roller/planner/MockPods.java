@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.planner;
+
+import dev.sluice.roller.planner.journal.EvictionApprovals;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.NodeStatus;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PodStatus;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/** Lets the nodes of a {@link MockCluster} run in pods that Kubernetes can replace. */
+final class MockPods {
+  private MockPods() {}
+
+  static ClusterSnapshot asPods(ClusterSnapshot snapshot, boolean ordered) {
+    var nodes = new TreeMap<>(snapshot.nodes());
+    nodes.replaceAll(
+        (id, node) -> {
+          var pod =
+              new PodStatus(
+                  "kafka-" + id,
+                  Instant.EPOCH,
+                  PodStatus.Phase.SCHEDULED,
+                  Optional.empty(),
+                  Optional.empty(),
+                  IntStream.range(0, ordered && node.isBroker() ? id : 0).boxed().toList(),
+                  Optional.empty(),
+                  Optional.empty(),
+                  Optional.empty());
+          return new NodeStatus(
+              id,
+              node.roles(),
+              node.platform().map(status -> status.withPod(pod)),
+              node.recovery(),
+              node.responsive(),
+              node.fenced(),
+              node.configDiff(),
+              node.server(),
+              node.startupConfig(),
+              node.checks(),
+              node.host());
+        });
+    return new ClusterSnapshot(
+        snapshot.now(),
+        nodes,
+        snapshot.quorum(),
+        snapshot.partitions(),
+        snapshot.reassignments(),
+        snapshot.obstacles());
+  }
+
+  static Optional<String> findReasonToDeny(
+      int nodeId, ClusterSnapshot cluster, Optional<PodReplacementRules.Journal> journal) {
+    ClusterSnapshot snapshot = asPods(cluster, false);
+    Map<Integer, PlatformStatus> pods = new TreeMap<>();
+    snapshot
+        .nodes()
+        .forEach(
+            (id, node) -> node.platform().toOptional().ifPresent(status -> pods.put(id, status)));
+    return EvictionPlanner.findReasonToDeny(
+        nodeId,
+        EvictionApprovals.NONE,
+        snapshot,
+        new PodReplacementRules(pods, journal),
+        RollPolicy.DEFAULT);
+  }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.planner;
+
+import static dev.sluice.roller.planner.MockPods.asPods;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.journal.NodeHistory;
+import dev.sluice.roller.planner.journal.RevisionHistory;
+import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.Pause;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.StorageReport;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the rules for pods that the eviction simulation cannot reach. */
+class PodRulesTest {
+  private static final RollPolicy POLICY = RollPolicy.DEFAULT;
+
+  @Test
+  void shouldDenyEvictionThatWouldLoadConfigNoRollHasProved() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).readOnlyKeys(1, "listeners");
+    RollHistory passed = historyOfNode0(new NodeChange.Accepted(new TreeMap<>(), new TreeMap<>()));
+
+    assertThat(deny(cluster, Optional.of(RollHistory.EMPTY)).orElseThrow())
+        .contains("a changed configuration, which has not proved itself");
+    assertThat(deny(cluster, Optional.of(passed))).isEmpty();
+    assertThat(deny(cluster, Optional.empty()))
+        .as("without a journal, serving is enough")
+        .isEmpty();
+
+    cluster.readOnlyKeys(0, "listeners").readOnlyKeys(2, "listeners");
+    assertThat(deny(cluster, Optional.of(passed)))
+        .as("node 0 passed with an earlier edit")
+        .isPresent();
+    assertThat(deny(cluster, Optional.empty()).orElseThrow()).contains("no other pod serves with");
+  }
+
+  @Test
+  void shouldProveRevisionByPassAndWithdrawProofOnLaterFailure() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    PlatformStatus before = cluster.snapshot().node(0).platform().toOptional().orElseThrow();
+    var roll = new PodRoll(cluster);
+
+    roll.runUntil(decision -> decision instanceof RollDecision.Execute);
+    assertThat(roll.revisions.proved()).containsExactly(before.runningRevision());
+
+    roll.runUntil(decision -> decision.nodes().getFirst().hasPassed());
+    assertThat(roll.revisions.proved())
+        .containsExactly(before.runningRevision(), before.desiredRevision());
+
+    cluster.offlineLogDirs(1, "/data");
+    roll.runUntil(decision -> decision instanceof RollDecision.Halt);
+    assertThat(roll.revisions.proved()).containsExactly(before.runningRevision());
+  }
+
+  @Test
+  void shouldReportButNotProveRevisionThatDeletedPodServesWith() {
+    var cluster =
+        MockCluster.create().brokers(0, 1, 2).allOutdated().pause(new Pause.Requested(""));
+    var roll = new PodRoll(cluster);
+    roll.runUntil(_ -> true);
+    List<String> provedBefore = roll.revisions.proved();
+
+    cluster.restart(2).advanceTime(Duration.ofMinutes(1));
+    roll.runUntil(_ -> true);
+    roll.runUntil(_ -> true);
+
+    assertThat(roll.revisions.proved()).isEqualTo(provedBefore);
+    assertThat(roll.unverified).singleElement().asString().startsWith("node 2 got revision");
+  }
+
+  @Test
+  void shouldRestartOrderedBrokersOneAtATime() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    RollHistory history = cluster.passFirstBroker();
+    RollPolicy policy = POLICY.withMaxParallel(3);
+
+    assertThat(Planner.plan(asPods(cluster.snapshot(), false), history, policy).steps()).hasSize(1);
+    assertThat(Planner.plan(asPods(cluster.snapshot(), true), history, policy).steps()).hasSize(3);
+  }
+
+  @Test
+  void shouldShortenBatchWhoseBaselinesWouldFillJournal() {
+    int[] ids = IntStream.range(0, 31).toArray();
+    var cluster = MockCluster.create().brokers(ids).allOutdated();
+    RollHistory history = cluster.passFirstBroker();
+    for (int id : ids) {
+      for (int i = 0; i < StorageReport.MAX_ONLY_COPIES; i++) {
+        cluster.topic("unreplicated-" + id + "-" + i, 1, MockCluster.replicas(id), id);
+      }
+    }
+    RollPolicy policy = POLICY.withMaxParallel(30);
+
+    var onHosts = (RollDecision.Execute) Planner.decide(cluster.snapshot(), history, policy);
+    var onPods =
+        (RollDecision.Execute) Planner.decide(asPods(cluster.snapshot(), false), history, policy);
+
+    assertThat(onHosts.targets()).hasSize(30);
+    assertThat(onPods.targets()).hasSizeBetween(2, 20);
+  }
+
+  private static final class PodRoll {
+    final List<String> unverified = new ArrayList<>();
+    final MockCluster cluster;
+    RollHistory history = RollHistory.EMPTY;
+    RevisionHistory revisions = RevisionHistory.NONE;
+
+    PodRoll(MockCluster cluster) {
+      this.cluster = cluster;
+    }
+
+    void runUntil(Predicate<RollDecision> condition) {
+      for (int i = 0; i < 1_000; i++) {
+        ClusterSnapshot snapshot =
+            asPods(cluster.advanceTime(Duration.ofSeconds(5)).snapshot(), false);
+        history = Planner.track(snapshot, history, POLICY);
+        RollDecision decision = Planner.decide(snapshot, history, POLICY);
+        unverified.addAll(revisions.findUnverifiedPods(decision, history));
+        revisions = revisions.after(decision, history);
+        history = history.after(decision);
+        if (decision instanceof RollDecision.Execute batch) {
+          cluster.execute(batch);
+        }
+        if (condition.test(decision)) {
+          return;
+        }
+      }
+      throw new AssertionError("The roll never got there: " + history);
+    }
+  }
+
+  private static RollHistory historyOfNode0(NodeChange change) {
+    return RollHistory.EMPTY.withNodes(Map.of(0, NodeHistory.EMPTY.with(change)), Optional.empty());
+  }
+
+  /** Reviews the eviction of node 1. */
+  private static Optional<String> deny(MockCluster cluster, Optional<RollHistory> roll) {
+    var journal =
+        roll.map(
+            history ->
+                new PodReplacementRules.Journal(RevisionHistory.NONE, history, Optional.empty()));
+    return MockPods.findReasonToDeny(1, cluster.snapshot(), journal);
+  }
+}
