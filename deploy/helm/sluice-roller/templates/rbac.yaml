@@ -44,12 +44,12 @@ rules:
   {{- else }}
   - { apiGroups: [apps], resources: [statefulsets], verbs: [get, update] }
   {{- end }}
+  {{- end }}
   {{- with dig "configuration" "secret" "" $platform }}
   {{- if not (contains "{" .) }}
   - { apiGroups: [""], resources: [secrets], resourceNames: [{{ quote . }}], verbs: [get] }
   {{- else if not $.Values.rbac.extraRules }}
   {{- fail "config.platform.kubernetes.configuration.secret has placeholders. Grant get on those Secrets in rbac.extraRules." }}
-  {{- end }}
   {{- end }}
   {{- end }}
   {{- with .Values.rbac.extraRules }}{{ toYaml . | nindent 2 }}{{ end }}

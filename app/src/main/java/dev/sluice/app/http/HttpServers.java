@@ -153,12 +153,9 @@ public final class HttpServers {
     routes.exception(Exception.class, HttpServers::onUnexpectedError);
   }
 
+  /** Does not log the path, because that of the eviction webhook holds a secret. */
   private static void onUnexpectedError(Exception error, Context ctx) {
-    LOG.atError()
-        .setCause(error)
-        // The route, because the path of the eviction webhook holds a secret.
-        .addKeyValue("path", ctx.endpoint().path)
-        .log("Unexpected error while handling a management request");
+    LOG.atError().setCause(error).log("Unexpected error while handling a management request");
     respondWithProblem(
         ctx, new ProblemException(500, "An unexpected error occurred. Check the server's log."));
   }

@@ -17,7 +17,7 @@ class StoredProxyFormatsTest {
 
   static List<Path> folders() throws IOException {
     try (var entries = Files.list(Path.of("../tests/stored-formats"))) {
-      return entries.filter(Files::isDirectory).toList();
+      return entries.filter(entry -> entry.getFileName().toString().matches("\\d\\d-.+")).toList();
     }
   }
 

@@ -26,7 +26,9 @@ class StoredFormatsTest {
           "03-1bdd1c0a",
           "98267959",
           "04-5d96e1bd",
-          "32cb25ae");
+          "32cb25ae",
+          "revisions-1",
+          "6824b975");
 
   @Test
   void shouldNeverChangeFolder() throws Exception {

@@ -2,6 +2,7 @@
 package dev.sluice.roller.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.roller.kubernetes.client.KubernetesApiException;
@@ -254,5 +255,18 @@ class ListAndWatchTest {
         .singleElement()
         .asString()
         .contains("/log?", "container=kafka", "tailLines=7", "limitBytes=100", "previous=true");
+  }
+
+  @Test
+  void shouldNotRepeatPathOfWebhookThatApiServerFailedToCall() {
+    apiServer.reject(
+        PODS,
+        400,
+        "failed calling webhook: Post 'https://sluice.kafka.svc:443/validate-eviction/s3cret?timeout=15s' timed out");
+
+    Throwable failure =
+        catchThrowable(() -> new NamespacedApi(client, "kafka").list(Pod.class, "app=kafka"));
+
+    assertThat(failure).hasMessageContaining("https://sluice.kafka.svc:443 timed out").hasNoCause();
   }
 }

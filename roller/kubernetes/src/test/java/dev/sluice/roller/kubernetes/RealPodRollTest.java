@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
@@ -102,6 +103,51 @@ class RealPodRollTest {
 
     kubernetes.kubectl("delete", "clusterrolebinding", "sluice-roll.kafka");
     cluster.awaitStatus(FIRST_NODE, status -> status.pod().orElseThrow().blindSpot().isPresent());
+  }
+
+  @Test
+  void shouldSeeThatCordonStrandsPodThatSelectorTaintAndAntiAffinityKeepFromOtherNodes()
+      throws Exception {
+    var kubernetes = cluster.kubernetes();
+    kubernetes.kubectl(
+        "patch",
+        "statefulset",
+        "kafka",
+        "-p",
+        """
+        spec: { template: { spec: { affinity: {
+          nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [
+            { matchExpressions: [ { key: kubernetes.io/hostname, operator: NotIn, values: [node-4] } ] } ] } },
+          podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [
+            { topologyKey: kubernetes.io/hostname, labelSelector: {} } ] } } } } }
+        """);
+    kubernetes.kubectl("taint", "node", "node-3", "other-team:NoSchedule");
+    try {
+      cluster.awaitStatus(FIRST_NODE, PlatformStatus::isOutdated);
+      kubernetes.kubectl("delete", "pod", "kafka-0", "kafka-1");
+      for (int id : List.of(0, 1)) {
+        cluster.awaitStatus(
+            RealKubernetesFixture.node(id), status -> status.ready() && !status.isOutdated());
+      }
+      String worker = kubernetes.workerOf("kafka-0");
+      kubernetes.kubectl("cordon", worker);
+      assertThat(podStatus(0).noAvailableNode().orElseThrow())
+          .contains("kubectl uncordon " + worker);
+
+      kubernetes.kubectl("delete", "pod", "kafka-0");
+      var pending =
+          cluster.awaitStatus(FIRST_NODE, status -> status.reason().contains("0/4 nodes"));
+      assertThat(pending.reason())
+          .contains("kubectl uncordon " + worker)
+          .doesNotContain("preemption");
+    } finally {
+      kubernetes.kubectl("taint", "node", "node-3", "other-team-");
+    }
+
+    cluster.awaitStatus(FIRST_NODE, PlatformStatus::ready);
+    kubernetes.kubectl("uncordon", "node-1", "node-2");
+    kubernetes.kubectl("cordon", "node-3");
+    assertThat(podStatus(0).noAvailableNode()).as("its old node is free again").isEmpty();
   }
 
   private PodStatus podStatus(int nodeId) throws Exception {

@@ -98,7 +98,7 @@ public final class EvictionPlanner {
       return Optional.of("node " + nodeId + " has not been observed yet");
     }
     return replacement
-        .findReasonToDeny(node.get(), nodes, approvals)
+        .findReasonToDeny(node.get(), snapshot.node(nodeId).configDiff(), nodes, approvals)
         .or(() -> checkStop(nodeId, approvals, snapshot, policy))
         .map(replacement::withPodsThatAreAway);
   }

@@ -2,11 +2,13 @@
 package dev.sluice.roller.planner;
 
 import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.config.ConfigDiff;
 import dev.sluice.roller.planner.journal.EvictionApprovals;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.PodStatus;
 import java.util.List;
@@ -33,7 +35,10 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Jo
 
   /** Returns why the node's pod must not be evicted now, or empty if these rules allow it. */
   Optional<String> findReasonToDeny(
-      NodeAssessment node, List<NodeAssessment> nodes, EvictionApprovals approvals) {
+      NodeAssessment node,
+      Observed<ConfigDiff> configDiff,
+      List<NodeAssessment> nodes,
+      EvictionApprovals approvals) {
     PlatformStatus status = pods.get(node.nodeId());
     if (status == null || status.pod().isEmpty()) {
       return Optional.of("the pod of node " + node.nodeId() + " could not be read");
@@ -50,6 +55,10 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Jo
     Optional<String> change = hangs ? Optional.empty() : findUnprovedChange(node, status, nodes);
     if (change.isPresent()) {
       return Optional.of(describeUnproved(change.get(), pod));
+    }
+    if (node.servesRequests()
+        && configDiff instanceof Observed.Missing<ConfigDiff>(String reason)) {
+      return Optional.of("it may come back with a changed configuration; " + reason);
     }
     // A pod without another node stays down until the uncordon, whatever the lower pods do. Denying
     // its eviction would keep two such pods on one node from ever being drained.
@@ -113,7 +122,7 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Jo
         new StringBuilder(
             "it would come back with %s, which has not proved itself. The wait ends when a pod passes a roll's checks with it, or when you undo the change"
                 .formatted(change));
-    journal.get().standstill().ifPresent(reason -> text.append(", but ").append(reason));
+    journal.get().standstill().ifPresent(reason -> text.append(". For now, ").append(reason));
     pod.noAvailableNode()
         .ifPresent(
             reason ->

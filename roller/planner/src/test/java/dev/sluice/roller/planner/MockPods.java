@@ -17,15 +17,18 @@ import java.util.stream.IntStream;
 final class MockPods {
   private MockPods() {}
 
+  /** A pod whose process has exited is terminating. */
   static ClusterSnapshot asPods(ClusterSnapshot snapshot, boolean ordered) {
     var nodes = new TreeMap<>(snapshot.nodes());
     nodes.replaceAll(
         (id, node) -> {
+          boolean exited =
+              node.platform().toOptional().filter(PlatformStatus::isStopped).isPresent();
           var pod =
               new PodStatus(
                   "kafka-" + id,
                   Instant.EPOCH,
-                  PodStatus.Phase.SCHEDULED,
+                  exited ? PodStatus.Phase.TERMINATING : PodStatus.Phase.SCHEDULED,
                   Optional.empty(),
                   Optional.empty(),
                   IntStream.range(0, ordered && node.isBroker() ? id : 0).boxed().toList(),

@@ -48,6 +48,26 @@ class PodRulesTest {
   }
 
   @Test
+  void shouldDenyEvictionWhileConfigCannotBeCompared() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).configUnreadable(true, 1);
+
+    assertThat(deny(cluster, Optional.empty()).orElseThrow())
+        .contains("may come back with a changed configuration");
+  }
+
+  @Test
+  void shouldHaltWhenPodThatRollHasEvictedNeverGoesAway() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated().staysDown(0);
+    var roll = new PodRoll(cluster);
+    roll.runUntil(decision -> decision instanceof RollDecision.Execute);
+
+    cluster.exited(0);
+    roll.runUntil(decision -> decision instanceof RollDecision.Halt);
+
+    assertThat(roll.history.forNode(0).hasFailed()).isTrue();
+  }
+
+  @Test
   void shouldProveRevisionByPassAndWithdrawProofOnLaterFailure() {
     var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
     PlatformStatus before = cluster.snapshot().node(0).platform().toOptional().orElseThrow();

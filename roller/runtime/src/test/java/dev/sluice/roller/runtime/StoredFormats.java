@@ -17,7 +17,10 @@ public final class StoredFormats {
   /** Returns one folder for each format, oldest first. */
   public static List<Path> folders() throws IOException {
     try (var entries = Files.list(Path.of("../../tests/stored-formats"))) {
-      return entries.filter(Files::isDirectory).sorted().toList();
+      return entries
+          .filter(entry -> entry.getFileName().toString().matches("\\d\\d-.+"))
+          .sorted()
+          .toList();
     }
   }
 

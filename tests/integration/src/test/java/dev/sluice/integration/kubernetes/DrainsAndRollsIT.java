@@ -29,7 +29,16 @@ import org.junit.jupiter.api.io.TempDir;
 @RequiresKubernetes
 class DrainsAndRollsIT {
   private static final String VALUES =
-      "config: { verify: { canaries: [ /etc/sluice/secrets/kafka/canary.properties ], soak: 10s } }";
+      """
+      config:
+        verify: { canaries: [ /etc/sluice/secrets/kafka/canary.properties ], soak: 10s }
+        platform:
+          kubernetes:
+            configuration:
+              secret: kafka
+              key: combined.properties
+              ignored: [node.id, advertised.listeners, listener.security.protocol.map]
+      """;
   private static final String BAD_CHANGE =
       "env: [ { name: SERVER_PROPERTIES, value: '%s' } ]"
           .formatted(KafkaStatefulSets.BROKEN_CLIENT_LISTENER);
@@ -82,6 +91,12 @@ class DrainsAndRollsIT {
 
   @Test
   void shouldStartNoRollWhileEveryWorkerIsDrainedInTurn() throws Exception {
+    // The file is now newer than every process, but no pod would come back changed.
+    long rollsBeforeEdit = countEndedRolls();
+    kafka.addProperty("num.io.threads=10");
+    roller.eventually(() -> assertThat(countEndedRolls()).isGreaterThan(rollsBeforeEdit));
+    assertThat(replacements()).containsOnly(0);
+
     long earlierRolls = countEndedRolls();
     try (var monitor = new MinIsrMonitor(KafkaStatefulSets.PLAINTEXT_SERVERS)) {
       drain("node-1");

@@ -3,11 +3,18 @@ package dev.sluice.integration.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaStatefulSets;
 import dev.sluice.roller.kubernetes.cluster.RequiresKubernetes;
 import dev.sluice.roller.kubernetes.cluster.TestKubernetes;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +32,7 @@ class OrderedReadyIT {
       roller.apply(kafka, "replicaCount: 1\nnodeSelector: { topology.kubernetes.io/zone: zone-3 }");
       try (var traffic =
           CheckedTraffic.start(KafkaStatefulSets.SECURE_SERVERS, kafka.clientConfig("orders-1"))) {
+        lowerMinIsrOfEveryTopic(kafka.admin());
         // Kafka exits at startup while this directory is there.
         Path foreignLog =
             Files.createDirectory(kafka.volume("broker-0").resolve("kafka/not-a-log"));
@@ -49,6 +57,17 @@ class OrderedReadyIT {
         traffic.assertNoWorseThanBrokerRestart();
       }
       assertThat(roller.haltMessages()).isEmpty();
+    }
+  }
+
+  private static void lowerMinIsrOfEveryTopic(Admin admin) throws Exception {
+    var change =
+        List.of(
+            new AlterConfigOp(
+                new ConfigEntry("min.insync.replicas", "1"), AlterConfigOp.OpType.SET));
+    for (String topic : JavaClients.getResult(admin.listTopics().names())) {
+      var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
+      JavaClients.getResult(admin.incrementalAlterConfigs(Map.of(resource, change)).all());
     }
   }
 }

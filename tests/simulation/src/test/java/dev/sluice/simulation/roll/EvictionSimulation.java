@@ -374,7 +374,8 @@ final class EvictionSimulation implements Simulation {
           if (observedAt.isAfter(cluster.desiredSince)) {
             checkRevision(pod, approver);
           }
-          boolean keepsBaseline = pod.hasBaseline && roller.history.forNode(pod.node.id).hasPendingRestart();
+          boolean keepsBaseline =
+              pod.hasBaseline && roller.history.forNode(pod.node.id).hasPendingRestart();
           pod.hasBaseline = keepsBaseline || (approver == Approver.ROLL && pod.node.isServing());
           kubernetes.delete(pod);
         });

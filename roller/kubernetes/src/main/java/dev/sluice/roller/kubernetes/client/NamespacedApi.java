@@ -320,13 +320,16 @@ public final class NamespacedApi {
               "Failed to %s %s%s: not found (%s)".formatted(verb, resource, where, detail);
           default -> "Failed to %s %s%s: %s".formatted(verb, resource, where, detail);
         };
-    return new KubernetesApiException(message, e.getCode(), e);
+    // The client's exception repeats the API server's words, and so would a logged stack trace.
+    return new KubernetesApiException(message, e.getCode(), e.getStatus() == null ? e : null);
   }
 
   /** Uses the API server's words, or else the root cause, which may have nothing but its type. */
   private static String describe(KubernetesClientException e) {
     if (e.getStatus() != null && e.getStatus().getMessage() != null) {
-      return TextExcerpts.excerpt(e.getStatus().getMessage());
+      // A failed call to a webhook quotes its URL (ErrCallingWebhook), whose path may be a secret.
+      return TextExcerpts.excerpt(
+          e.getStatus().getMessage().replaceAll("(https://[^/\\s]+)/[^\\s\"]*", "$1"));
     }
     Throwable root = e;
     while (root.getCause() != null) {

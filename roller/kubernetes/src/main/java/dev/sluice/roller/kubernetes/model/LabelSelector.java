@@ -52,7 +52,13 @@ public record LabelSelector(List<Expression> expressions) {
     return expressions.stream().allMatch(expression -> expression.matches(labels));
   }
 
-  public LabelSelector and(LabelSelector other) {
+  /** Combines two lists of alternatives into the alternatives that satisfy both. */
+  public static List<LabelSelector> intersect(
+      List<LabelSelector> first, List<LabelSelector> second) {
+    return first.stream().flatMap(one -> second.stream().map(one::and)).toList();
+  }
+
+  private LabelSelector and(LabelSelector other) {
     return new LabelSelector(
         Stream.concat(expressions.stream(), other.expressions.stream()).toList());
   }

@@ -29,6 +29,8 @@ public record PodInfo(
     String reason,
     String message,
     String nodeName,
+    Optional<Instant> scheduledAt,
+    SchedulingConstraints constraints,
     Optional<Cause> unschedulableCause,
     boolean ready,
     Optional<Cause> notReadyCause,

@@ -12,12 +12,12 @@ public sealed interface PodPlacement {
   /**
    * The pod's node is cordoned or not ready.
    *
-   * @param tied whether a replacement could run on no other node, because of its volumes or because
-   *     those nodes are unavailable too
+   * @param tied whether a replacement could run on no other node, because of its volumes and {@link
+   *     SchedulingConstraints}, or because those nodes are unavailable too
    */
   record OnUnavailableNode(UnavailableNode node, boolean tied) implements PodPlacement {}
 
-  /** The scheduler has found no node for the pod, and this node would fit its volumes. */
+  /** The scheduler has found no node for the pod, and this node may fit. */
   record AwaitsNode(UnavailableNode node) implements PodPlacement {}
 
   /** A node for the pod has just become available, and the scheduler has yet to try again. */

@@ -2,7 +2,6 @@
 package dev.sluice.roller.kubernetes.model;
 
 import java.time.Instant;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -11,11 +10,7 @@ import java.util.Optional;
  * @param notReadySince empty if the node is ready
  * @param outOfService whether it has the taint with which an operator declares it to be off
  */
-public record UnavailableNode(
-    String name,
-    Map<String, String> labels,
-    Optional<Instant> notReadySince,
-    boolean outOfService) {
+public record UnavailableNode(String name, Optional<Instant> notReadySince, boolean outOfService) {
   public static final String OUT_OF_SERVICE_TAINT = "node.kubernetes.io/out-of-service";
 
   /** Says in a clause what is wrong with the node. */

@@ -8,6 +8,7 @@ import dev.sluice.roller.kubernetes.client.NamespacedApi;
 import dev.sluice.roller.kubernetes.model.LabelSelector;
 import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodPlacement;
+import dev.sluice.roller.kubernetes.model.SchedulingConstraints.AntiAffinity;
 import dev.sluice.roller.kubernetes.model.UnavailableNode;
 import dev.sluice.roller.kubernetes.model.VolumeMountInfo.Source;
 import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
@@ -16,9 +17,9 @@ import io.fabric8.kubernetes.api.model.NodeCondition;
 import io.fabric8.kubernetes.api.model.NodeList;
 import io.fabric8.kubernetes.api.model.NodeSpec;
 import io.fabric8.kubernetes.api.model.NodeStatus;
-import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Taint;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -42,12 +45,23 @@ final class PodPlacementReader {
 
   private static final long PAGE_SIZE = 50;
 
+  /** The taints that go away when a node becomes available. */
+  private static final Set<String> UNAVAILABILITY_TAINTS =
+      Set.of(
+          "node.kubernetes.io/unschedulable",
+          "node.kubernetes.io/not-ready",
+          "node.kubernetes.io/unreachable",
+          UnavailableNode.OUT_OF_SERVICE_TAINT);
+
   private final NamespacedApi api;
 
   /**
    * By pod UID, the alternative selectors of the nodes that can attach all of the pod's volumes.
    */
   private final Map<String, List<LabelSelector>> volumeAffinities = new HashMap<>();
+
+  /** By pod UID, the labels of the pod's node, whose zone and host name do not change. */
+  private final Map<String, Map<String, String>> nodeLabels = new HashMap<>();
 
   /** By pod UID, when an unscheduled pod was last seen to wait for a node. */
   private final Map<String, Long> awaitedNodeNanos = new HashMap<>();
@@ -60,16 +74,22 @@ final class PodPlacementReader {
   Map<String, PodPlacement> read(List<PodInfo> pods) throws KubernetesApiException {
     Set<String> uids = pods.stream().map(PodInfo::uid).collect(Collectors.toSet());
     volumeAffinities.keySet().retainAll(uids);
+    nodeLabels.keySet().retainAll(uids);
     awaitedNodeNanos.keySet().retainAll(uids);
     Map<String, PodPlacement> placements = new HashMap<>();
     try {
+      List<Node> cordoned = new ArrayList<>();
       var cordonedOnly = new ListOptionsBuilder().withFieldSelector("spec.unschedulable=true");
-      List<UnavailableNode> cordoned = listUnavailable(cordonedOnly).nodes();
+      boolean _ = listUntil(cordonedOnly, _ -> false, cordoned);
       if (!pods.isEmpty()) {
         var _ = volumeAffinity(pods.getFirst()); // Reveals a missing permission before it matters.
       }
       for (PodInfo pod : pods) {
-        placements.put(pod.uid(), place(pod, cordoned));
+        PodPlacement placement =
+            pod.nodeName().isEmpty()
+                ? placeUnscheduled(pod, pods, cordoned)
+                : placeScheduled(pod, pods, cordoned);
+        placements.put(pod.uid(), placement);
       }
     } catch (KubernetesApiException e) {
       if (e.statusCode() != KubernetesApiException.FORBIDDEN) {
@@ -80,33 +100,39 @@ final class PodPlacementReader {
     return placements;
   }
 
-  private PodPlacement place(PodInfo pod, List<UnavailableNode> cordoned)
+  private PodPlacement placeScheduled(PodInfo pod, List<PodInfo> pods, List<Node> cordoned)
       throws KubernetesApiException {
-    if (pod.nodeName().isEmpty()) {
-      return placeUnscheduled(pod, volumeAffinity(pod), cordoned);
-    }
-    Optional<UnavailableNode> own =
-        cordoned.stream().filter(node -> node.name().equals(pod.nodeName())).findFirst();
+    Optional<Node> own =
+        cordoned.stream()
+            .filter(node -> node.getMetadata().getName().equals(pod.nodeName()))
+            .findFirst();
     // Kubernetes marks the pods of a node that is not ready as not ready (MarkPodsNotReady).
     if (own.isEmpty() && !pod.ready()) {
-      own = api.getNode(pod.nodeName()).flatMap(PodPlacementReader::toUnavailable);
+      own = api.getNode(pod.nodeName());
     }
-    if (own.isEmpty()) {
+    Optional<UnavailableNode> unavailable = own.flatMap(PodPlacementReader::toUnavailable);
+    if (unavailable.isEmpty()) {
       return new PodPlacement.Unhindered();
     }
     boolean hasHostPath =
         pod.kafkaMounts().stream().anyMatch(mount -> mount.source() instanceof Source.HostPath);
-    return new PodPlacement.OnUnavailableNode(
-        own.get(), hasHostPath || findIfNoneIsAvailable(volumeAffinity(pod)).isPresent());
+    boolean tied =
+        hasHostPath || !findAvailableNode(pod, selectorsOf(pod, pods), new ArrayList<>());
+    return new PodPlacement.OnUnavailableNode(unavailable.get(), tied);
   }
 
-  private PodPlacement placeUnscheduled(
-      PodInfo pod, List<LabelSelector> affinity, List<UnavailableNode> cordoned)
+  private PodPlacement placeUnscheduled(PodInfo pod, List<PodInfo> pods, List<Node> cordoned)
       throws KubernetesApiException {
-    // The pod's other constraints, such as an anti-affinity, may rule out all but a cordoned node.
+    List<LabelSelector> selectors = selectorsOf(pod, pods);
+    List<Node> listed = new ArrayList<>();
+    // The available nodes may lack what Sluice does not check, such as free memory.
+    List<Node> candidates = findAvailableNode(pod, selectors, listed) ? cordoned : listed;
     Optional<UnavailableNode> awaited =
-        findIfNoneIsAvailable(affinity)
-            .or(() -> cordoned.stream().filter(node -> fits(node, affinity)).findFirst());
+        candidates.stream()
+            .filter(node -> fits(node, pod, selectors))
+            .flatMap(node -> toUnavailable(node).stream())
+            // An uncordon is the easiest way out.
+            .min(Comparator.comparing(node -> node.notReadySince().isPresent()));
     long nowNanos = System.nanoTime();
     if (awaited.isPresent()) {
       awaitedNodeNanos.put(pod.uid(), nowNanos);
@@ -119,46 +145,86 @@ final class PodPlacementReader {
     return new PodPlacement.Unhindered();
   }
 
-  private static boolean fits(UnavailableNode node, List<LabelSelector> affinity) {
-    return affinity.stream().anyMatch(selector -> selector.matches(node.labels()));
-  }
-
-  /** Returns one of the nodes that fit, unless any of them is available. */
-  private Optional<UnavailableNode> findIfNoneIsAvailable(List<LabelSelector> affinity)
+  /** Returns the alternative selectors of the nodes that could take the pod, apart from taints. */
+  private List<LabelSelector> selectorsOf(PodInfo pod, List<PodInfo> pods)
       throws KubernetesApiException {
-    List<UnavailableNode> unavailable = new ArrayList<>();
-    for (LabelSelector selector : affinity) {
-      Listing listing =
-          listUnavailable(new ListOptionsBuilder().withLabelSelector(selector.toQuery()));
-      if (listing.endedAtAvailableNode()) {
-        return Optional.empty();
+    List<LabelSelector.Expression> avoided = new ArrayList<>();
+    for (AntiAffinity term : pod.constraints().antiAffinities()) {
+      Set<String> taken = new TreeSet<>();
+      for (PodInfo other : pods) {
+        boolean repels = !other.uid().equals(pod.uid()) && term.pods().matches(other.labels());
+        if (repels && !other.nodeName().isEmpty()) {
+          Optional.ofNullable(nodeLabelsOf(other).get(term.topologyKey())).ifPresent(taken::add);
+        }
       }
-      unavailable.addAll(listing.nodes());
+      if (!taken.isEmpty()) {
+        avoided.add(new LabelSelector.Expression(term.topologyKey(), "NotIn", List.copyOf(taken)));
+      }
     }
-    // An uncordon is the easiest way out.
-    return unavailable.stream().min(Comparator.comparing(node -> node.notReadySince().isPresent()));
+    return LabelSelector.intersect(
+        LabelSelector.intersect(volumeAffinity(pod), pod.constraints().nodeSelectors()),
+        List.of(new LabelSelector(avoided)));
   }
 
-  private record Listing(List<UnavailableNode> nodes, boolean endedAtAvailableNode) {}
+  private Map<String, String> nodeLabelsOf(PodInfo pod) throws KubernetesApiException {
+    Map<String, String> labels = nodeLabels.get(pod.uid());
+    if (labels == null) {
+      labels =
+          api.getNode(pod.nodeName()).map(node -> node.getMetadata().getLabels()).orElse(Map.of());
+      nodeLabels.put(pod.uid(), labels);
+    }
+    return labels;
+  }
 
-  /** Lists nodes up to the first that is available. */
-  private Listing listUnavailable(ListOptionsBuilder options) throws KubernetesApiException {
-    List<UnavailableNode> nodes = new ArrayList<>();
+  /** Returns whether the node could take the pod, once it is available. */
+  private static boolean fits(Node node, PodInfo pod, List<LabelSelector> selectors) {
+    for (Taint taint : requireNonNullElse(node.getSpec(), new NodeSpec()).getTaints()) {
+      String value = ResourceMapper.nullToEmpty(taint.getValue());
+      if (!UNAVAILABILITY_TAINTS.contains(taint.getKey())
+          && !pod.constraints().tolerates(taint.getKey(), value, taint.getEffect())) {
+        return false;
+      }
+    }
+    return selectors.stream()
+        .anyMatch(selector -> selector.matches(node.getMetadata().getLabels()));
+  }
+
+  /**
+   * Returns whether an available node fits the pod.
+   *
+   * @param listed receives the unavailable nodes that the search has come across
+   */
+  private boolean findAvailableNode(PodInfo pod, List<LabelSelector> selectors, List<Node> listed)
+      throws KubernetesApiException {
+    Predicate<Node> takesPod = node -> toUnavailable(node).isEmpty() && fits(node, pod, selectors);
+    for (LabelSelector selector : selectors) {
+      var options = new ListOptionsBuilder().withLabelSelector(selector.toQuery());
+      if (listUntil(options, takesPod, listed)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Collects the unavailable nodes until a node is wanted, and returns whether one was. */
+  private boolean listUntil(ListOptionsBuilder options, Predicate<Node> wanted, List<Node> listed)
+      throws KubernetesApiException {
     while (true) {
       NodeList page = api.listNodes(options.withLimit(PAGE_SIZE).build());
       for (Node node : page.getItems()) {
-        Optional<UnavailableNode> unavailable = toUnavailable(node);
-        if (unavailable.isEmpty()) {
-          return new Listing(nodes, true);
+        if (wanted.test(node)) {
+          return true;
         }
-        nodes.add(unavailable.get());
+        if (toUnavailable(node).isPresent()) {
+          listed.add(node);
+        }
       }
       String continueToken =
           page.getMetadata() == null
               ? ""
               : ResourceMapper.nullToEmpty(page.getMetadata().getContinue());
       if (continueToken.isEmpty()) {
-        return new Listing(nodes, false);
+        return false;
       }
       options.withContinue(continueToken);
     }
@@ -182,9 +248,8 @@ final class PodPlacementReader {
     if (notReadySince.isEmpty() && !outOfService && !Boolean.TRUE.equals(spec.getUnschedulable())) {
       return Optional.empty();
     }
-    ObjectMeta metadata = node.getMetadata();
     return Optional.of(
-        new UnavailableNode(metadata.getName(), metadata.getLabels(), notReadySince, outOfService));
+        new UnavailableNode(node.getMetadata().getName(), notReadySince, outOfService));
   }
 
   /** A bound claim keeps its volume for as long as a pod uses it, so each pod is looked up once. */
@@ -199,7 +264,7 @@ final class PodPlacementReader {
       Optional<PersistentVolume> volume = findVolume(claimName);
       allBound &= volume.isPresent();
       if (volume.isPresent()) {
-        affinity = intersect(affinity, nodeAffinityOf(volume.get()));
+        affinity = LabelSelector.intersect(affinity, SchedulingMapper.nodeAffinityOf(volume.get()));
       }
     }
     if (allBound) {
@@ -213,30 +278,5 @@ final class PodPlacementReader {
         api.get(PersistentVolumeClaim.class, claimName)
             .flatMap(claim -> ResourceMapper.nonEmpty(claim.getSpec().getVolumeName()));
     return name.isEmpty() ? Optional.empty() : api.getPersistentVolume(name.get());
-  }
-
-  /** The scheduler compares only a node's labels with a volume's terms (CheckNodeAffinity). */
-  private static List<LabelSelector> nodeAffinityOf(PersistentVolume volume) {
-    var affinity = volume.getSpec().getNodeAffinity();
-    if (affinity == null || affinity.getRequired() == null) {
-      return List.of(LabelSelector.ALL);
-    }
-    List<LabelSelector> selectors = new ArrayList<>();
-    for (var term : affinity.getRequired().getNodeSelectorTerms()) {
-      selectors.add(
-          new LabelSelector(
-              term.getMatchExpressions().stream()
-                  .map(
-                      it ->
-                          new LabelSelector.Expression(
-                              it.getKey(), it.getOperator(), it.getValues()))
-                  .toList()));
-    }
-    return selectors;
-  }
-
-  private static List<LabelSelector> intersect(
-      List<LabelSelector> first, List<LabelSelector> second) {
-    return first.stream().flatMap(one -> second.stream().map(one::and)).toList();
   }
 }

@@ -16,6 +16,7 @@ import dev.sluice.roller.planner.snapshot.ProcessState;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -143,11 +144,11 @@ public final class PodStateMapper {
     if (pod.deletionRequestedAt().isPresent()) {
       return pod.deletionRequestedAt().get();
     }
-    Instant exitedAt = lastExitTime();
-    if (processState == ProcessState.PENDING && exitedAt.isAfter(pod.createdAt())) {
-      return exitedAt;
+    if (processState != ProcessState.PENDING) {
+      return pod.createdAt();
     }
-    return pod.createdAt();
+    // The time that a pod has waited for an uncordon is no part of its startup.
+    return Collections.max(List.of(pod.scheduledAt().orElse(pod.createdAt()), lastExitTime()));
   }
 
   /** Returns when the Kafka container last exited, or the epoch if that is unknown. */
@@ -175,7 +176,7 @@ public final class PodStateMapper {
       String verdict =
           "pod %s cannot be scheduled%s"
               .formatted(pod.name(), details(cause.reason(), cause.message()));
-      return joinClauses(podStatus.noAvailableNode().orElse(""), verdict);
+      return podStatus.noAvailableNode().orElse(verdict);
     }
     if (hasTerminated()) {
       return "pod %s terminated in phase %s%s"

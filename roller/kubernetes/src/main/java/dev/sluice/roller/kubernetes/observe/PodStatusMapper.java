@@ -6,6 +6,7 @@ import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.kubernetes.model.PodPlacement;
 import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
+import dev.sluice.roller.kubernetes.model.TextExcerpts;
 import dev.sluice.roller.kubernetes.model.UnavailableNode;
 import dev.sluice.roller.planner.snapshot.PodStatus;
 import java.time.Instant;
@@ -64,13 +65,17 @@ final class PodStatusMapper {
     if (placement instanceof PodPlacement.AwaitsNode(var node)
         && node.notReadySince().isPresent()) {
       return Optional.of(
-          "%s, and pod %s can run nowhere else; %s"
-              .formatted(node.describe(), pod.name(), node.remedy()));
+          "%s, and pod %s waits for it; %s".formatted(node.describe(), pod.name(), node.remedy()));
     }
     if (placement instanceof PodPlacement.OnUnavailableNode(var node, boolean tied)
         && node.notReadySince().isPresent()) {
-      // With this taint, Kubernetes deletes the node's pods at once
-      // (PodGCController.gcTerminating).
+      if (node.outOfService()) {
+        return Optional.of(
+            "%s, and Kubernetes is about to remove pod %s from it"
+                .formatted(node.describe(), pod.name()));
+      }
+      // With this taint, Kubernetes evicts the node's pods, and then deletes them without waiting
+      // for the kubelet (PodGCController.gcTerminating).
       String taint =
           "kubectl taint node %s %s=nodeshutdown:NoExecute"
               .formatted(node.name(), UnavailableNode.OUT_OF_SERVICE_TAINT);
@@ -81,7 +86,7 @@ final class PodStatusMapper {
                   pod.name(),
                   node.remedy(),
                   taint,
-                  tied ? ", although the pod's volumes now fit no other node" : ""));
+                  tied ? ", although the pod now fits no other node" : ""));
     }
     return Optional.empty();
   }
@@ -96,11 +101,18 @@ final class PodStatusMapper {
       case PodPlacement.OnUnavailableNode _ -> Optional.empty();
       case PodPlacement.AwaitsNode(var node) ->
           Optional.of(
-              "pod %s is not scheduled, and %s; %s"
-                  .formatted(pod.name(), node.describe(), node.remedy()));
+              "pod %s is not scheduled%s, and %s; %s"
+                  .formatted(pod.name(), schedulerVerdict(pod), node.describe(), node.remedy()));
       case PodPlacement.AwaitsScheduler _ ->
           Optional.of("pod " + pod.name() + " is about to be scheduled");
     };
+  }
+
+  /** Shows when the cordon is not the only cause, as with a revision that needs too much memory. */
+  private static String schedulerVerdict(PodInfo pod) {
+    String message = pod.unschedulableCause().map(PodInfo.Cause::message).orElse("");
+    // The rest lists the same nodes again, as candidates for preemption (FitError.Error).
+    return TextExcerpts.inParentheses(TextExcerpts.excerpt(message.replaceFirst("(?s)\\. .*", "")));
   }
 
   private static List<Integer> nodeIdsOf(List<String> podNames, PodSetSnapshot snapshot) {

@@ -70,6 +70,8 @@ final class ResourceMapper {
         nullToEmpty(status.getReason()),
         nullToEmpty(status.getMessage()),
         nullToEmpty(spec.getNodeName()),
+        scheduledAt(conditions),
+        SchedulingMapper.constraintsOf(spec),
         unschedulableCause(conditions),
         ready,
         notReadyCause(conditions),
@@ -215,6 +217,13 @@ final class ResourceMapper {
     long gracePeriodSeconds = requireNonNullElse(metadata.getDeletionGracePeriodSeconds(), 0L);
     return parseInstant(metadata.getDeletionTimestamp())
         .map(deadline -> deadline.minusSeconds(gracePeriodSeconds));
+  }
+
+  private static Optional<Instant> scheduledAt(List<PodCondition> conditions) {
+    return conditions.stream()
+        .filter(condition -> matches(condition, "PodScheduled", "True"))
+        .findFirst()
+        .flatMap(condition -> parseInstant(condition.getLastTransitionTime()));
   }
 
   private static Optional<PodInfo.Cause> unschedulableCause(List<PodCondition> conditions) {

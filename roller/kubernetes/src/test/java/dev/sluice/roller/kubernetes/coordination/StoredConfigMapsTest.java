@@ -2,6 +2,7 @@
 package dev.sluice.roller.kubernetes.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.roller.kubernetes.SimApiServer;
 import dev.sluice.roller.kubernetes.SimKubelet;
@@ -17,6 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -32,7 +34,7 @@ class StoredConfigMapsTest {
 
   static List<Path> folders() throws IOException {
     try (var entries = Files.list(Path.of("../../tests/stored-formats"))) {
-      return entries.filter(Files::isDirectory).toList();
+      return entries.filter(entry -> entry.getFileName().toString().matches("\\d\\d-.+")).toList();
     }
   }
 
@@ -70,6 +72,22 @@ class StoredConfigMapsTest {
     assertThat(read.approvals().approvals()).hasSize(2);
     assertThat(store.compareAndSet(read, read.approvals()).orElseThrow().data())
         .isEqualTo(stored.getData());
+  }
+
+  @Test
+  void shouldReadProvedRevisionsAndWriteThemInSameFormat() throws IOException {
+    String stored =
+        Files.readString(Path.of("../../tests/stored-formats/revisions-1/revisions.json"));
+
+    var revisions = RevisionsCodec.decode(stored, "journal");
+
+    assertThat(revisions.proved()).isNotEmpty();
+    assertThat(revisions.running()).hasSize(3);
+    assertThat(RevisionsCodec.encode(revisions)).isEqualTo(stored);
+    assertThatThrownBy(
+            () ->
+                RevisionsCodec.decode(stored.replace("\"version\":1", "\"version\":2"), "journal"))
+        .hasMessageContaining("newer Sluice");
   }
 
   private ConfigMap create(Path file) throws IOException {

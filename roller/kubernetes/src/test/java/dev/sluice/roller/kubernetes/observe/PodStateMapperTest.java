@@ -13,6 +13,7 @@ import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerKinds;
 import dev.sluice.roller.kubernetes.model.PodPlacement;
 import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
+import dev.sluice.roller.kubernetes.model.SchedulingConstraints;
 import dev.sluice.roller.kubernetes.model.UnavailableNode;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.ProcessState;
@@ -151,6 +152,16 @@ class PodStateMapperTest {
             false,
             "exit code 137"),
         row(
+            "was scheduled after an uncordon",
+            pod()
+                .phase("Pending")
+                .scheduledAt(LATER)
+                .state(new State.Waiting("ContainerCreating", "")),
+            ProcessState.PENDING,
+            LATER,
+            false,
+            "ContainerCreating"),
+        row(
             "has an init container that fails",
             pod()
                 .phase("Pending")
@@ -171,7 +182,7 @@ class PodStateMapperTest {
 
   @Test
   void shouldReportNotReadyKubernetesNode() {
-    var node = new UnavailableNode("n1", Map.of(), Optional.of(LATER), false);
+    var node = new UnavailableNode("n1", Optional.of(LATER), false);
     var pod = pod().ready(false).build();
     var placements =
         Map.<String, PodPlacement>of(pod.uid(), new PodPlacement.OnUnavailableNode(node, false));
@@ -475,6 +486,7 @@ class PodStateMapperTest {
     private String phase = "Running";
     private String reason = "";
     private Optional<PodInfo.Cause> unscheduled = Optional.empty();
+    private Optional<Instant> scheduledAt = Optional.of(CREATED);
     private boolean ready = true;
     private Optional<PodInfo.Cause> unready = Optional.empty();
     private List<ContainerInfo> init = List.of();
@@ -503,6 +515,11 @@ class PodStateMapperTest {
 
     PodInfoBuilder unscheduled(String message) {
       unscheduled = Optional.of(new PodInfo.Cause("Unschedulable", message));
+      return this;
+    }
+
+    PodInfoBuilder scheduledAt(Instant time) {
+      scheduledAt = Optional.of(time);
       return this;
     }
 
@@ -562,6 +579,8 @@ class PodStateMapperTest {
           reason,
           "",
           "n1",
+          scheduledAt,
+          SchedulingConstraints.NONE,
           unscheduled,
           ready,
           unready,

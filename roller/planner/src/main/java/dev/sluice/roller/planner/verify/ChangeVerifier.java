@@ -212,6 +212,14 @@ public final class ChangeVerifier {
     if (node.pod().flatMap(PodStatus::findObstacle).isEmpty()) {
       return false;
     }
+    PodStatus pod = node.pod().get();
+    if (pod.phase() == PodStatus.Phase.TERMINATING
+        && pod.unreadyNode().isEmpty()
+        && node.change().restart().isPresent()
+        && pod.createdAt().isBefore(node.change().startedAt())) {
+      return false; // The roll's own stop keeps its timeout, because a finalizer can hold a pod for
+                    // ever.
+    }
     PlatformStatus platform = node.status().platform().toOptional().orElseThrow();
     return !(repair.runsSupersededChange() && platform.hasOutdatedPendingPod());
   }

@@ -6,6 +6,7 @@ import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.journal.JournalReplay;
+import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.RollDirection;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.RollRequest;
@@ -238,11 +239,21 @@ public final class RollRunner {
       throws IOException, InterruptedException {
     refreshNodes();
     try (var observer = new ClusterObserver(context, clock)) {
-      var snapshot = observer.observe(RollHistory.EMPTY, basePolicy).snapshot();
+      var history = RollHistory.EMPTY.withManagedConfigs(readManagedConfigsOrNone());
+      var snapshot = observer.observe(history, basePolicy).snapshot();
       var holder =
           new KafkaRollLockInspector(context.adminClients(), context.timeout())
               .describeHolder(ignoredOwnerPrefix);
       return snapshot.withObstacles(snapshot.obstacles().withConcurrentRoll(holder));
+    }
+  }
+
+  /** Without the saved hashes, every file that is newer than its process counts as changed. */
+  private ManagedConfigs readManagedConfigsOrNone() {
+    try {
+      return store.readManagedConfigs();
+    } catch (IOException _) {
+      return ManagedConfigs.NONE; // A denial that results from this names the journal's problem.
     }
   }
 

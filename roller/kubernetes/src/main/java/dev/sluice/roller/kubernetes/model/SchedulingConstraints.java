@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.sluice.roller.kubernetes.model;
+
+import java.util.List;
+
+/**
+ * What a pod's spec requires of its node. Sluice knows no other constraint, such as free memory.
+ *
+ * @param nodeSelectors the alternatives from {@code nodeSelector} and the required node affinity
+ */
+public record SchedulingConstraints(
+    List<LabelSelector> nodeSelectors,
+    List<AntiAffinity> antiAffinities,
+    List<Toleration> tolerations) {
+
+  public static final SchedulingConstraints NONE =
+      new SchedulingConstraints(List.of(LabelSelector.ALL), List.of(), List.of());
+
+  public SchedulingConstraints {
+    nodeSelectors = List.copyOf(nodeSelectors);
+    antiAffinities = List.copyOf(antiAffinities);
+    tolerations = List.copyOf(tolerations);
+  }
+
+  /** The pod avoids every node that shares this label's value with a node of a selected pod. */
+  public record AntiAffinity(LabelSelector pods, String topologyKey) {}
+
+  /** An empty key or effect matches any (Toleration.ToleratesTaint). */
+  public record Toleration(String key, boolean anyValue, String value, String effect) {}
+
+  /** Returns whether the pod may be scheduled on a node with this taint. */
+  public boolean tolerates(String key, String value, String effect) {
+    if (effect.equals("PreferNoSchedule")) {
+      return true;
+    }
+    for (Toleration toleration : tolerations) {
+      boolean keyMatches = toleration.key().isEmpty() || toleration.key().equals(key);
+      boolean valueMatches = toleration.anyValue() || toleration.value().equals(value);
+      boolean effectMatches = toleration.effect().isEmpty() || toleration.effect().equals(effect);
+      if (keyMatches && valueMatches && effectMatches) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
