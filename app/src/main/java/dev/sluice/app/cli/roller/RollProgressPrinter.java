@@ -289,7 +289,10 @@ public final class RollProgressPrinter implements RollListener {
       }
       warnedOfUnsafeStop = warning.isPresent();
     }
-    if (wait.reason() instanceof WaitReason.WaitsForKubernetes) {
+    boolean podFailsToStart =
+        wait.reason() instanceof WaitReason.RestartInProgress restart
+            && restart.hasPodThatFailsToStart();
+    if (podFailsToStart || wait.reason() instanceof WaitReason.WaitsForKubernetes) {
       printWaitReason(wait); // A node's status line would cut off the remedy.
       return;
     }

@@ -148,6 +148,14 @@ class RealPodRollTest {
     kubernetes.kubectl("uncordon", "node-1", "node-2");
     kubernetes.kubectl("cordon", "node-3");
     assertThat(podStatus(0).noAvailableNode()).as("its old node is free again").isEmpty();
+
+    String freeWorker = kubernetes.workerOf("kafka-1").equals("node-1") ? "node-2" : "node-1";
+    String outOfService = "node.kubernetes.io/out-of-service";
+    kubernetes.kubectl("taint", "node", freeWorker, outOfService + "=nodeshutdown:NoExecute");
+    assertThat(podStatus(0).noAvailableNode().orElseThrow())
+        .contains(
+            "kubectl uncordon node-3",
+            "kubectl taint node " + freeWorker + " " + outOfService + "-");
   }
 
   private PodStatus podStatus(int nodeId) throws Exception {

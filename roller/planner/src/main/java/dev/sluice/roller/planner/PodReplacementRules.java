@@ -123,10 +123,11 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Jo
             "it would come back with %s, which has not proved itself. The wait ends when a pod passes a roll's checks with it, or when you undo the change"
                 .formatted(change));
     journal.get().standstill().ifPresent(reason -> text.append(". For now, ").append(reason));
-    pod.noAvailableNode()
-        .ifPresent(
-            reason ->
-                text.append(". The roll can try it only on other pods, because ").append(reason));
+    // Every denial already begins with the nodes that are not ready.
+    if (pod.noAvailableNode().isPresent() && pod.unreadyNode().isEmpty()) {
+      text.append(". The roll can try it only on other pods, because ")
+          .append(pod.noAvailableNode().get());
+    }
     return text.toString();
   }
 

@@ -213,6 +213,6 @@ class NodeStateDocsTest {
             node.state().label(),
             node.requiredAction().getClass().getSimpleName(),
             "node %d is %s; %s"
-                .formatted(node.nodeId(), node.state().message(), node.requiredAction().message()));
+                .formatted(node.nodeId(), node.state().message(), node.actionMessage()));
   }
 }

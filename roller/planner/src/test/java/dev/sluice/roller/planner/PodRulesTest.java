@@ -121,6 +121,7 @@ class PodRulesTest {
         cluster.topic("unreplicated-" + id + "-" + i, 1, MockCluster.replicas(id), id);
       }
     }
+    cluster.topic("offline", 1, MockCluster.replicas(0), 0).leader("offline", -1);
     RollPolicy policy = POLICY.withMaxParallel(30);
 
     var onHosts = (RollDecision.Execute) Planner.decide(cluster.snapshot(), history, policy);

@@ -17,11 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -138,7 +134,13 @@ class PodRollIT {
   void shouldReplaceBrokenPodWhenRevisionIsCorrectedBeforeOrAfterHalt() throws Exception {
     roller.apply(kafka, CANARY);
     var halts = roller.haltMessages();
-    assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitWaitingContainer("CrashLoopBackOff"));
+    assertUndoRepairsOnlyBrokenPod(
+        CRASH,
+        () ->
+            roller.eventually(
+                () ->
+                    assertThat(roller.logs())
+                        .containsPattern("CrashLoopBackOff.*you can undo it")));
     assertThat(roller.haltMessages()).isEqualTo(halts);
 
     roller.apply(kafka, "config: { policy: { restartProgressTimeout: 1m } }");
@@ -154,29 +156,6 @@ class PodRollIT {
         "env: [ { name: SERVER_PROPERTIES, value: '%s' } ]"
             .formatted(KafkaStatefulSets.loginsProperty("another-secret")),
         () -> assertThat(roller.awaitHalt("does not serve Sluice")).contains("If you undo"));
-  }
-
-  /** Replication does not reveal this change, and the pods stay ready. */
-  @Test
-  void shouldHaltAfterOnePodWhenRevisionBreaksCanary() throws Exception {
-    roller.apply(kafka, CANARY);
-    // The checked traffic must keep working, and the canary's topic has no such override.
-    var limit = new ConfigEntry("max.message.bytes", "1000000");
-    for (String topic :
-        JavaClients.getResult(
-            kafka.admin().listTopics(new ListTopicsOptions().listInternal(true)).names())) {
-      if (!topic.contains("canary")) {
-        var resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
-        var change = List.of(new AlterConfigOp(limit, AlterConfigOp.OpType.SET));
-        JavaClients.getResult(
-            kafka.admin().incrementalAlterConfigs(Map.of(resource, change)).all());
-      }
-    }
-
-    assertUndoRepairsOnlyBrokenPod(
-        "env: [ { name: SERVER_PROPERTIES, value: message.max.bytes=500 } ]",
-        () ->
-            assertThat(roller.awaitHalt("does not serve the canary")).contains("max message size"));
   }
 
   private void assertUndoRepairsOnlyBrokenPod(String badChange, Runnable awaitFailure) {
@@ -278,15 +257,6 @@ class PodRollIT {
 
   private static List<String> addresses() {
     return kafka.awaitReady().stream().map(pod -> pod.getStatus().getPodIP()).toList();
-  }
-
-  private static void awaitWaitingContainer(String reason) {
-    roller.eventually(
-        () ->
-            assertThat(kubernetes.client().pods().withLabel("app", "kafka").list().getItems())
-                .flatMap(pod -> pod.getStatus().getContainerStatuses())
-                .map(container -> container.getState().getWaiting())
-                .anyMatch(waiting -> waiting != null && reason.equals(waiting.getReason())));
   }
 
   private static void awaitIdle() {

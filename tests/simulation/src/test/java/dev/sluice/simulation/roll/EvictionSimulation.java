@@ -374,9 +374,7 @@ final class EvictionSimulation implements Simulation {
           if (observedAt.isAfter(cluster.desiredSince)) {
             checkRevision(pod, approver);
           }
-          boolean keepsBaseline =
-              pod.hasBaseline && roller.history.forNode(pod.node.id).hasPendingRestart();
-          pod.hasBaseline = keepsBaseline || (approver == Approver.ROLL && pod.node.isServing());
+          pod.hasBaseline &= roller.history.forNode(pod.node.id).hasPendingRestart();
           kubernetes.delete(pod);
         });
   }
@@ -624,6 +622,7 @@ final class EvictionSimulation implements Simulation {
       for (int id : batch.targets().keySet()) {
         Pod pod = kubernetes.pods.get(id);
         checkComesBack(pod, Approver.ROLL);
+        pod.hasBaseline = pod.node.isServing();
         uids.put(pod, pod.uid());
       }
       afterDelay(100_000, () -> execute(uids, observedToken, batch.time()));

@@ -29,6 +29,7 @@ final class SimKubernetes {
     final String name;
     boolean cordoned;
     Instant diedAt = Instant.MAX;
+    Instant revivedAt = Instant.EPOCH;
 
     Worker(String name) {
       this.name = name;
@@ -51,7 +52,7 @@ final class SimKubernetes {
     /** What the kubelet of a dead worker reported last. */
     Optional<PlatformStatus> lastReport = Optional.empty();
 
-    /** Whether a roll has stopped the last pod while it served, and so has a baseline. */
+    /** Whether the node served when the roll chose it, which is when the roll takes a baseline. */
     boolean hasBaseline;
 
     Pod(SimNode node, Worker worker, boolean tied) {
@@ -170,6 +171,9 @@ final class SimKubernetes {
   }
 
   void revive(Worker worker) {
+    if (worker.isDead()) {
+      worker.revivedAt = cluster.time.now();
+    }
     worker.diedAt = Instant.MAX;
     podsOn(worker).forEach(pod -> pod.lastReport = Optional.empty());
   }
@@ -248,7 +252,8 @@ final class SimKubernetes {
         };
     Instant since = pod.lastReport.map(PlatformStatus::since).orElse(pod.node.processStartedAt);
     if (state != ProcessState.RUNNING) {
-      since = Collections.max(List.of(pod.createdAt, pod.node.stateChangedAt));
+      since =
+          Collections.max(List.of(pod.createdAt, pod.worker.revivedAt, pod.node.stateChangedAt));
     }
     boolean exists = pod.phase != Phase.MISSING;
     return new PlatformStatus(
@@ -268,12 +273,18 @@ final class SimKubernetes {
     boolean stranded = pod.phase != Phase.MISSING && !canBeScheduled(pod);
     boolean needsDeadWorker = isNotReady(pod.worker) && (hasWorker(pod) || stranded);
     String remedy = (isNotReady(pod.worker) ? "revive " : "uncordon ") + pod.worker.name;
+    Optional<String> noAvailableNode = Optional.empty();
+    if (stranded) {
+      noAvailableNode = Optional.of(remedy);
+    } else if (pod.phase == Phase.UNSCHEDULED) {
+      noAvailableNode = Optional.of("about to be scheduled");
+    }
     return new PodStatus(
         pod.name(),
         pod.createdAt,
         pod.phase,
         needsDeadWorker ? Optional.of(remedy) : Optional.empty(),
-        stranded ? Optional.of(remedy) : Optional.empty(),
+        noAvailableNode,
         predecessorsOf(pod).stream().map(other -> other.node.id).toList(),
         findUnreadyPredecessor(pod).map(other -> other.name() + " must be ready first"),
         findBudgetRefusal(pod),

@@ -112,13 +112,22 @@ final class PodPlacementReader {
     }
     Optional<UnavailableNode> unavailable = own.flatMap(PodPlacementReader::toUnavailable);
     if (unavailable.isEmpty()) {
-      return new PodPlacement.Unhindered();
+      return new PodPlacement.Unhindered(
+          own.flatMap(PodPlacementReader::findReadyCondition)
+              .map(PodPlacementReader::since)
+              .orElse(Instant.EPOCH));
     }
     boolean hasHostPath =
         pod.kafkaMounts().stream().anyMatch(mount -> mount.source() instanceof Source.HostPath);
-    boolean tied =
-        hasHostPath || !findAvailableNode(pod, selectorsOf(pod, pods), new ArrayList<>());
-    return new PodPlacement.OnUnavailableNode(unavailable.get(), tied);
+    List<LabelSelector> selectors = selectorsOf(pod, pods);
+    List<Node> listed = new ArrayList<>();
+    if (!hasHostPath && findAvailableNode(pod, selectors, listed)) {
+      return new PodPlacement.OnUnavailableNode(unavailable.get(), false, Optional.empty());
+    }
+    listed.removeIf(node -> node.getMetadata().getName().equals(pod.nodeName()));
+    Optional<UnavailableNode> alternative =
+        findEasiestWayOut(pod, selectors, listed).filter(node -> node.notReadySince().isEmpty());
+    return new PodPlacement.OnUnavailableNode(unavailable.get(), true, alternative);
   }
 
   private PodPlacement placeUnscheduled(PodInfo pod, List<PodInfo> pods, List<Node> cordoned)
@@ -127,12 +136,7 @@ final class PodPlacementReader {
     List<Node> listed = new ArrayList<>();
     // The available nodes may lack what Sluice does not check, such as free memory.
     List<Node> candidates = findAvailableNode(pod, selectors, listed) ? cordoned : listed;
-    Optional<UnavailableNode> awaited =
-        candidates.stream()
-            .filter(node -> fits(node, pod, selectors))
-            .flatMap(node -> toUnavailable(node).stream())
-            // An uncordon is the easiest way out.
-            .min(Comparator.comparing(node -> node.notReadySince().isPresent()));
+    Optional<UnavailableNode> awaited = findEasiestWayOut(pod, selectors, candidates);
     long nowNanos = System.nanoTime();
     if (awaited.isPresent()) {
       awaitedNodeNanos.put(pod.uid(), nowNanos);
@@ -142,7 +146,21 @@ final class PodPlacementReader {
     if (lastNanos != null && nowNanos - lastNanos < SCHEDULER_DELAY.toNanos()) {
       return new PodPlacement.AwaitsScheduler();
     }
-    return new PodPlacement.Unhindered();
+    return new PodPlacement.Unhindered(Instant.EPOCH);
+  }
+
+  /**
+   * Returns the unavailable node that fits the pod and is easiest to make available. A ready node
+   * that is out of service comes first, because its taint has only been forgotten.
+   */
+  private static Optional<UnavailableNode> findEasiestWayOut(
+      PodInfo pod, List<LabelSelector> selectors, List<Node> nodes) {
+    return nodes.stream()
+        .filter(node -> fits(node, pod, selectors))
+        .flatMap(node -> toUnavailable(node).stream())
+        .min(
+            Comparator.comparing((UnavailableNode node) -> node.notReadySince().isPresent())
+                .thenComparing(node -> !node.outOfService()));
   }
 
   /** Returns the alternative selectors of the nodes that could take the pod, apart from taints. */
@@ -231,16 +249,10 @@ final class PodPlacementReader {
   }
 
   private static Optional<UnavailableNode> toUnavailable(Node node) {
-    Optional<Instant> notReadySince = Optional.empty();
-    for (NodeCondition condition :
-        requireNonNullElse(node.getStatus(), new NodeStatus()).getConditions()) {
-      if ("Ready".equals(condition.getType()) && !"True".equals(condition.getStatus())) {
-        notReadySince =
-            Optional.of(
-                ResourceMapper.parseInstant(condition.getLastTransitionTime())
-                    .orElse(Instant.EPOCH));
-      }
-    }
+    Optional<Instant> notReadySince =
+        findReadyCondition(node)
+            .filter(ready -> !"True".equals(ready.getStatus()))
+            .map(PodPlacementReader::since);
     NodeSpec spec = requireNonNullElse(node.getSpec(), new NodeSpec());
     boolean outOfService =
         spec.getTaints().stream()
@@ -250,6 +262,16 @@ final class PodPlacementReader {
     }
     return Optional.of(
         new UnavailableNode(node.getMetadata().getName(), notReadySince, outOfService));
+  }
+
+  private static Optional<NodeCondition> findReadyCondition(Node node) {
+    return requireNonNullElse(node.getStatus(), new NodeStatus()).getConditions().stream()
+        .filter(condition -> "Ready".equals(condition.getType()))
+        .findFirst();
+  }
+
+  private static Instant since(NodeCondition condition) {
+    return ResourceMapper.parseInstant(condition.getLastTransitionTime()).orElse(Instant.EPOCH);
   }
 
   /** A bound claim keeps its volume for as long as a pod uses it, so each pod is looked up once. */

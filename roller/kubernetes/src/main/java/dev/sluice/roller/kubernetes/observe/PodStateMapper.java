@@ -7,6 +7,7 @@ import dev.sluice.roller.kubernetes.model.ContainerInfo.State;
 import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerKinds;
+import dev.sluice.roller.kubernetes.model.PodPlacement;
 import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
 import dev.sluice.roller.kubernetes.model.TextExcerpts;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
@@ -35,6 +36,7 @@ public final class PodStateMapper {
   private final PodInfo pod;
   private final Optional<PodOwnerInfo> owner;
   private final PodStatus podStatus;
+  private final Instant nodeReadySince;
   private final FirstSeenLookup firstSeen;
 
   /** Looks up when a restart annotation without a timestamp was first observed. */
@@ -47,6 +49,10 @@ public final class PodStateMapper {
     this.pod = pod;
     this.owner = snapshot.ownerOf(pod);
     this.podStatus = PodStatusMapper.of(pod, snapshot);
+    this.nodeReadySince =
+        snapshot.placements().get(pod.uid()) instanceof PodPlacement.Unhindered(Instant since)
+            ? since
+            : Instant.EPOCH;
     this.firstSeen = firstSeen;
   }
 
@@ -147,8 +153,9 @@ public final class PodStateMapper {
     if (processState != ProcessState.PENDING) {
       return pod.createdAt();
     }
-    // The time that a pod has waited for an uncordon is no part of its startup.
-    return Collections.max(List.of(pod.scheduledAt().orElse(pod.createdAt()), lastExitTime()));
+    // The time that a pod has waited for an uncordon or for its node is no part of its startup.
+    Instant scheduledAt = pod.scheduledAt().orElse(pod.createdAt());
+    return Collections.max(List.of(scheduledAt, nodeReadySince, lastExitTime()));
   }
 
   /** Returns when the Kafka container last exited, or the epoch if that is unknown. */

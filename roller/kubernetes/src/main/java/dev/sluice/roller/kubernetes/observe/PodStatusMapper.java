@@ -67,7 +67,7 @@ final class PodStatusMapper {
       return Optional.of(
           "%s, and pod %s waits for it; %s".formatted(node.describe(), pod.name(), node.remedy()));
     }
-    if (placement instanceof PodPlacement.OnUnavailableNode(var node, boolean tied)
+    if (placement instanceof PodPlacement.OnUnavailableNode(var node, boolean tied, var alternative)
         && node.notReadySince().isPresent()) {
       if (node.outOfService()) {
         return Optional.of(
@@ -80,13 +80,14 @@ final class PodStatusMapper {
           "kubectl taint node %s %s=nodeshutdown:NoExecute"
               .formatted(node.name(), UnavailableNode.OUT_OF_SERVICE_TAINT);
       return Optional.of(
-          "%s, and holds pod %s; %s or, once its machine is certainly off, run '%s'%s"
+          "%s, and holds pod %s; %s or, once its machine is certainly off, run '%s'%s%s"
               .formatted(
                   node.describe(),
                   pod.name(),
                   node.remedy(),
                   taint,
-                  tied ? ", although the pod now fits no other node" : ""));
+                  tied ? ", although the pod now fits no other node" : "",
+                  describeAlternative(alternative)));
     }
     return Optional.empty();
   }
@@ -94,10 +95,14 @@ final class PodStatusMapper {
   private static Optional<String> describeNoAvailableNode(PodInfo pod, PodPlacement placement) {
     return switch (placement) {
       case PodPlacement.Unhindered _, PodPlacement.Hidden _ -> Optional.empty();
-      case PodPlacement.OnUnavailableNode(var node, boolean tied) when tied ->
+      case PodPlacement.OnUnavailableNode(var node, boolean tied, var alternative) when tied ->
           Optional.of(
-              "%s, and pod %s could come back nowhere else; %s"
-                  .formatted(node.describe(), pod.name(), node.remedy()));
+              "%s, and pod %s could come back nowhere else; %s%s"
+                  .formatted(
+                      node.describe(),
+                      pod.name(),
+                      node.remedy(),
+                      describeAlternative(alternative)));
       case PodPlacement.OnUnavailableNode _ -> Optional.empty();
       case PodPlacement.AwaitsNode(var node) ->
           Optional.of(
@@ -106,6 +111,12 @@ final class PodStatusMapper {
       case PodPlacement.AwaitsScheduler _ ->
           Optional.of("pod " + pod.name() + " is about to be scheduled");
     };
+  }
+
+  private static String describeAlternative(Optional<UnavailableNode> alternative) {
+    return alternative
+        .map(node -> " (%s, and would also fit; %s)".formatted(node.describe(), node.remedy()))
+        .orElse("");
   }
 
   /** Shows when the cordon is not the only cause, as with a revision that needs too much memory. */

@@ -181,11 +181,21 @@ class PodStateMapperTest {
   }
 
   @Test
+  void shouldCountStartupFromReturnOfKubernetesNode() {
+    var pod = pod().phase("Pending").state(new State.Waiting("ContainerCreating", "")).build();
+    var placements = Map.<String, PodPlacement>of(pod.uid(), new PodPlacement.Unhindered(LATER));
+    var snapshot = new PodSetSnapshot(List.of(), List.of(pod), Map.of(), List.of(), placements);
+
+    assertThat(PodStateMapper.toStatus(pod, snapshot, FIRST_SEEN_LOOKUP).since()).isEqualTo(LATER);
+  }
+
+  @Test
   void shouldReportNotReadyKubernetesNode() {
     var node = new UnavailableNode("n1", Optional.of(LATER), false);
     var pod = pod().ready(false).build();
     var placements =
-        Map.<String, PodPlacement>of(pod.uid(), new PodPlacement.OnUnavailableNode(node, false));
+        Map.<String, PodPlacement>of(
+            pod.uid(), new PodPlacement.OnUnavailableNode(node, false, Optional.empty()));
     var snapshot = new PodSetSnapshot(List.of(), List.of(pod), Map.of(), List.of(), placements);
 
     assertThat(

@@ -229,12 +229,13 @@ public record NodeAssessment(
 
   /** Describes the required action, and says so if the roll excludes the node. */
   public String actionMessage() {
-    if (selected) {
-      return requiredAction.message();
+    if (!selected) {
+      return isUpToDate() ? "not selected" : "not selected (" + requiredAction.message() + ")";
     }
-    return requiredAction instanceof RequiredAction.None
-        ? "not selected"
-        : "not selected (" + requiredAction.message() + ")";
+    if (isUpToDate() && !isReady()) {
+      return "no restart planned"; // The operator may well have to act.
+    }
+    return requiredAction.message();
   }
 
   /** Describes each check that a selected node failed, although the roll has accepted the node. */

@@ -34,7 +34,15 @@ public sealed interface WaitReason {
         String status = node.isReady() ? "has not stopped yet" : "is " + node.stateMessage();
         message.add("node " + node.nodeId() + " " + status);
       }
+      if (hasPodThatFailsToStart()) {
+        message.add("if your change is the cause, you can undo it without waiting for a halt");
+      }
       return message.toString();
+    }
+
+    public boolean hasPodThatFailsToStart() {
+      return nodes.stream()
+          .anyMatch(node -> node.pod().isPresent() && node.state() instanceof NodeState.NotRunning);
     }
   }
 

@@ -135,7 +135,7 @@ record BatchSelector(ClusterAssessment cluster, QuorumSafety quorum, SafetyCheck
         .knownPartitions()
         .forEach(
             partition -> {
-              if (partition.isrSize() == 1) {
+              if (partition.isrSize() == 1 && !partition.isOffline()) {
                 onlyCopyCounts.merge(partition.leaderId(), 1, Integer::sum);
                 longestTopicNames.merge(
                     partition.leaderId(), partition.topic().length(), Math::max);

@@ -217,8 +217,8 @@ public final class ChangeVerifier {
         && pod.unreadyNode().isEmpty()
         && node.change().restart().isPresent()
         && pod.createdAt().isBefore(node.change().startedAt())) {
-      return false; // The roll's own stop keeps its timeout, because a finalizer can hold a pod for
-                    // ever.
+      // The roll's own stop keeps its timeout, because a finalizer can hold a pod for ever.
+      return false;
     }
     PlatformStatus platform = node.status().platform().toOptional().orElseThrow();
     return !(repair.runsSupersededChange() && platform.hasOutdatedPendingPod());
