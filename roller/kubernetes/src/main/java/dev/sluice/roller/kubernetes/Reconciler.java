@@ -12,8 +12,11 @@ import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollPlan;
+import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.runtime.RollListener;
+import dev.sluice.roller.runtime.lock.ForeignMarkException;
+import dev.sluice.roller.runtime.lock.LockHeldException;
 import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import dev.sluice.roller.runtime.session.RollOptions;
@@ -43,6 +46,9 @@ final class Reconciler {
 
   /** The halt that this process last ran into, while the journal still ends with a halt. */
   private Optional<KnownHalt> knownHalt = Optional.empty();
+
+  /** Why the last roll could not begin, if another roller's lock or mark was the reason. */
+  private Optional<String> refusal = Optional.empty();
 
   private String loggedUnreadyNodes = "";
 
@@ -88,6 +94,7 @@ final class Reconciler {
     RollDecision preview = roller.nextDecision(options, new PreviewReporter(unfinished.isEmpty()));
     LOG.debug("A roll would begin with this decision: {}", preview.message());
     if (unfinished.isEmpty() && hasNothingToChange(preview)) {
+      refusal = Optional.empty();
       saveConfigFingerprints(journal, preview);
       reportIdle(preview);
     } else if (leadsToKnownHalt(preview)) {
@@ -163,7 +170,14 @@ final class Reconciler {
   private void roll(Roller roller, RollOptions options) throws IOException, InterruptedException {
     health.reportLeading("rolling");
     knownHalt = Optional.empty();
-    var outcome = roller.run(options);
+    refusal = Optional.empty();
+    RollOutcome outcome;
+    try {
+      outcome = roller.run(options);
+    } catch (LockHeldException | ForeignMarkException e) {
+      refusal = Optional.of(e.getMessage());
+      throw e;
+    }
     LOG.atInfo().addKeyValue("outcome", outcome.message()).log("Roll ended");
     health.reportLeading(outcome.message());
     if (outcome instanceof RollOutcome.Halted halted) {
@@ -173,7 +187,8 @@ final class Reconciler {
 
   /**
    * Forwards a previewed decision to the listener, as what {@code serve} does about it. If it
-   * starts no roll, the status and the metrics show that it is idle, or keep showing the last halt.
+   * starts no roll, the status and the metrics show that it is idle, waits for another roller, or
+   * is still halted.
    */
   private final class PreviewReporter implements RollListener {
     private final boolean betweenRolls;
@@ -201,6 +216,9 @@ final class Reconciler {
       } else if (leadsToKnownHalt(decision)) {
         HaltReason reason = knownHalt.orElseThrow().reason();
         reported = new RollDecision.Halt(decision.time(), decision.nodes(), reason);
+      } else if (refusal.isPresent()) {
+        var reason = new WaitReason.ConcurrentRoll(refusal.get());
+        reported = new RollDecision.Wait(decision.time(), decision.nodes(), reason);
       }
       listener.onDecision(observation, reported);
     }

@@ -80,6 +80,7 @@ class PodRollIT {
   @AfterEach
   void checkTraffic() throws Exception {
     try (var _ = traffic) {
+      kubernetes.restoreWorkers();
       traffic.assertNoWorseThanBrokerRestart();
     }
   }
@@ -196,7 +197,7 @@ class PodRollIT {
   }
 
   @Test
-  void shouldNeitherEvictNorRestartPodWhileRollerOnHostHoldsLock() throws Exception {
+  void shouldNeitherEvictNorRestartPodWhileRollerOnHostHoldsLockOrMark() throws Exception {
     roller.apply(kafka, CANARY);
     var gate = dir.resolve("gate");
 
@@ -223,6 +224,14 @@ class PodRollIT {
       Files.delete(gate);
       assertThat(exec.awaitExit(TIMEOUT)).as(exec.output()).isEqualTo(3);
     }
+
+    // The failed command has left a mark, and an alert watches the metric.
+    String refusal = roller.awaitStatus("waiting", "may have left node 0 failed");
+    roller.eventually(
+        () ->
+            assertThat(roller.get("/metrics")).contains("sluice_roll_state{state=\"waiting\"} 1"));
+    assertThat(replacements()).containsOnly(0);
+    roller.runCommandIn(refusal, "annotate configmap [^']*waive=");
 
     roller.eventually(() -> assertThat(replacements()).containsExactly(0, 1, 0));
     awaitIdle();
