@@ -175,7 +175,7 @@ final class Reconciler {
     try {
       outcome = roller.run(options);
     } catch (LockHeldException | ForeignMarkException e) {
-      refusal = Optional.of(e.getMessage());
+      refusal = Optional.ofNullable(e.getMessage());
       throw e;
     }
     LOG.atInfo().addKeyValue("outcome", outcome.message()).log("Roll ended");

@@ -85,6 +85,9 @@ public final class RollController {
           kubernetes.setLease(runner.clusterId(), lease);
           runAsLeader(lease);
         } catch (IOException e) {
+          if (stopped) {
+            return; // Stopping a standby ends its wait for the lease, which is no failure.
+          }
           handleFailure(e);
           backOff(LeaseAcquirer.RETRY_INTERVAL);
         }

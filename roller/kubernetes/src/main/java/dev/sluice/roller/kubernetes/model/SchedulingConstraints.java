@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * What a pod's spec requires of its node. Sluice knows no other constraint, such as free memory.
  *
- * @param nodeSelectors the alternatives from {@code nodeSelector} and the required node affinity
+ * @param nodeSelectors the alternatives that the node selector and the required affinity allow
  */
 public record SchedulingConstraints(
     List<LabelSelector> nodeSelectors,
