@@ -280,13 +280,15 @@ final class EvictionSimulation implements Simulation {
       statuses.replaceAll(
           (_, status) -> {
             PodStatus pod = status.pod().orElseThrow();
+            boolean hidesCordon =
+                mutation == Mutation.ROLL_IGNORES_CORDONS && pod.phase() == Phase.SCHEDULED;
             return status.withPod(
                 new PodStatus(
                     pod.name(),
                     pod.createdAt(),
                     pod.phase(),
                     pod.unreadyNode(),
-                    pod.noAvailableNode().filter(_ -> mutation != Mutation.ROLL_IGNORES_CORDONS),
+                    pod.noAvailableNode().filter(_ -> !hidesCordon),
                     order ? pod.predecessorIds() : List.of(),
                     pod.unreadyPredecessor().filter(_ -> order),
                     pod.budgetRefusal().filter(_ -> mutation != Mutation.WEBHOOK_IGNORES_BUDGETS),
