@@ -87,17 +87,22 @@ class KubernetesGuideIT {
    */
   private static void assertRollerSuggestsCommand(
       String command, KafkaStatefulSets kafka, GuideShell shell) throws Exception {
-    // The partition keeps the controller's update unfinished after it has replaced the last pod.
+    // The partition limits the controller's update to the last pod, whose stop is held up.
+    Path hold = Files.createFile(kafka.volume("combined-2").resolve("hold"));
     shell.runSuccessfully(
         PATCH
             + " combined -p 'spec: { updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 2 } } }'");
-    await("the last pod is updated")
-        .atMost(TIMEOUT)
-        .until(() -> kafka.isReadyAtRevision("combined-2", "two"));
+    shell.runSuccessfully(
+        "kubectl wait pod/combined-2 --for=jsonpath={.metadata.deletionTimestamp} --timeout=4m");
     assertThat(shell.run(PLAN + " -c roll.yaml --reason test"))
         .contains(
             "is running its own rolling update; switch it to OnDelete: "
                 + command.replace(DOCUMENTED_STATEFUL_SET, ACTUAL_STATEFUL_SET));
+
+    Files.delete(hold);
+    await("the last pod is updated")
+        .atMost(TIMEOUT)
+        .until(() -> kafka.isReadyAtRevision("combined-2", "two"));
   }
 
   private static void assertCommandEffects(KafkaStatefulSets kafka, GuideShell shell)

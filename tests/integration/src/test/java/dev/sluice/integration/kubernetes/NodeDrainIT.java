@@ -139,7 +139,14 @@ class NodeDrainIT {
   private void evictAnnotatedPod() throws Exception {
     kubernetes.kubectl("create", "pdb", "broker", "--selector=role=broker", "--max-unavailable=1");
     throttleReplication();
+    kubernetes.refuseNewPods(List.of("node-1"));
     kubernetes.kubectl("delete", "pod", "broker-0");
+    try (var producer = createProducer()) {
+      for (int i = 0; i < 20; i++) {
+        producer.send(backlogRecord()).get();
+      }
+    }
+    kubernetes.restoreWorkers();
     awaitSafely("broker-0 is ready but lags", () -> readyButLaggingBrokers().contains("broker-0"));
 
     try (var single = Drain.ofPod(kubernetes, "broker-1")) {
@@ -157,21 +164,37 @@ class NodeDrainIT {
 
   /** The throttle spares in-sync replicas, so only a broker that was away falls behind. */
   private void writeBacklog() {
-    var producer =
-        new KafkaProducer<>(
-            Map.of("bootstrap.servers", KafkaStatefulSets.PLAINTEXT_SERVERS),
-            new ByteArraySerializer(),
-            new ByteArraySerializer());
+    var producer = createProducer();
     closeLater(() -> producer.close(Duration.ZERO));
     var timer = closeLater(Executors.newSingleThreadScheduledExecutor());
     var _ =
         timer.scheduleAtFixedRate(
             () -> {
-              var _ = producer.send(new ProducerRecord<>(TOPIC, 0, null, new byte[RECORD_BYTES]));
+              var _ = producer.send(backlogRecord());
             },
             0,
             200,
             TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * The address of a deleted pod is silent. With its default timeouts, a producer would wait for
+   * that address until the broker is back, and so leave it no backlog.
+   */
+  private static KafkaProducer<byte[], byte[]> createProducer() {
+    return new KafkaProducer<>(
+        Map.of(
+            "bootstrap.servers", KafkaStatefulSets.PLAINTEXT_SERVERS,
+            "metadata.max.age.ms", "500",
+            "request.timeout.ms", "1000",
+            "socket.connection.setup.timeout.ms", "500",
+            "socket.connection.setup.timeout.max.ms", "500"),
+        new ByteArraySerializer(),
+        new ByteArraySerializer());
+  }
+
+  private static ProducerRecord<byte[], byte[]> backlogRecord() {
+    return new ProducerRecord<>(TOPIC, 0, null, new byte[RECORD_BYTES]);
   }
 
   private void throttleReplication() throws Exception {

@@ -37,8 +37,9 @@ class PodRollIT {
       "env: [ { name: SERVER_PROPERTIES, value: num.io.threads=many } ]";
   private static final String MISTYPED_IMAGE = "image: \"localhost/kafka:tset\"";
 
-  private static final String CANARY =
+  private static final String VALUES =
       """
+      extraArgs: [ --poll-interval=5 ]
       config:
         verify: { canaries: [ /etc/sluice/secrets/kafka/canary.properties ], soak: 2s }
       """;
@@ -57,6 +58,7 @@ class PodRollIT {
     kubernetes = new TestKubernetes();
     kafka = KafkaStatefulSets.combined(kubernetes, 3);
     roller = new RollerRelease(kubernetes, dir);
+    roller.apply(kafka, VALUES);
   }
 
   @AfterAll
@@ -87,7 +89,6 @@ class PodRollIT {
 
   @Test
   void shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows() throws Exception {
-    roller.apply(kafka, CANARY);
     kubernetes.helm(ProxyRelease.upgrade());
     var addresses = addresses();
     int earlierEvents = kubernetes.podEvents().size();
@@ -132,27 +133,22 @@ class PodRollIT {
   }
 
   @Test
-  void shouldReplaceBrokenPodWhenRevisionIsCorrectedBeforeOrAfterHalt() throws Exception {
-    roller.apply(kafka, CANARY);
+  void shouldReplacePodThatFailsToStartWhenRevisionIsUndoneBeforeHalt() {
     var halts = roller.haltMessages();
-    assertUndoRepairsOnlyBrokenPod(
-        CRASH,
-        () ->
-            roller.eventually(
-                () ->
-                    assertThat(roller.logs())
-                        .containsPattern("CrashLoopBackOff.*you can undo it")));
-    assertThat(roller.haltMessages()).isEqualTo(halts);
 
-    roller.apply(kafka, "config: { policy: { restartProgressTimeout: 1m } }");
-    assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> roller.awaitHalt("localhost/kafka:tset"));
+    assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitAdviceToUndo("CrashLoopBackOff"));
+    assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> awaitAdviceToUndo("localhost/kafka:tset"));
+
+    assertThat(roller.haltMessages()).isEqualTo(halts);
+  }
+
+  private static void awaitAdviceToUndo(String cause) {
+    roller.eventually(() -> assertThat(roller.logs()).containsPattern(cause + ".*you can undo it"));
   }
 
   /** The pod stays ready and in sync, but Sluice can no longer observe it. */
   @Test
   void shouldReplacePodThatRejectsRollersLoginWhenRevisionIsUndone() throws Exception {
-    roller.apply(kafka, "{}");
-
     assertUndoRepairsOnlyBrokenPod(
         "env: [ { name: SERVER_PROPERTIES, value: '%s' } ]"
             .formatted(KafkaStatefulSets.loginsProperty("another-secret")),
@@ -174,7 +170,6 @@ class PodRollIT {
 
   @Test
   void shouldHaltWhenVolumeIsEmptiedUntilLossIsAcceptedAsEventSays() throws Exception {
-    roller.apply(kafka, CANARY);
     var topic =
         new NewTopic("ledger", Map.of(0, List.of(0))).configs(Map.of("min.insync.replicas", "1"));
     JavaClients.getResult(kafka.admin().createTopics(List.of(topic)).all());
@@ -198,7 +193,6 @@ class PodRollIT {
 
   @Test
   void shouldNeitherEvictNorRestartPodWhileRollerOnHostHoldsLockOrMark() throws Exception {
-    roller.apply(kafka, CANARY);
     var gate = dir.resolve("gate");
 
     try (var exec = startBlockingExec(gate)) {

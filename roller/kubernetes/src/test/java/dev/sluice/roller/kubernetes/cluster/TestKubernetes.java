@@ -60,10 +60,15 @@ public final class TestKubernetes implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
   private static final int MAX_LOG_CHARS = 3_000;
 
-  /** The collections that {@link #close} empties, owners before the objects that they create. */
+  /**
+   * The collections that {@link #close} empties. Pods come before their owners, or the garbage
+   * collector would grant them their whole grace period, which a broker without controllers uses
+   * up.
+   */
   private static final List<String> COLLECTIONS =
       List.of(
           "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+          "/api/v1/namespaces/%s/pods",
           "/apis/apps/v1/namespaces/%s/deployments",
           "/apis/apps/v1/namespaces/%s/replicasets",
           "/apis/batch/v1/namespaces/%s/jobs",
@@ -77,7 +82,6 @@ public final class TestKubernetes implements AutoCloseable {
           "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings?labelSelector=helm.sh/chart",
           "/apis/rbac.authorization.k8s.io/v1/clusterroles?labelSelector=helm.sh/chart",
           "/apis/coordination.k8s.io/v1/namespaces/%s/leases",
-          "/api/v1/namespaces/%s/pods",
           "/api/v1/namespaces/%s/services",
           "/api/v1/namespaces/%s/secrets",
           "/api/v1/namespaces/%s/configmaps?fieldSelector=metadata.name!=kube-root-ca.crt",
