@@ -514,7 +514,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${tests.jvm}</argLine>
             <groups>${tests.tags}</groups>
@@ -546,6 +546,28 @@
     </pluginManagement>
 
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <id>require-maven</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <inherited>false</inherited>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>[3.10,)</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+
       <!-- Not marked as thread-safe, but its only shared state is a cache of the installed JDKs, which this POM fills
            before any module starts. .mvn/jvm.config silences the warning that Maven would print for every module. -->
       <plugin>
@@ -584,7 +606,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <argLine>${tests.jvm}</argLine>
           <groups>${tests.tags}</groups>
@@ -691,7 +713,6 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.7.0</version>
             <executions>
               <execution>
                 <id>enforce-common-rules</id>
@@ -700,9 +721,6 @@
                 </goals>
                 <configuration>
                   <rules>
-                    <requireMavenVersion>
-                      <version>[3.8,)</version>
-                    </requireMavenVersion>
                     <banDuplicatePomDependencyVersions></banDuplicatePomDependencyVersions>
                     <bannedDependencies>
                       <message>Use only the project's logging backend and test libraries. See docs/reference/dependencies.md.</message>
@@ -768,7 +786,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
-            <version>3.6.4</version>
+            <version>3.8.1</version>
             <inherited>false</inherited>
             <executions>
               <execution>
@@ -802,7 +820,7 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
+            <version>3.12.0</version>
             <inherited>false</inherited>
             <configuration>
               <formats>

@@ -24,10 +24,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-      - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
-        with:
-          distribution: temurin
-          java-version: "25"
+      - uses: ./.github/actions/toolchain
       - run: ./sluice demo
       - run: mvn --batch-mode verify
       - name: Upload test reports

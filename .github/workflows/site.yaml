@@ -21,6 +21,7 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - run: tools/build/site
         env:
           # The 404 page needs it to find its styles. Set the variable if the site has a custom domain.

@@ -21,13 +21,8 @@ jobs:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-      - uses: actions/setup-java@be666c2fcd27ec809703dec50e508c2fdc7f6654 # v5.2.0
-        with:
-          distribution: temurin
-          java-version: "25"
-      # .ci/run installs Kubernetes and Helm with micromamba.
-      - uses: mamba-org/setup-micromamba@f457c30a868e4760d3a6fcea5f25dc655b8edf39 # v3
-      # As root, it also installs the Debian packages, and can start the Kubernetes node and the test hosts.
+      - uses: ./.github/actions/toolchain
+      # As root, .ci/run installs the Debian packages, and can start the Kubernetes node and the test hosts.
       - name: Build and test
         env:
           SHARD: ${{ inputs.shard }}
