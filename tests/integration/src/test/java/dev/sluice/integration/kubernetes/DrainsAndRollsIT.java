@@ -32,12 +32,10 @@ class DrainsAndRollsIT {
       """
       config:
         verify: { canaries: [ /etc/sluice/secrets/kafka/canary.properties ], soak: 10s }
-        platform:
-          kubernetes:
-            configuration:
-              secret: kafka
-              key: combined.properties
-              ignored: [node.id, advertised.listeners, listener.security.protocol.map]
+        platform: { kubernetes: { configuration: { secret: kafka, key: combined.properties } } }
+        configuration:
+          # The pods override the first three, and Kafka does not report the others.
+          ignored: [node.id, advertised.listeners, listener.security.protocol.map, listener.name., super.users]
       """;
   private static final String BAD_CHANGE =
       "env: [ { name: SERVER_PROPERTIES, value: '%s' } ]"

@@ -61,18 +61,17 @@ public final class TestKubernetes implements AutoCloseable {
   private static final int MAX_LOG_CHARS = 3_000;
 
   /**
-   * The collections that {@link #close} empties. Pods come before their owners, or the garbage
-   * collector would grant them their whole grace period, which a broker without controllers uses
-   * up.
+   * The collections that {@link #close} empties. Pods come after their owners, which would replace
+   * them.
    */
   private static final List<String> COLLECTIONS =
       List.of(
           "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
-          "/api/v1/namespaces/%s/pods",
           "/apis/apps/v1/namespaces/%s/deployments",
           "/apis/apps/v1/namespaces/%s/replicasets",
           "/apis/batch/v1/namespaces/%s/jobs",
           "/apis/apps/v1/namespaces/%s/statefulsets",
+          "/api/v1/namespaces/%s/pods",
           "/apis/apps/v1/namespaces/%s/controllerrevisions",
           "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
           "/apis/policy/v1/namespaces/%s/poddisruptionbudgets",
@@ -377,8 +376,12 @@ public final class TestKubernetes implements AutoCloseable {
     if (items == null || items.isEmpty()) {
       return 0;
     }
-    // Without a grace period, a pod would be gone before its process.
-    client.raw(path, "DELETE", Map.of("gracePeriodSeconds", 1, "propagationPolicy", "Background"));
+    // The garbage collector would give an owner's pods their whole grace period, which a broker
+    // without controllers uses up. Without any grace period, a pod would be gone before its
+    // process.
+    boolean ownsPods = path.matches(".*/(deployments|replicasets|jobs|statefulsets)");
+    String policy = ownsPods ? "Orphan" : "Background";
+    client.raw(path, "DELETE", Map.of("gracePeriodSeconds", 1, "propagationPolicy", policy));
     return items.size();
   }
 }
