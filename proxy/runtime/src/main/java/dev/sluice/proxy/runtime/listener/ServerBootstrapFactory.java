@@ -34,7 +34,6 @@ final class ServerBootstrapFactory {
         .option(ChannelOption.SO_REUSEADDR, true)
         .option(ChannelOption.AUTO_READ, false)
         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-        .childOption(ChannelOption.SO_KEEPALIVE, true)
         .childOption(ChannelOption.TCP_NODELAY, true)
         .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
         .handler(
@@ -48,6 +47,7 @@ final class ServerBootstrapFactory {
             new ChannelInitializer<SocketChannel>() {
               @Override
               protected void initChannel(SocketChannel client) {
+                SocketDefaults.enableKeepAlive(client, proxy.transport());
                 client.config().setRecvByteBufAllocator(new LimitedRecvByteBufAllocator());
                 SetupMemoryHandler.install(client, proxy.memoryManager().setupPool());
                 childInitializer.accept(client);

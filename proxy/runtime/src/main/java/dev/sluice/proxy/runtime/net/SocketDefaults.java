@@ -27,7 +27,28 @@ public final class SocketDefaults {
 
   private static final int TLS_MAX_SEGMENT_BYTES = 16 * 1024;
 
+  /** Linux waits two hours by default, and a NAT or firewall may forget a connection in minutes. */
+  private static final int KEEP_ALIVE_IDLE_SECONDS = 60;
+
   private SocketDefaults() {}
+
+  /**
+   * Makes the kernel probe an idle connection once a minute, or more often if the host's default
+   * says so. A peer's own probes cover only its side of the proxy.
+   */
+  public static void enableKeepAlive(Channel socket, Transport transport) {
+    var config = socket.config();
+    try {
+      config.setOption(ChannelOption.SO_KEEPALIVE, true);
+      // Null on a system that lacks the option.
+      Integer hostDefault = config.getOption(transport.keepAliveIdleOption());
+      if (hostDefault != null && hostDefault > KEEP_ALIVE_IDLE_SECONDS) {
+        config.setOption(transport.keepAliveIdleOption(), KEEP_ALIVE_IDLE_SECONDS);
+      }
+    } catch (ChannelException e) {
+      LOG.atDebug().setCause(e).log("Cannot enable TCP keepalive");
+    }
+  }
 
   /**
    * Limits the segment size of a server socket's future connections if they use TLS.

@@ -15,19 +15,22 @@ import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.StandardSocketOptions;
+import jdk.net.ExtendedSocketOptions;
 
 /**
  * A Netty transport.
  *
  * @param name the name used in logs
  * @param reusePortOption the transport's SO_REUSEPORT option
+ * @param keepAliveIdleOption the transport's TCP_KEEPIDLE option, in seconds
  */
 public record Transport(
     String name,
     IoHandlerFactory ioHandlerFactory,
     Class<? extends ServerSocketChannel> serverChannelClass,
     Class<? extends SocketChannel> channelClass,
-    ChannelOption<Boolean> reusePortOption) {
+    ChannelOption<Boolean> reusePortOption,
+    ChannelOption<Integer> keepAliveIdleOption) {
 
   /** Returns whether listening sockets can be passed to another process. */
   public static boolean canPassSockets() {
@@ -42,12 +45,14 @@ public record Transport(
             EpollIoHandler.newFactory(),
             EpollServerSocketChannel.class,
             EpollSocketChannel.class,
-            EpollChannelOption.SO_REUSEPORT)
+            EpollChannelOption.SO_REUSEPORT,
+            EpollChannelOption.TCP_KEEPIDLE)
         : new Transport(
             "nio",
             NioIoHandler.newFactory(),
             NioServerSocketChannel.class,
             NioSocketChannel.class,
-            NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT));
+            NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT),
+            NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE));
   }
 }

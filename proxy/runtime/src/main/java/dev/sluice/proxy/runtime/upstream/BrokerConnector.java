@@ -20,7 +20,6 @@ import dev.sluice.proxy.runtime.upstream.StaggeredAttempts.Attempt;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
@@ -50,13 +49,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Opens broker connections with the TLS settings of one generation. Thread-safe. */
 public final class BrokerConnector {
-
-  /** Bootstrap requires a handler, but the caller installs its own after connecting. */
-  private static final ChannelHandler NO_OP_INITIALIZER =
-      new ChannelInitializer<SocketChannel>() {
-        @Override
-        protected void initChannel(SocketChannel channel) {}
-      };
 
   private final ProxyContext proxy;
   private final Consumer<LimitType> onLimitReached;
@@ -237,11 +229,16 @@ public final class BrokerConnector {
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, timeoutMs)
         .option(ChannelOption.AUTO_READ, false)
         .option(ChannelOption.ALLOW_HALF_CLOSURE, true)
-        .option(ChannelOption.SO_KEEPALIVE, true)
         .option(ChannelOption.TCP_NODELAY, true)
         .option(ChannelOption.RECVBUF_ALLOCATOR, new LimitedRecvByteBufAllocator())
         .option(ChannelOption.WRITE_BUFFER_WATER_MARK, SocketDefaults.waterMark())
-        .handler(NO_OP_INITIALIZER);
+        .handler(
+            new ChannelInitializer<SocketChannel>() {
+              @Override
+              protected void initChannel(SocketChannel channel) {
+                SocketDefaults.enableKeepAlive(channel, proxy.transport());
+              }
+            });
   }
 
   private void onConnectEnded(ChannelFuture connect, PendingConnection pending) {
