@@ -146,7 +146,10 @@ groups:
           runbook: docs/proxy/troubleshooting.md#a-broker-is-unreachable
 
       - alert: SluiceKafkaUnreachable
-        expr: sum by (instance, virtual_cluster) (rate(sluice_disconnects_total{cause="upstream_unreachable"}[5m])) > 0
+        # Any client can cause a disconnect, so the proxy's own probes must not contradict it.
+        expr: |
+          sum by (instance, virtual_cluster) (rate(sluice_disconnects_total{cause="upstream_unreachable"}[5m])) > 0
+          unless min by (instance, virtual_cluster) (sluice_upstream_broker_reachable) == 1
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -252,6 +252,14 @@ tests:
               summary: "A reload of a:9190 was not fully applied (outcome: invalid)"
               runbook: docs/proxy/troubleshooting.md#a-configuration-change-is-not-applied
 
+  - name: disconnects while every broker responds
+    interval: 1m
+    input_series:
+      - { series: 'sluice_disconnects_total{instance="a:9190",virtual_cluster="orders",cause="upstream_unreachable"}', values: "0+3x20" }
+      - { series: 'sluice_upstream_broker_reachable{instance="a:9190",virtual_cluster="orders",address="kafka:9092"}', values: "1x20" }
+    alert_rule_test:
+      - { alertname: SluiceKafkaUnreachable, eval_time: 10m, exp_alerts: [] }
+
   - name: unreachable brokers and too many connections
     interval: 1m
     input_series:

@@ -74,6 +74,10 @@ public record DisconnectJson(
           new Explanation(
               "no connection to the broker",
               "Clients retry while a broker restarts. If this continues, check that the broker is running, and that the proxy can use its advertised address.");
+      case UNKNOWN_BROKER ->
+          new Explanation(
+              "connected to the address of no live broker",
+              "Clients with stale metadata and port scanners cause this. If a broker is down or has no port, the status says so.");
       case WRONG_CLUSTER ->
           new Explanation(
               "wrong Kafka cluster",

@@ -11,6 +11,8 @@ public enum DisconnectCause {
   UPSTREAM_CLOSED,
   /** No address of the Kafka broker could be reached. */
   UPSTREAM_UNREACHABLE,
+  /** The client's port or SNI name belongs to no live broker, as in a port scan. */
+  UNKNOWN_BROKER,
   /** The client authenticated with another broker before its own broker's address was known. */
   REROUTED,
   /**

@@ -274,7 +274,7 @@ public final class BrokerConnection {
     connectFuture = null;
     if (!attempt.isSuccess()) {
       state.close(
-          DisconnectCause.UPSTREAM_UNREACHABLE,
+          unreachableCause(),
           "cannot connect to %s: %s".formatted(target(), attempt.cause().getMessage()));
     } else if (state.isClosing()) {
       discard(attempt);
@@ -284,6 +284,20 @@ public final class BrokerConnection {
       reads.resume(PauseReason.CONNECTING);
     }
     state.closer().onProgress();
+  }
+
+  /**
+   * Returns the cause with which to close a client whose broker cannot be reached. Anyone can
+   * connect to the port of a broker that the cluster does not have, so that shows no outage.
+   */
+  public DisconnectCause unreachableCause() {
+    var liveBrokers = state.context().upstream().brokers().liveBrokers();
+    if (state.nodeId().isEmpty()
+        || liveBrokers.isEmpty()
+        || liveBrokers.containsKey(state.nodeId().getAsInt())) {
+      return DisconnectCause.UPSTREAM_UNREACHABLE;
+    }
+    return DisconnectCause.UNKNOWN_BROKER;
   }
 
   /** Describes what the client asked to connect to. */

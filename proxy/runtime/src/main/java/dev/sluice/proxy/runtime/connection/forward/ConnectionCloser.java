@@ -270,7 +270,9 @@ public final class ConnectionCloser implements CloseController {
     reads.updateBrokerReads();
     broker.close();
     boolean refused =
-        cause == DisconnectCause.UPSTREAM_UNREACHABLE || cause == DisconnectCause.WRONG_CLUSTER;
+        cause == DisconnectCause.UPSTREAM_UNREACHABLE
+            || cause == DisconnectCause.UNKNOWN_BROKER
+            || cause == DisconnectCause.WRONG_CLUSTER;
     if (refused && inFlight.nextPosition() == 0) {
       // The client could not have connected to the broker, and a reset is the closest to that.
       // An EOF in place of the first response tells franz-go not to retry.

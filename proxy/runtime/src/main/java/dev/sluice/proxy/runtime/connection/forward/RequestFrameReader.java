@@ -66,6 +66,12 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   /** Whether the current frame is a Fetch request, which {@link #latestFetch} copies. */
   private boolean copyingFetch;
 
+  /**
+   * Whether the client has sent a complete frame. Another protocol's zeros can look like the start
+   * of a Produce request of version 0.
+   */
+  private boolean speaksKafka;
+
   /** The unread bytes of the current frame, including its length prefix. */
   private long remainingBytes;
 
@@ -247,9 +253,8 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     clientInfo.onRequest(apiKey);
     state.metrics().recordRequest(apiKey, remainingBytes);
     state.addRequestBytes(remainingBytes);
-    var removed = RemovedApiVersion.find(apiKey, headerParser.apiVersion());
-    if (removed != null) {
-      recordRemovedApiVersion(removed);
+    if (speaksKafka) {
+      maybeRecordRemovedApiVersion();
     }
   }
 
@@ -301,7 +306,11 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     return frame;
   }
 
-  private void recordRemovedApiVersion(RemovedApiVersion removed) {
+  private void maybeRecordRemovedApiVersion() {
+    var removed = RemovedApiVersion.find(headerParser.apiKey(), headerParser.apiVersion());
+    if (removed == null) {
+      return;
+    }
     state.metrics().recordRemovedApiRequest(removed);
     if (clientInfo.addRemovedApiVersion(removed)) {
       var context = state.context();
@@ -335,6 +344,10 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   private void completeFrame() {
+    if (!speaksKafka) {
+      speaksKafka = true;
+      maybeRecordRemovedApiVersion();
+    }
     if (copyingFetch) {
       copyingFetch = false;
       latestFetch.complete();

@@ -75,7 +75,7 @@ final class RouteVerification {
       case RECONNECT -> reconnect();
       case REJECT ->
           state.close(
-              DisconnectCause.UPSTREAM_UNREACHABLE,
+              DisconnectCause.UNKNOWN_BROKER,
               state.nodeId().getAsInt() == NodeAddressMapping.UNASSIGNED
                   ? "port " + state.localPort() + " does not belong to a live broker"
                   : broker.target()
@@ -122,7 +122,7 @@ final class RouteVerification {
   void closeIfLoginWasMisrouted() {
     if (!route().isVerified() && state.context().upstream().clusterId().isPresent()) {
       state.close(
-          DisconnectCause.UPSTREAM_UNREACHABLE,
+          broker.unreachableCause(),
           "%s cannot be reached, and the bootstrap server %s has rejected the client's login"
               .formatted(broker.target(), route().endpoint()));
     }
@@ -199,7 +199,7 @@ final class RouteVerification {
   private void closeIfFailed(Future<ClusterMetadata> lookup) {
     if (!lookup.isSuccess()) {
       state.close(
-          DisconnectCause.UPSTREAM_UNREACHABLE,
+          broker.unreachableCause(),
           "cannot get metadata from %s: %s"
               .formatted(route().endpoint(), lookup.cause().getMessage()));
     }
