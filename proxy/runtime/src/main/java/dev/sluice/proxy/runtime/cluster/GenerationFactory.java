@@ -235,7 +235,7 @@ final class GenerationFactory {
     begin("resolving the bind addresses");
     var endpoints =
         await(() -> toStage(GatewayEndpoints.resolve(gateways, proxy.controlExecutor())));
-    var ownGateways = GatewayAddresses.of(config.gateways(), endpoints.exclusiveAddresses());
+    var ownGateways = GatewayAddresses.of(endpoints.hostsBySocket());
     var upstream = onControlThread(() -> createUpstream(ownGateways, tls, credentials, probes));
 
     var filterNames = config.filters().stream().map(FilterConfig::name).toList();
@@ -554,17 +554,32 @@ final class GenerationFactory {
         cluster.reconnectBarrier());
   }
 
-  /** Fails if a broker advertises the virtual cluster's own gateway. */
+  /**
+   * Fails if brokers advertise the virtual cluster's own gateways, and either no other broker is
+   * usable or a change would introduce the loop. Clients can still use the other brokers, so one
+   * looping broker blocks neither a start nor an unrelated change.
+   */
   private void verifyNoNewLoop(UpstreamCluster upstream) throws InitializationException {
-    var loop = upstream.findLoop();
-    if (loop.isEmpty()) {
+    var looping = upstream.findLoopingBrokers();
+    if (looping.isEmpty()) {
       return;
     }
-    // Reject only a new loop, so that an existing one does not block an unrelated change.
-    boolean existsAlready =
-        isServingSameBootstrapServers() && serving.get().upstream().findLoop().isPresent();
-    if (!existsAlready) {
-      throw loop.get();
+    if (isServingSameBootstrapServers()) {
+      looping.keySet().removeAll(serving.get().upstream().findLoopingBrokers().keySet());
+    } else {
+      boolean changesTarget =
+          servingRouting.isPresent() && servingRouting.get().isTargetChanged(config);
+      boolean hasUsableBroker = looping.size() < upstream.brokers().liveBrokers().size();
+      if (hasUsableBroker && !changesTarget) {
+        return;
+      }
+    }
+    var broker = looping.firstEntry();
+    if (broker != null) {
+      throw new InitializationException(
+          "target_loop",
+          "Broker %d advertises %s, which leads to this virtual cluster's own gateway, so the proxy would connect to itself. Set targetCluster.bootstrapServers to a listener for which advertised.listeners has the brokers' own addresses."
+              .formatted(broker.getKey(), broker.getValue()));
     }
   }
 

@@ -19,14 +19,14 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The endpoints of all gateways of one generation. Immutable once resolved. */
@@ -121,12 +121,19 @@ public final class GatewayEndpoints {
     return byKey.values();
   }
 
-  /** Returns the local addresses that lead only to these gateways, which excludes SNI ports. */
-  public Set<InetSocketAddress> exclusiveAddresses() {
-    return all().stream()
-        .filter(endpoint -> endpoint.sniHosts().isEmpty())
-        .map(GatewayEndpoint::localAddress)
-        .collect(Collectors.toSet());
+  /**
+   * Returns the local addresses, each with the SNI names that lead to these gateways there. Other
+   * virtual clusters may share an SNI port.
+   */
+  public Map<InetSocketAddress, Predicate<String>> hostsBySocket() {
+    var hostsBySocket = new HashMap<InetSocketAddress, Predicate<String>>();
+    for (var endpoint : all()) {
+      var sniHosts = endpoint.sniHosts();
+      Predicate<String> accepted =
+          host -> sniHosts.isEmpty() || sniHosts.get().match(host).isPresent();
+      hostsBySocket.merge(endpoint.localAddress(), accepted, Predicate::or);
+    }
+    return hostsBySocket;
   }
 
   SortedMap<ListenerKey, String> gatewayNames() {

@@ -35,6 +35,7 @@ import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -109,6 +110,16 @@ public final class BrokerConnector {
 
   GatewayAddresses ownGateways() {
     return ownGateways;
+  }
+
+  /** Returns whether the endpoint could lead to a gateway, without resolving its host. */
+  boolean mayBeOwnGateway(Endpoint endpoint) {
+    return ownGateways.usesPort(endpoint.port());
+  }
+
+  /** Returns whether the endpoint leads to a gateway. Blocks if it has to resolve the host. */
+  boolean isOwnGateway(Endpoint endpoint) {
+    return ownGateways.resolveAndCheck(endpoint.host(), endpoint);
   }
 
   UnansweredConnectionLimiter unanswered() {
@@ -204,7 +215,7 @@ public final class BrokerConnector {
    * that a probe can always show that the address responds.
    */
   Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
-    if (ownGateways.contains(endpoint, address)) {
+    if (ownGateways.contains(endpoint.host(), new InetSocketAddress(address, endpoint.port()))) {
       return eventLoop.newFailedFuture(
           new ConnectException(
               "this address is the virtual cluster's own gateway, so the proxy would connect to itself; correct the broker's advertised.listeners, or name another listener in targetCluster.bootstrapServers"));

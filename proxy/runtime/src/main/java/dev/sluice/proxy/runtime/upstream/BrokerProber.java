@@ -203,7 +203,7 @@ final class BrokerProber {
       Endpoint endpoint, @Nullable Run<?> previous, Duration interval) {
     // Do not share the probes of an address that may be this virtual cluster's gateway. Other
     // virtual clusters are allowed to connect there, and their success would hide the loop.
-    boolean sharing = canShare() && !connector.ownGateways().mayContain(endpoint);
+    boolean sharing = canShare() && !connector.mayBeOwnGateway(endpoint);
     var latest = shared.probes().latestHealth(endpoint);
     if (sharing
         && latest != null

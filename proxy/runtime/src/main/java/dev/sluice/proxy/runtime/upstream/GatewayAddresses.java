@@ -2,56 +2,50 @@
 package dev.sluice.proxy.runtime.upstream;
 
 import dev.sluice.proxy.protocol.Endpoint;
-import dev.sluice.proxy.runtime.config.GatewayConfig;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.util.HashSet;
-import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The addresses that lead to a virtual cluster's own gateways, and to which it therefore never
- * connects. If a broker advertises such an address, each connection to that broker would otherwise
- * open another, until the process runs out of file descriptors.
+ * The sockets of a virtual cluster's own gateways, to which it never connects. If a broker
+ * advertises one of them, each connection to that broker would otherwise open another.
  *
- * <p>An address is recognized by the socket on which a gateway listens, or by the name and port
- * that a gateway advertises. Only the latter shows a loop through a load balancer.
+ * <p>The names that a gateway advertises prove nothing, because the proxy's resolver may lead them
+ * to the brokers. {@link UnansweredConnectionLimiter} bounds the loops that this class cannot see.
  *
  * <p>Immutable.
  */
 public final class GatewayAddresses {
   /** For connections that no gateway can cause, and that therefore cannot loop. */
-  public static final GatewayAddresses NONE = new GatewayAddresses(List.of(), Set.of(), Set.of());
+  public static final GatewayAddresses NONE = new GatewayAddresses(Map.of(), Set.of());
 
-  private final List<GatewayConfig> gateways;
-  private final Set<InetSocketAddress> sockets;
+  private final Map<InetSocketAddress, Predicate<String>> hostsBySocket;
   private final Set<Integer> ports = new HashSet<>();
   private final Set<InetAddress> interfaceAddresses;
 
   private GatewayAddresses(
-      List<GatewayConfig> gateways,
-      Set<InetSocketAddress> sockets,
+      Map<InetSocketAddress, Predicate<String>> hostsBySocket,
       Set<InetAddress> interfaceAddresses) {
-    this.gateways = gateways;
-    this.sockets = sockets;
+    this.hostsBySocket = hostsBySocket;
     this.interfaceAddresses = interfaceAddresses;
-    sockets.forEach(socket -> ports.add(socket.getPort()));
+    hostsBySocket.keySet().forEach(socket -> ports.add(socket.getPort()));
   }
 
   /**
    * Collects the addresses. Blocks to list the network interfaces.
    *
-   * @param sockets where the gateways listen, except for SNI ports, which other virtual clusters
-   *     may share
+   * @param hostsBySocket where the gateways listen, and for which SNI names
    */
-  public static GatewayAddresses of(List<GatewayConfig> gateways, Set<InetSocketAddress> sockets) {
-    return new GatewayAddresses(
-        List.copyOf(gateways), Set.copyOf(sockets), listInterfaceAddresses());
+  public static GatewayAddresses of(Map<InetSocketAddress, Predicate<String>> hostsBySocket) {
+    return new GatewayAddresses(Map.copyOf(hostsBySocket), listInterfaceAddresses());
   }
 
   private static Set<InetAddress> listInterfaceAddresses() {
@@ -64,39 +58,37 @@ public final class GatewayAddresses {
     }
   }
 
-  /** Returns whether the endpoint leads to a gateway if its host resolves to the given address. */
-  boolean contains(Endpoint endpoint, InetAddress address) {
-    if (isAdvertised(endpoint)
-        || sockets.contains(new InetSocketAddress(address, endpoint.port()))) {
+  /** Returns whether a connection to the socket, with the given SNI name, reaches a gateway. */
+  boolean contains(String host, InetSocketAddress socket) {
+    if (accepts(socket, host)) {
       return true;
     }
-    boolean listensOnAllInterfaces = sockets.contains(new InetSocketAddress(endpoint.port()));
-    return listensOnAllInterfaces
-        && (address.isLoopbackAddress() || interfaceAddresses.contains(address));
+    var address = socket.getAddress();
+    boolean isLocal = address.isLoopbackAddress() || interfaceAddresses.contains(address);
+    return isLocal && accepts(new InetSocketAddress(socket.getPort()), host);
   }
 
-  /** Returns whether the endpoint could lead to a gateway, without resolving its host. */
-  boolean mayContain(Endpoint endpoint) {
-    return ports.contains(endpoint.port()) || isAdvertised(endpoint);
+  private boolean accepts(InetSocketAddress bound, String host) {
+    var hosts = hostsBySocket.get(bound);
+    return hosts != null && hosts.test(host);
   }
 
-  /** Returns whether the endpoint leads to a gateway. Blocks if it has to resolve the host. */
-  boolean resolveAndCheck(Endpoint endpoint) {
-    if (isAdvertised(endpoint)) {
-      return true;
-    }
-    if (!ports.contains(endpoint.port())) {
+  /** Returns whether a gateway listens on the port, on any address. */
+  boolean usesPort(int port) {
+    return ports.contains(port);
+  }
+
+  /** Like {@link #contains}, for an unresolved address. Blocks if it has to resolve it. */
+  boolean resolveAndCheck(String host, Endpoint connectAddress) {
+    if (!usesPort(connectAddress.port())) {
       return false;
     }
     try {
-      return Stream.of(InetAddress.getAllByName(endpoint.host()))
-          .anyMatch(address -> contains(endpoint, address));
+      return Stream.of(InetAddress.getAllByName(connectAddress.host()))
+          .anyMatch(
+              address -> contains(host, new InetSocketAddress(address, connectAddress.port())));
     } catch (UnknownHostException _) {
       return false; // The health probes report an unknown host.
     }
-  }
-
-  private boolean isAdvertised(Endpoint endpoint) {
-    return gateways.stream().anyMatch(gateway -> gateway.advertises(endpoint));
   }
 }

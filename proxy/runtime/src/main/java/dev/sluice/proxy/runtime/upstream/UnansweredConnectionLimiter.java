@@ -4,8 +4,9 @@ package dev.sluice.proxy.runtime.upstream;
 import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.runtime.net.NettyFutures;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
@@ -17,39 +18,37 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the connections to a broker address that has never responded.
+ * Limits the connections to a broker address that wait for their first response.
  *
  * <p>An address can lead back to the proxy in ways that {@link GatewayAddresses} cannot see, such
- * as through an undeclared load balancer or another proxy. Each connection then opens another, and
- * none ever gets a response. This limit keeps such a loop small. It costs a real broker's clients
- * only the wait for that broker's first response, after which the address has no limit.
+ * as through a load balancer or another proxy. Each connection's first request then opens another
+ * connection, and none ever gets a response. This limit keeps such a loop small, even if the
+ * address led to a broker a moment ago. A real broker's clients wait only until that broker answers
+ * any new connection or a probe.
  *
  * <p>Thread-safe.
  */
 final class UnansweredConnectionLimiter {
   static final int MAX_CONNECTIONS = 32;
 
-  /** Bounds the memory if brokers keep changing their addresses. */
-  private static final int MAX_REMEMBERED_ADDRESSES = 10_000;
-
   private static final String LOOP_HINT =
-      "the address has never responded, although %d connections were open; unless the broker hangs, its advertised.listeners may lead back to the proxy"
+      "%d new connections in a row got no response; unless the broker hangs, its address may lead back to the proxy"
           .formatted(MAX_CONNECTIONS);
 
-  /** The connections to one address that has not responded. Guarded by the limiter. */
+  /** What has happened at one address since its last response. Guarded by the limiter. */
   private static final class Unanswered {
     private final Set<Promise<Void>> waiting = new HashSet<>();
+
+    /** The open connections that have sent a request. */
     private int connections;
+
     private boolean hasOverflowed;
   }
 
   private final Duration maxWait;
-  private final Set<Endpoint> responded = ConcurrentHashMap.newKeySet();
   private final Map<Endpoint, Unanswered> unanswered = new HashMap<>();
 
   UnansweredConnectionLimiter(Duration maxWait) {
@@ -58,103 +57,112 @@ final class UnansweredConnectionLimiter {
 
   /** Opens a connection now or, at the limit, once the address has responded. */
   Future<Channel> open(Endpoint address, EventLoop eventLoop, Supplier<Future<Channel>> connect) {
-    if (responded.contains(address)) {
-      return connect.get();
+    Promise<Void> nextResponse = eventLoop.newPromise();
+    if (!waitIfAtLimit(address, nextResponse)) {
+      return connectAndWatch(address, connect);
     }
-    Promise<Void> firstResponse = eventLoop.newPromise();
-    Unanswered counted = countOrWait(address, firstResponse);
-    if (counted != null) {
-      return connect
-          .get()
-          .addListener((Future<Channel> attempt) -> watch(address, counted, attempt));
-    }
-    NettyFutures.onTimeout(firstResponse, eventLoop, maxWait, () -> giveUp(address, firstResponse));
-    return NettyFutures.then(firstResponse, eventLoop, _ -> connect.get());
+    NettyFutures.onTimeout(nextResponse, eventLoop, maxWait, () -> giveUp(address, nextResponse));
+    return NettyFutures.then(nextResponse, eventLoop, _ -> connectAndWatch(address, connect));
   }
 
-  /** Counts a connection, or returns null if it must wait for the promise. */
-  private synchronized @Nullable Unanswered countOrWait(
-      Endpoint address, Promise<Void> firstResponse) {
-    if (responded.contains(address)) {
-      firstResponse.setSuccess(null);
-      return null;
-    }
-    var state = unanswered.computeIfAbsent(address, _ -> new Unanswered());
-    if (state.connections < MAX_CONNECTIONS) {
-      state.connections++;
-      return state;
+  private synchronized boolean waitIfAtLimit(Endpoint address, Promise<Void> nextResponse) {
+    var state = unanswered.get(address);
+    if (state == null || state.connections < MAX_CONNECTIONS) {
+      return false;
     }
     state.hasOverflowed = true;
-    state.waiting.add(firstResponse);
-    return null;
+    state.waiting.add(nextResponse);
+    return true;
   }
 
-  private void watch(Endpoint address, Unanswered state, Future<Channel> attempt) {
-    if (attempt.isSuccess()) {
-      attempt.getNow().pipeline().addLast(new FirstResponseHandler(address));
-      attempt.getNow().closeFuture().addListener(_ -> release(state));
-    } else {
-      onConnectFailed(address, state, attempt.cause());
-    }
-  }
-
-  private synchronized void release(Unanswered state) {
-    state.connections--;
+  private Future<Channel> connectAndWatch(Endpoint address, Supplier<Future<Channel>> connect) {
+    var attempt = connect.get();
+    return attempt.addListener(
+        _ -> {
+          if (attempt.isSuccess()) {
+            attempt.getNow().pipeline().addLast(new FirstExchangeHandler(address));
+          } else {
+            onConnectFailed(address, attempt.cause());
+          }
+        });
   }
 
   /**
    * An address that cannot be reached is no loop, so the waiting connections get the same error.
    */
-  private void onConnectFailed(Endpoint address, Unanswered state, Throwable cause) {
+  void onConnectFailed(Endpoint address, Throwable cause) {
     List<Promise<Void>> waiting;
     synchronized (this) {
-      state.connections--;
+      var state = unanswered.get(address);
+      if (state == null) {
+        return;
+      }
       state.hasOverflowed = false;
       waiting = List.copyOf(state.waiting);
       state.waiting.clear();
-      if (state.connections == 0) {
-        unanswered.remove(address, state);
-      }
     }
-    waiting.forEach(firstResponse -> firstResponse.tryFailure(cause));
+    waiting.forEach(nextResponse -> nextResponse.tryFailure(cause));
   }
 
-  private void giveUp(Endpoint address, Promise<Void> firstResponse) {
+  private void giveUp(Endpoint address, Promise<Void> nextResponse) {
     synchronized (this) {
       var state = unanswered.get(address);
       if (state != null) {
-        state.waiting.remove(firstResponse);
+        state.waiting.remove(nextResponse);
       }
     }
-    firstResponse.tryFailure(new ConnectException(address + ": " + LOOP_HINT));
+    nextResponse.tryFailure(new ConnectException(address + ": " + LOOP_HINT));
   }
 
-  /** Lifts the limit for an address, and lets the connections that wait for it open. */
+  private synchronized Unanswered onFirstRequest(Endpoint address) {
+    var state = unanswered.computeIfAbsent(address, _ -> new Unanswered());
+    state.connections++;
+    return state;
+  }
+
+  private synchronized void onClosed(Endpoint address, Unanswered state) {
+    state.connections--;
+    if (state.connections == 0 && !state.hasOverflowed) {
+      unanswered.remove(address, state);
+    }
+  }
+
+  /** Starts to count from zero, and lets the connections that wait for the address open. */
   void onResponse(Endpoint address) {
     List<Promise<Void>> waiting;
     synchronized (this) {
-      if (responded.size() >= MAX_REMEMBERED_ADDRESSES) {
-        responded.clear();
-      }
-      responded.add(address);
       var state = unanswered.remove(address);
       waiting = state == null ? List.of() : List.copyOf(state.waiting);
     }
-    waiting.forEach(firstResponse -> firstResponse.trySuccess(null));
+    waiting.forEach(nextResponse -> nextResponse.trySuccess(null));
   }
 
-  /** Returns a hint at a loop if the address has reached the limit, and has still not responded. */
+  /** Returns a hint at a loop if the address has reached the limit, and has not responded since. */
   synchronized Optional<String> findLoopHint(Endpoint address) {
     var state = unanswered.get(address);
     return state != null && state.hasOverflowed ? Optional.of(LOOP_HINT) : Optional.empty();
   }
 
-  /** Reports the first bytes after any TLS handshake, and then leaves the pipeline. */
-  private final class FirstResponseHandler extends ChannelInboundHandlerAdapter {
+  /**
+   * Reports the first request and the first response after any TLS handshake, and then leaves the
+   * pipeline. An idle connection, such as one that a reload has opened in advance, cannot loop.
+   */
+  private final class FirstExchangeHandler extends ChannelDuplexHandler {
     private final Endpoint address;
+    private boolean hasWritten;
 
-    FirstResponseHandler(Endpoint address) {
+    FirstExchangeHandler(Endpoint address) {
       this.address = address;
+    }
+
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+      if (!hasWritten) {
+        hasWritten = true;
+        var state = onFirstRequest(address);
+        ctx.channel().closeFuture().addListener(_ -> onClosed(address, state));
+      }
+      ctx.write(message, promise);
     }
 
     @Override

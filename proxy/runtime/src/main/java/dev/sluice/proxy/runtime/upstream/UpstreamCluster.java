@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -227,19 +228,13 @@ public final class UpstreamCluster {
   }
 
   /**
-   * Returns an error if a known broker advertises one of the virtual cluster's own gateways.
-   * Thread-safe, and may block to resolve host names.
+   * Returns the live brokers that advertise one of the virtual cluster's own gateways. Thread-safe,
+   * and may block to resolve host names.
    */
-  public Optional<InitializationException> findLoop() {
-    for (var broker : new TreeMap<>(brokers.liveBrokers()).entrySet()) {
-      if (connector.ownGateways().resolveAndCheck(broker.getValue())) {
-        var message =
-            "Broker %d advertises %s, which is this virtual cluster's own gateway, so the proxy would connect to itself. Set targetCluster.bootstrapServers to a listener for which advertised.listeners has the brokers' own addresses."
-                .formatted(broker.getKey(), broker.getValue());
-        return Optional.of(new InitializationException("target_loop", message));
-      }
-    }
-    return Optional.empty();
+  public SortedMap<Integer, Endpoint> findLoopingBrokers() {
+    var looping = new TreeMap<>(brokers.liveBrokers());
+    looping.values().removeIf(address -> !connector.isOwnGateway(address));
+    return looping;
   }
 
   private static Optional<InitializationException> wrongCluster(String problem) {
@@ -377,9 +372,9 @@ public final class UpstreamCluster {
     return result;
   }
 
-  /** See {@link GatewayAddresses#mayContain}. */
+  /** See {@link BrokerConnector#mayBeOwnGateway}. */
   boolean mayBeOwnGateway(Endpoint address) {
-    return connector.ownGateways().mayContain(address);
+    return connector.mayBeOwnGateway(address);
   }
 
   BrokerProber prober() {

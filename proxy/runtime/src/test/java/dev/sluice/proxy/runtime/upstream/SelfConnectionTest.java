@@ -15,6 +15,7 @@ import dev.sluice.proxy.runtime.KafkaFrames;
 import dev.sluice.proxy.runtime.ProxyFixture;
 import dev.sluice.proxy.runtime.ProxyOperations;
 import dev.sluice.proxy.runtime.StubBroker;
+import dev.sluice.proxy.runtime.TcpRelay;
 import dev.sluice.proxy.runtime.TestLimits;
 import dev.sluice.proxy.runtime.TestSocket;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
@@ -43,13 +44,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests brokers that advertise the proxy on the listener that the proxy itself uses. */
 class SelfConnectionTest {
-  private static final int LOAD_BALANCER_PORT = 9;
 
   private final int port = FreePorts.allocateRange(2 * (ProxyFixture.NODES + 1));
   private final StubBroker broker = new StubBroker(StubBroker::echo, this::advertise);
   private final VirtualClusterConfig config =
       ProxyFixture.clusterConfig(NAME, broker.endpoint(), port);
   private volatile Endpoint advertised = broker.endpoint();
+  private volatile boolean listsSecondBroker;
 
   @AfterEach
   void tearDown() throws IOException {
@@ -65,24 +66,67 @@ class SelfConnectionTest {
   }
 
   @Test
-  void shouldFailToStartIfBrokerAdvertisesLoadBalancerOfProxy() {
-    advertised = new Endpoint("b1.Proxy.invalid", LOAD_BALANCER_PORT);
+  void shouldServeBrokerWhoseNameAndPortTheGatewayAdvertises() throws IOException {
+    // A sidecar: only its clients resolve the broker's name to the gateway's address.
+    int brokerPort = broker.endpoint().port();
     var routing =
         new NodeRouting.ByPort(
-            port + 1,
-            List.of(new NodeIdRange("all", 1, 2)),
-            0,
-            LOAD_BALANCER_PORT,
-            Optional.empty());
+            port + 1, List.of(new NodeIdRange("all", 1, 2)), 0, brokerPort, Optional.empty());
     var gateway =
         new GatewayConfig(
             "local",
             Optional.of("127.0.0.1"),
             new Endpoint("127.0.0.1", port),
             routing,
-            "b$(nodeId).proxy.invalid");
+            "127.0.0.1");
 
-    assertStartFails(config.withGateways(List.of(gateway)));
+    try (var proxy = start(config.withGateways(List.of(gateway)))) {
+      await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.HEALTHY);
+    }
+  }
+
+  @Test
+  void shouldStartIfAnotherBrokerIsUsable() {
+    advertised = new Endpoint("127.0.0.1", port + 1);
+    listsSecondBroker = true;
+
+    try (var proxy = start(config)) {
+      await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.DEGRADED);
+      assertThat(proxy.status().upstream().toString()).contains("advertised.listeners");
+    }
+  }
+
+  @Test
+  @Tag("integration")
+  void shouldKeepLoopSmallIfAddressHasRespondedBefore() throws IOException {
+    var network = TestLimits.network(Map.of(LimitType.CONNECT_TIMEOUT, Duration.ofSeconds(2)));
+    try (var loadBalancer = new TcpRelay(broker.endpoint())) {
+      advertised = loadBalancer.endpoint();
+      try (var proxy =
+          ProxyFixture.start(network, VirtualClusterFailurePolicy.DEFAULT, List.of(config))) {
+        await()
+            .until(
+                () ->
+                    proxy.status().upstream().toString().contains("nodeId=OptionalInt[1]")
+                        && proxy.status().upstream().status() == UpstreamHealth.Status.HEALTHY);
+
+        loadBalancer.setTarget(proxy.node(1));
+
+        await()
+            .pollInterval(Duration.ofMillis(20))
+            .until(
+                () -> {
+                  assertThat(proxy.status().connections()).isLessThan(100);
+                  return proxy
+                      .status()
+                      .upstream()
+                      .toString()
+                      .contains("may lead back to the proxy");
+                });
+        loadBalancer.setTarget(broker.endpoint());
+        await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.HEALTHY);
+      }
+    }
   }
 
   @Test
@@ -177,6 +221,15 @@ class SelfConnectionTest {
                 .setNodeId(1)
                 .setHost(address.host())
                 .setPort(address.port()));
+    if (listsSecondBroker) {
+      metadata
+          .brokers()
+          .add(
+              new MetadataResponseBroker()
+                  .setNodeId(2)
+                  .setHost("127.0.0.1")
+                  .setPort(broker.endpoint().port()));
+    }
     // A gateway verifies the broker, and then forwards another virtual cluster's discovery.
     do {
       client.write(KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata));
