@@ -101,11 +101,7 @@ record LoadedKeyStore(String configKey, KeyStoreConfig config, KeyStore store) {
       for (var alias : Collections.list(store.aliases())) {
         if (store.isKeyEntry(alias)
             && readKey(alias, password.orElse(new char[0])) instanceof PrivateKey privateKey) {
-          var chain =
-              Arrays.stream(store.getCertificateChain(alias))
-                  .map(X509Certificate.class::cast)
-                  .toList();
-          return new KeyAndChain(privateKey, chain);
+          return new KeyAndChain(privateKey, readChain(alias));
         }
       }
     } catch (KeyStoreException e) {
@@ -113,6 +109,21 @@ record LoadedKeyStore(String configKey, KeyStoreConfig config, KeyStore store) {
     }
     throw TlsMaterialException.of(
         configKey + ".storeFile", "No private key in " + config.file().path() + ".");
+  }
+
+  private List<X509Certificate> readChain(String alias)
+      throws KeyStoreException, TlsMaterialException {
+    var chain = store.getCertificateChain(alias);
+    if (chain != null) {
+      return Arrays.stream(chain).map(X509Certificate.class::cast).toList();
+    }
+    // Without a password, PKCS12KeyStore.engineLoad skips the encrypted certificates.
+    if (config.password().isEmpty()) {
+      throw wrongPassword(configKey, config);
+    }
+    throw TlsMaterialException.of(
+        configKey + ".storeFile",
+        "No certificate for key '" + alias + "' in " + config.file().path() + ".");
   }
 
   private Key readKey(String alias, char[] password) throws TlsMaterialException {

@@ -171,6 +171,16 @@ class SslContextLoaderTest {
   }
 
   @Test
+  void shouldReportKeyPasswordInPlaceOfStorePassword() throws Exception {
+    var file = server.writeKeyStore(path("misplaced.p12"), "PKCS12", PASSWORD);
+    var store =
+        new KeyStoreConfig(FileReference.read(file), KeyStoreConfig.Type.PKCS12, Optional.empty());
+
+    assertThat(loadError(new PrivateKeyConfig.Store(store, inlinePassword(PASSWORD))))
+        .contains("tls.key.storePassword", "Missing password", "misplaced.p12");
+  }
+
+  @Test
   void shouldReportMissingPassword() {
     assertThat(
             loadError(
