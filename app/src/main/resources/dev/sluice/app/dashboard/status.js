@@ -98,7 +98,7 @@ export const renderProblem = ({ tone, message }) => notice(tone, message);
 export const countDisconnects = ({ recentDisconnects = [] }) => recentDisconnects.reduce((sum, { count }) => sum + count, 0);
 
 /** Renders the recent disconnects of one cause. They are information, because a port scanner causes some too. */
-export function renderDisconnects({ cause, summary, remedy, count, lastAt, addresses }) {
+export function renderDisconnects({ cause, summary, remedy, count, lastAt, addresses, addressesIncomplete }) {
   const renderAddress = ({ address, count: own, clientId, detail, earlierDetail }) =>
     element("li", {}, escapeControls(`${formatCount(own)} from ${address}${clientId && `, the latest with client ID ${clientId}`}${detail && `: ${detail}`}${earlierDetail && ` (earlier: ${earlierDetail})`}`));
   return element(
@@ -106,6 +106,7 @@ export function renderDisconnects({ cause, summary, remedy, count, lastAt, addre
     { class: "disconnects notice", "data-key": cause },
     element("p", {}, element("strong", { title: cause }, summary), `: ${pluralize(count, "connection")} in the last 5 minutes, most recently at `, timeElement(lastAt), `. ${remedy}`),
     element("ul", {}, ...addresses.map(renderAddress)),
+    addressesIncomplete && element("p", {}, "Too many addresses were affected to count them all, so this list is incomplete."),
   );
 }
 

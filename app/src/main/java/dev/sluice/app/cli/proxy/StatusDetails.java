@@ -43,6 +43,10 @@ final class StatusDetails {
                   RecentDisconnects.WINDOW.toMinutes(),
                   recent.lastAt().truncatedTo(ChronoUnit.SECONDS)));
       recent.addresses().forEach(address -> lines.add("  " + formatAddress(address)));
+      if (recent.addressesIncomplete()) {
+        lines.add(
+            "  Too many addresses were affected to count them all, so this list is incomplete.");
+      }
       lines.add("  " + recent.remedy());
     }
     return lines;

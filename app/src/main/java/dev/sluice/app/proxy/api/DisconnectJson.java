@@ -15,7 +15,8 @@ public record DisconnectJson(
     String remedy,
     long count,
     Instant lastAt,
-    List<Address> addresses) {
+    List<Address> addresses,
+    boolean addressesIncomplete) {
 
   /** See {@link RecentDisconnects.AddressCount} for the fields. */
   public record Address(
@@ -41,7 +42,8 @@ public record DisconnectJson(
         explanation.remedy(),
         recent.count(),
         recent.lastAt(),
-        addresses);
+        addresses,
+        recent.incomplete());
   }
 
   private static Explanation explain(DisconnectCause cause, String virtualCluster) {

@@ -30,7 +30,8 @@ class LimitProblemTest {
 
   @Test
   void shouldEndSoonAfterLastRefusal() {
-    var refused = List.of(new Summary(DisconnectCause.TOO_MANY_CONNECTIONS, 1, NOW, List.of()));
+    var refused =
+        List.of(new Summary(DisconnectCause.TOO_MANY_CONNECTIONS, 1, NOW, List.of(), false));
 
     assertThat(LimitProblem.find(NONE, LIMITS, refused, NOW)).isPresent();
     assertThat(LimitProblem.find(NONE, LIMITS, refused, NOW.plus(LimitProblem.REFUSAL_PERIOD)))
@@ -39,7 +40,7 @@ class LimitProblemTest {
 
   @Test
   void shouldIgnoreFailedHandshakes() {
-    var failed = List.of(new Summary(DisconnectCause.TLS_FAILED, 1_000, NOW, List.of()));
+    var failed = List.of(new Summary(DisconnectCause.TLS_FAILED, 1_000, NOW, List.of(), false));
 
     assertThat(LimitProblem.find(NONE, LIMITS, failed, NOW)).isEmpty();
   }

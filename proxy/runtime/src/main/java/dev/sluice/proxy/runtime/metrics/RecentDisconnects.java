@@ -6,24 +6,29 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Remembers a virtual cluster's refusals and abnormal disconnects of the last {@link #WINDOW}, with
  * the addresses that each cause has affected most.
  *
- * <p>The memory is bounded: each cause has one bucket for each minute, and a bucket tracks at most
- * {@value #MAX_TRACKED_ADDRESSES} addresses. A bucket expires as a whole, so a disconnect is
- * forgotten up to a minute early. Thread-safe.
+ * <p>The memory is bounded: each cause has one bucket for each minute, and a bucket counts the
+ * {@value #MAX_COUNTED_ADDRESSES} latest addresses, with details for the {@value
+ * #MAX_TRACKED_ADDRESSES} most frequent. A bucket expires as a whole, so a disconnect is forgotten
+ * up to a minute early. Thread-safe.
  */
 public final class RecentDisconnects {
   public static final Duration WINDOW = Duration.ofMinutes(5);
 
+  static final int MAX_COUNTED_ADDRESSES = 4096;
   static final int MAX_TRACKED_ADDRESSES = 16;
   static final int MAX_DETAIL_LENGTH = 300;
   private static final int MAX_REPORTED_ADDRESSES = 3;
@@ -33,14 +38,19 @@ public final class RecentDisconnects {
    * The recent disconnects that have one cause.
    *
    * @param addresses the addresses with the most disconnects, in descending order
+   * @param incomplete whether so many addresses were affected that their counts are lower bounds,
+   *     and an address with more disconnects may be missing
    */
   public record Summary(
-      DisconnectCause cause, long count, Instant lastAt, List<AddressCount> addresses) {}
+      DisconnectCause cause,
+      long count,
+      Instant lastAt,
+      List<AddressCount> addresses,
+      boolean incomplete) {}
 
   /**
    * The disconnects of one client address. The strings can contain text that a client has chosen.
    *
-   * @param count exact, unless so many addresses were affected that it is only a lower bound
    * @param clientId the client ID of the latest connection, or an empty string if it sent none
    * @param detail why the latest connection was closed, or an empty string if the cause says it all
    * @param earlierDetail the latest detail that differs, or an empty string. Several clients can
@@ -65,7 +75,9 @@ public final class RecentDisconnects {
   private static final class Bucket {
     private final Instant start;
     private final Map<InetAddress, AddressCount> addresses = new HashMap<>();
+    private final SequencedMap<InetAddress, Long> counts = new LinkedHashMap<>();
     private long count;
+    private boolean incomplete;
     private Instant lastAt;
 
     Bucket(Instant start) {
@@ -76,16 +88,22 @@ public final class RecentDisconnects {
     void add(AddressCount disconnect, Instant now) {
       count++;
       lastAt = now;
-      if (addresses.size() == MAX_TRACKED_ADDRESSES
-          && !addresses.containsKey(disconnect.address())) {
-        // The Misra-Gries algorithm: all counts shrink, so rare addresses make room for the new
-        // one,
-        // and a flood from many addresses cannot push out one that has a large share.
-        addresses.replaceAll((_, tracked) -> tracked.withCount(tracked.count() - 1));
-        addresses.values().removeIf(tracked -> tracked.count() == 0);
+      var address = disconnect.address();
+      long addressCount = counts.getOrDefault(address, 0L) + 1;
+      counts.putLast(address, addressCount);
+      if (counts.size() > MAX_COUNTED_ADDRESSES) {
+        counts.pollFirstEntry();
       }
-      if (addresses.size() < MAX_TRACKED_ADDRESSES || addresses.containsKey(disconnect.address())) {
-        addresses.merge(disconnect.address(), disconnect, AddressCount::merge);
+      if (addresses.containsKey(address)) {
+        addresses.merge(address, disconnect, AddressCount::merge);
+        return;
+      }
+      addresses.put(address, disconnect.withCount(addressCount));
+      if (addresses.size() > MAX_TRACKED_ADDRESSES) {
+        incomplete = true;
+        var rarest =
+            Collections.min(addresses.values(), Comparator.comparingLong(AddressCount::count));
+        addresses.remove(rarest.address());
       }
     }
 
@@ -148,6 +166,7 @@ public final class RecentDisconnects {
             .sorted(Comparator.comparingLong(AddressCount::count).reversed())
             .limit(MAX_REPORTED_ADDRESSES)
             .toList();
-    return new Summary(cause, count, recent.getLast().lastAt, mostAffected);
+    boolean incomplete = recent.stream().anyMatch(bucket -> bucket.incomplete);
+    return new Summary(cause, count, recent.getLast().lastAt, mostAffected, incomplete);
   }
 }

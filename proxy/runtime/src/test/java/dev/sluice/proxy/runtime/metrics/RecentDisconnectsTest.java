@@ -37,9 +37,14 @@ class RecentDisconnectsTest {
                 later,
                 List.of(
                     new AddressCount(CLIENT, 2, "shop", "expired", "unknown CA"),
-                    new AddressCount(SCANNER, 1, "", "not TLS", ""))),
+                    new AddressCount(SCANNER, 1, "", "not TLS", "")),
+                false),
             new Summary(
-                BAD_REQUEST, 1, START, List.of(new AddressCount(SCANNER, 1, "", "HTTP", ""))));
+                BAD_REQUEST,
+                1,
+                START,
+                List.of(new AddressCount(SCANNER, 1, "", "HTTP", "")),
+                false));
     assertThat(disconnects.summarize(START.plus(RecentDisconnects.WINDOW)))
         .extracting(Summary::count)
         .containsExactly(2L);
@@ -49,21 +54,20 @@ class RecentDisconnectsTest {
   @Test
   void shouldFindFrequentAddressInFloodFromManyOthers() {
     var detail = "x".repeat(10_000);
-    for (int i = 0; i < 60_000; i++) {
+    for (int i = 0; i < 10_000; i++) {
       var address = InetAddress.ofLiteral("10.0.%d.%d".formatted(i / 256, i % 256));
       disconnects.record(TLS_FAILED, address, "", detail, START);
-      if (i >= 1_000 && i % 5 == 0) {
+      if (i % 900 == 899) {
         disconnects.record(TLS_FAILED, CLIENT, "", detail, START);
       }
     }
 
     var summary = disconnects.summarize(START).getFirst();
     var top = summary.addresses().getFirst();
-    assertThat(summary.count()).isEqualTo(71_800);
+    assertThat(summary.count()).isEqualTo(10_011);
     assertThat(top.address()).isEqualTo(CLIENT);
-    // A count below the true 11,800 shows that the other addresses were not all kept.
-    assertThat(top.count())
-        .isBetween(11_800L - 71_800 / RecentDisconnects.MAX_TRACKED_ADDRESSES, 11_799L);
+    assertThat(top.count()).isEqualTo(11);
+    assertThat(summary.incomplete()).isTrue();
     assertThat(top.detail()).hasSize(RecentDisconnects.MAX_DETAIL_LENGTH + "...".length());
   }
 }
