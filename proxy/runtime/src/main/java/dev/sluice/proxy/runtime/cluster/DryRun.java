@@ -155,7 +155,15 @@ public final class DryRun {
     var purpose = GenerationFactory.Purpose.DRY_RUN;
     var factory =
         new GenerationFactory(
-            0, config, gateways, resources, serving, servingRouting, previousConfig, purpose);
+            0,
+            config,
+            gateways,
+            resources,
+            serving,
+            servingRouting,
+            previousConfig,
+            /* knowsBrokers= */ false,
+            purpose);
     return NettyFutures.then(
         factory.start(), control, prepared -> failIfTenantOverlaps(prepared, replaced, control));
   }

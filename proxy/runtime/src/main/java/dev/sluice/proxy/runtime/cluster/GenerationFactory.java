@@ -161,6 +161,10 @@ final class GenerationFactory {
   private final Optional<RoutingSnapshot> servingRouting;
 
   private final PreviousConfig previousConfig;
+
+  /** Whether the generation will get the addresses of brokers that were known before a stop. */
+  private final boolean knowsBrokers;
+
   private final boolean dryRun;
   private final ProxyContext proxy;
   private final ClusterIdentity identity;
@@ -184,7 +188,9 @@ final class GenerationFactory {
       Optional<Generation> serving,
       Optional<RoutingSnapshot> servingRouting,
       PreviousConfig previousConfig,
+      boolean knowsBrokers,
       Purpose purpose) {
+    this.knowsBrokers = knowsBrokers;
     this.previousConfig = previousConfig;
     this.number = number;
     this.config = config;
@@ -216,9 +222,9 @@ final class GenerationFactory {
 
   /** Runs all steps. Blocks the virtual thread, and throws at the first step that fails. */
   private Generation prepare() throws Exception {
-    // Resolve only new bootstrap servers, so that a DNS outage cannot block a reload that keeps the
-    // same servers.
-    if (!isServingSameBootstrapServers()) {
+    // Resolve only new bootstrap servers. Neither a DNS outage nor a server that has left may block
+    // a reload or a start, as long as other brokers are known.
+    if (!isServingSameBootstrapServers() && !knowsBrokers) {
       await(() -> toStage(UpstreamCluster.resolveBootstrapServers(config, proxy)));
     }
 

@@ -63,6 +63,9 @@ public final class GenerationManager {
   /** What the previous process knew. Set from a take-over until a generation is admitted. */
   private @Nullable InheritedRouting inherited;
 
+  /** What the last generation knew when it stopped, because its bootstrap servers may leave. */
+  private @Nullable RoutingSnapshot stoppedRouting;
+
   GenerationManager(ClusterResources resources) {
     this.resources = resources;
     this.listenerManager = resources.listeners();
@@ -144,9 +147,31 @@ public final class GenerationManager {
       previousConfig = changedFrom.orElse(PreviousConfig.of(config));
     }
     var gateways = createAddressMappings(config);
+    boolean knowsBrokers = !brokersBeforeStop(config).isEmpty();
     var purpose = GenerationFactory.Purpose.SERVE;
     return new GenerationFactory(
-        number, config, gateways, resources, serving, servingRouting, previousConfig, purpose);
+        number,
+        config,
+        gateways,
+        resources,
+        serving,
+        servingRouting,
+        previousConfig,
+        knowsBrokers,
+        purpose);
+  }
+
+  /**
+   * Returns the brokers that were known when the virtual cluster stopped, if its target is the
+   * same. Without a cluster ID, the bootstrap servers may lead to another cluster by now.
+   */
+  private Map<Integer, Endpoint> brokersBeforeStop(VirtualClusterConfig config) {
+    if (stoppedRouting == null
+        || stoppedRouting.clusterId() == null
+        || stoppedRouting.isTargetChanged(config)) {
+      return Map.of();
+    }
+    return stoppedRouting.brokers();
   }
 
   /** Maps each gateway's addresses to brokers, keeping the ports that clients already know. */
@@ -192,6 +217,7 @@ public final class GenerationManager {
     if (inherited != null) {
       brokers.updateIfEmpty(inherited.brokers());
     }
+    brokers.updateIfEmpty(brokersBeforeStop(generation.config()));
     active.put(number, generation);
   }
 
@@ -232,6 +258,7 @@ public final class GenerationManager {
   /** Sends new connections to a generation. */
   void admit(Generation generation) {
     inherited = null;
+    stoppedRouting = null;
     generation.upstream().identity().onServing();
     resources.registries().crls().remember(generation.config(), generation.tlsContexts());
     admittedGateways = generation.endpoints().gateways();
@@ -299,6 +326,9 @@ public final class GenerationManager {
     retired.remove(generation);
     var released = active.remove(generation);
     if (released != null) {
+      if (active.isEmpty()) {
+        stoppedRouting = released.routing();
+      }
       var listenerKeys = released.release();
       var _ = listenerManager.release(listenerKeys);
     }

@@ -11,6 +11,7 @@ import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.localcluster.ports.LoopbackAliases;
 import dev.sluice.proxy.filter.api.ApiSelector;
 import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
+import dev.sluice.proxy.lifecycle.VirtualClusterState;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MetadataProbeCodec;
@@ -29,6 +30,8 @@ import dev.sluice.proxy.runtime.tls.TlsConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -295,5 +298,55 @@ class BootstrapFailoverTest {
             TestLimits.NETWORK, VirtualClusterFailurePolicy.DEFAULT, List.of(config));
     proxy.awaitServing(ProxyFixture.NAME);
     return proxy;
+  }
+
+  @Test
+  void shouldStartAfterDrainAlthoughOnlyBootstrapServerHasLeft() throws Exception {
+    var host = "left.temporary.test";
+    TestResolverProvider.LOOPBACK_NAMES.add(host);
+    StubBroker.Script discovery = peer -> answerLookups(peer.write(metadataOf(peer)));
+    try (var broker = new StubBroker(BootstrapFailoverTest::answerLookups, discovery);
+        var proxy =
+            ProxyFixture.serving(
+                List.of(new Endpoint(host, broker.endpoint().port())),
+                ProxyFixture.Options.DEFAULT)) {
+      proxy.awaitServing(ProxyFixture.NAME);
+      ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+      proxy.awaitState(ProxyFixture.NAME, VirtualClusterState.Stopped.class);
+      TestResolverProvider.LOOPBACK_NAMES.remove(host);
+      await().until(() -> !resolves(host));
+
+      ProxyOperations.awaitResult(proxy.proxy().start(ProxyFixture.NAME));
+
+      proxy.awaitServing(ProxyFixture.NAME);
+      ProxyFixture.assertEchoedAt(proxy.bootstrap());
+    }
+  }
+
+  private static void answerLookups(TestSocket peer) throws IOException {
+    for (var frame = peer.tryReadFrame(); frame.isPresent(); frame = peer.tryReadFrame()) {
+      boolean lookup = ByteBuffer.wrap(frame.get()).getShort(Integer.BYTES) == ApiKeys.METADATA.id;
+      peer.write(lookup ? metadataOf(peer) : KafkaFrames.echoResponse(frame.get()));
+    }
+  }
+
+  private static byte[] metadataOf(TestSocket peer) {
+    var metadata = new MetadataResponseData().setClusterId("kafka");
+    metadata
+        .brokers()
+        .add(
+            new MetadataResponseBroker()
+                .setNodeId(1)
+                .setHost("127.0.0.1")
+                .setPort(peer.socket().getLocalPort()));
+    return KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata);
+  }
+
+  private static boolean resolves(String host) {
+    try {
+      return InetAddress.getAllByName(host).length > 0;
+    } catch (UnknownHostException _) {
+      return false;
+    }
   }
 }
