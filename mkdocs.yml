@@ -57,6 +57,7 @@ nav:
           - Client certificates: proxy/client-certificates.md
           - Ports and addresses: proxy/ports.md
           - SNI routing: proxy/sni.md
+          - Tunnels and PrivateLink: proxy/tunnels.md
       - Operate:
           - Change the configuration: proxy/reload.md
           - Restart, drain and stop: proxy/drain.md

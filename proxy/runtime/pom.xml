@@ -235,6 +235,7 @@
                 <include>dev/sluice/proxy/runtime/ReloadSteps*.class</include>
                 <include>dev/sluice/proxy/runtime/SaslStubScript*.class</include>
                 <include>dev/sluice/proxy/runtime/StubBroker*.class</include>
+                <include>dev/sluice/proxy/runtime/TcpRelay*.class</include>
                 <include>dev/sluice/proxy/runtime/TestSocket*.class</include>
                 <include>dev/sluice/proxy/runtime/VirtualClusterConfigs.class</include>
               </includes>

@@ -60,7 +60,7 @@ const renderRetiredPorts = (ports) =>
 
 const renderFilter = ({ name, type }) => element("li", { class: "hop" }, line(element("strong", {}, name), tag(type)));
 
-function renderBroker({ nodeId, address, reachable, lastResponseAt, lastError, lastErrorAt }) {
+function renderBroker({ nodeId, address, connectTo, reachable, lastResponseAt, lastError, lastErrorAt, remedy }) {
   const lastResponse = lastResponseAt ? `Last response ${formatAge(lastResponseAt)} ago.` : "No response yet.";
   const tone = reachable === undefined ? undefined : reachable ? "good" : "error";
   return element(
@@ -71,6 +71,7 @@ function renderBroker({ nodeId, address, reachable, lastResponseAt, lastError, l
       element("code", {}, address),
       element("span", { class: "hop-status" }, reachable === undefined ? "unknown" : reachable ? "reachable" : "unreachable"),
     ),
-    reachable === false && element("small", {}, `${lastResponse} Last error: ${lastError}`),
+    connectTo && element("small", {}, "via ", element("code", {}, connectTo)),
+    reachable === false && element("small", {}, `${lastResponse} Last error: ${lastError}${remedy ? `. ${remedy}` : ""}`),
   );
 }

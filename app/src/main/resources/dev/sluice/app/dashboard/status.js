@@ -63,10 +63,10 @@ export function findProblems(cluster) {
   }
   const unreachable = upstream?.brokers.filter(({ reachable }) => reachable === false) ?? [];
   if (unreachable.length > 0) {
-    const [{ nodeId, address, lastError }] = unreachable;
+    const [{ nodeId, address, connectTo, lastError, remedy }] = unreachable;
     const name = nodeId === undefined ? "Bootstrap server" : `Broker ${nodeId} at`;
     const others = unreachable.length > 1 ? ` (and ${unreachable.length - 1} more)` : "";
-    add(upstreamTone(upstream), `${name} ${address} is unreachable${others}: ${lastError}`);
+    add(upstreamTone(upstream), `${name} ${address}${connectTo ? ` via ${connectTo}` : ""} is unreachable${others}: ${lastError}${remedy ? `. ${remedy}` : ""}`);
   }
   if (upstream?.discoveryError) {
     add("warning", `Cannot discover the brokers: ${upstream.discoveryError}`);

@@ -144,7 +144,7 @@ final class StatusDetails {
     var reachable = broker.reachable();
     return List.of(
         Objects.toString(broker.nodeId(), "bootstrap"),
-        broker.address(),
+        broker.describeAddress(),
         reachable == null ? "unknown" : reachable ? "yes" : "no",
         Objects.toString(broker.lastResponseAt(), "-"),
         broker.lastError() == null ? "-" : broker.lastErrorAt() + " " + broker.lastError());

@@ -87,8 +87,9 @@ final class StatusWarnings {
         broker.lastResponseAt() == null
             ? "no Kafka response yet"
             : "last response at " + broker.lastResponseAt();
-    return "%s %s is unreachable (%s): %s"
-        .formatted(subject, broker.address(), lastResponse, broker.lastError());
+    var remedy = broker.remedy() == null ? "" : ". " + broker.remedy();
+    return "%s %s is unreachable (%s): %s%s"
+        .formatted(subject, broker.describeAddress(), lastResponse, broker.lastError(), remedy);
   }
 
   private static String retiredPorts(List<RetiredPort> ports) {

@@ -75,7 +75,7 @@ public record DisconnectJson(
       case UPSTREAM_UNREACHABLE ->
           new Explanation(
               "no connection to the broker",
-              "Clients retry while a broker restarts. If this continues, check that the broker is running, and that the proxy can use its advertised address.");
+              "Clients retry while a broker restarts. If this continues, check that the broker is running, and that the proxy can use its advertised address or has a pair for it in addressMappings.");
       case UNKNOWN_BROKER ->
           new Explanation(
               "connected to the address of no live broker",
@@ -83,7 +83,7 @@ public record DisconnectJson(
       case WRONG_CLUSTER ->
           new Explanation(
               "wrong Kafka cluster",
-              "Check targetCluster.bootstrapServers and their DNS names, and that no two topic prefixes overlap.");
+              "Check the target cluster's bootstrapServers, addressMappings and DNS names, and that no two topic prefixes overlap.");
       case REROUTED ->
           new Explanation(
               "closed after logging in to the wrong broker",

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Json;
 import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.upstream.BrokerHealth;
 import dev.sluice.proxy.runtime.upstream.UpstreamHealth;
 import java.time.Instant;
@@ -16,23 +17,51 @@ public record UpstreamJson(
     List<Broker> brokers,
     @Nullable String discoveryError) {
 
-  /** A broker, or a bootstrap server if it has no node ID. */
+  /**
+   * A broker, or a bootstrap server if it has no node ID.
+   *
+   * @param connectTo the address that {@code addressMappings} puts in its place, if any
+   */
   public record Broker(
       @Nullable Integer nodeId,
       String address,
+      @Nullable String connectTo,
       @Nullable Boolean reachable,
       @Nullable Instant lastResponseAt,
       @Nullable String lastError,
-      @Nullable Instant lastErrorAt) {
+      @Nullable Instant lastErrorAt,
+      @Nullable String remedy) {
 
-    static Broker of(BrokerHealth broker) {
+    static Broker of(BrokerHealth broker, AddressMappings mappings) {
+      var connectTo = mappings.find(broker.address());
       return new Broker(
           broker.nodeId().isPresent() ? broker.nodeId().getAsInt() : null,
           broker.address().toString(),
+          connectTo.map(Object::toString).orElse(null),
           broker.reachable().orElse(null),
           broker.lastResponse().orElse(null),
           broker.lastError().map(BrokerHealth.ProbeError::message).orElse(null),
-          broker.lastError().map(BrokerHealth.ProbeError::at).orElse(null));
+          broker.lastError().map(BrokerHealth.ProbeError::at).orElse(null),
+          remedy(broker, connectTo.isPresent()));
+    }
+
+    private static @Nullable String remedy(BrokerHealth broker, boolean mapped) {
+      if (!broker.isUnreachable()) {
+        return null;
+      }
+      if (mapped) {
+        return "Check the broker, and its pair in the target cluster's addressMappings.";
+      }
+      // An advertised address that has worked before needs no mapping.
+      if (broker.nodeId().isPresent() && broker.lastResponse().isEmpty()) {
+        return "If the proxy must reach this broker at another address, such as a tunnel's, add a pair to the target cluster's addressMappings.";
+      }
+      return null;
+    }
+
+    /** Returns both addresses, such as {@code kafka-1:9092 via localhost:19092}. */
+    public String describeAddress() {
+      return connectTo == null ? address : address + " via " + connectTo;
     }
   }
 
@@ -41,7 +70,9 @@ public record UpstreamJson(
     return new UpstreamJson(
         summarize(status),
         discovery.clusterId().orElse(null),
-        status.upstream().brokers().stream().map(Broker::of).toList(),
+        status.upstream().brokers().stream()
+            .map(broker -> Broker.of(broker, status.config().addressMappings()))
+            .toList(),
         discovery.error().orElse(null));
   }
 

@@ -163,7 +163,7 @@ final class PortConflictDetector {
    * <p>Reaching another gateway is an error. If that were removed, the range would grow over its
    * ports and serve its remaining clients.
    *
-   * @param servers the bootstrap servers of all target clusters, which may be local
+   * @param servers the configured addresses of all target clusters, which may be local
    */
   VirtualClusterConfig extendDefaultPorts(VirtualClusterConfig cluster, List<Endpoint> servers) {
     return cluster.withGateways(

@@ -12,7 +12,6 @@ import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.tls.FileReference;
 import java.nio.file.Files;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +98,11 @@ record ProxyFile(
       }
       clusters.add(cluster);
     }
-    var servers = clusters.stream().flatMap(c -> c.bootstrapServers().stream()).distinct().toList();
+    var servers =
+        clusters.stream()
+            .flatMap(cluster -> TargetLoopDetector.connectAddresses(cluster).stream())
+            .distinct()
+            .toList();
     clusters.replaceAll(cluster -> shared.ports().extendDefaultPorts(cluster, servers));
     var owners = TargetLoopDetector.findPortOwners(clusters, servers);
     for (int i = 0; i < clusters.size(); i++) {
@@ -110,9 +113,13 @@ record ProxyFile(
 
   /** Goes by the file. The proxy checks again with the cluster IDs that the brokers report. */
   private static boolean hasSameTarget(VirtualClusterConfig first, VirtualClusterConfig second) {
-    return (first.clusterId().isPresent() && second.clusterId().isPresent())
-        ? first.clusterId().equals(second.clusterId())
-        : !Collections.disjoint(first.bootstrapServers(), second.bootstrapServers());
+    if (first.clusterId().isPresent() && second.clusterId().isPresent()) {
+      return first.clusterId().equals(second.clusterId());
+    }
+    // Clusters in separate networks can advertise the same names.
+    return first.bootstrapServers().stream()
+        .filter(second.bootstrapServers()::contains)
+        .anyMatch(server -> first.addressMappings().agreesWith(second.addressMappings(), server));
   }
 
   private void checkManagement(ConfigNode section, PortConflictDetector ports) {

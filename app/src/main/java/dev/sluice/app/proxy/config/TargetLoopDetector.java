@@ -6,12 +6,20 @@ import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
 import dev.sluice.proxy.runtime.config.LocalAddresses;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
+import java.util.LinkedHashSet;
 import java.util.List;
 
 /** Detects target clusters that point back at a gateway of this proxy, without resolving names. */
 final class TargetLoopDetector {
 
   private TargetLoopDetector() {}
+
+  /** Returns the addresses that the configuration makes the proxy connect to. */
+  static List<Endpoint> connectAddresses(VirtualClusterConfig cluster) {
+    var addresses = new LinkedHashSet<>(cluster.bootstrapConnectAddresses());
+    addresses.addAll(cluster.addressMappings().pairs().values());
+    return List.copyOf(addresses);
+  }
 
   /** Returns the virtual clusters that use the port of one of the servers, usually none. */
   static List<VirtualClusterConfig> findPortOwners(
@@ -32,7 +40,11 @@ final class TargetLoopDetector {
   static void check(
       ConfigNode section, VirtualClusterConfig cluster, List<VirtualClusterConfig> owners) {
     var key = section.has("target") ? "target" : "targetCluster";
-    for (var server : cluster.bootstrapServers()) {
+    for (var server : connectAddresses(cluster)) {
+      var setting =
+          cluster.addressMappings().pairs().containsValue(server)
+              ? "addressMappings"
+              : "bootstrapServers";
       for (var owner : owners) {
         for (var gateway : owner.gateways()) {
           if (!usesPort(gateway, server.port())) {
@@ -40,8 +52,8 @@ final class TargetLoopDetector {
           }
           boolean local = listensOn(gateway, server.host());
           var message =
-              "bootstrapServers points to this proxy (virtual cluster %s, gateway %s); use the addresses of the Kafka brokers"
-                  .formatted(owner.name(), gateway.name());
+              "%s points to this proxy (virtual cluster %s, gateway %s); use the addresses of the Kafka brokers"
+                  .formatted(setting, owner.name(), gateway.name());
           if (local && owner.name().equals(cluster.name())) {
             section.error(key, message);
           } else if (local || server.host().equalsIgnoreCase(gateway.bootstrapAddress().host())) {

@@ -4,6 +4,7 @@ package dev.sluice.app.proxy.config;
 import dev.sluice.app.config.ConfigNode;
 import dev.sluice.app.proxy.config.ProxyFile.Shared;
 import dev.sluice.proxy.lifecycle.DurationFormat;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.config.ConfigKey;
 import dev.sluice.proxy.runtime.config.DrainConfig;
 import dev.sluice.proxy.runtime.config.LimitsConfig;
@@ -57,7 +58,8 @@ record VirtualClusterSection(
             target.flatMap(TargetSection::clusterId),
             ConfigRedactor.redact(this, filterConfigs, shared),
             authentication.map(AuthenticationSection::toConfig),
-            target.map(TargetSection::readLogins).orElse(List.of()));
+            target.map(TargetSection::readLogins).orElse(List.of()),
+            target.map(TargetSection::toAddressMappings).orElse(AddressMappings.NONE));
     target.ifPresent(section -> LoginChecker.check(node, section.node(), config));
     if (target.isPresent()) {
       gateways.forEach(gateway -> gateway.checkBypass(config));

@@ -81,12 +81,14 @@ final class PostedCredentialsValidator {
 
   /** Returns one use for each server that could receive the password in a properties file. */
   private static List<Use> usesOfFile(String key, FileReference file, VirtualClusterConfig target) {
-    var rule = key + " only with the file, bootstrap servers and tls.trust";
+    var rule = key + " only with the file, bootstrap servers, addressMappings and tls.trust";
     var path = file.path().toAbsolutePath();
     var trust = target.upstreamTls().map(PostedCredentialsValidator::trust);
     var servers = new ArrayList<>(target.bootstrapServers());
     target.gateways().forEach(gateway -> servers.addAll(gateway.bypassServers()));
-    return servers.stream().map(server -> new Use(rule, List.of(path, server, trust))).toList();
+    return servers.stream()
+        .map(server -> new Use(rule, List.of(path, server, target.addressMappings(), trust)))
+        .toList();
   }
 
   /**

@@ -57,6 +57,7 @@ class ConfigRedactorTest {
         .containsOnly(
             """
             name drainTimeout reconnectWait filters cluster bootstrapServers clusterId propertiesFile
+            advertised connectTo
             maxFrameSize maxMemory maxConnections maxConnectionsPerAddress maxInFlightRequests
             bootstrapAddress bindAddress nodeStartPort nodePortCount start end
             advertisedBootstrapAddress advertisedNodeStartPort advertisedBrokerAddressPattern

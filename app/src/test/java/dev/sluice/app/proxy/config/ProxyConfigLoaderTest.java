@@ -285,6 +285,36 @@ class ProxyConfigLoaderTest {
   }
 
   @Test
+  void shouldRejectDuplicateAddressMappingIgnoringCase() {
+    var config =
+        withMappings(
+            "{ advertised: 'b:9092', connectTo: 'lb:1' }, { advertised: 'c:9092', connectTo: 'lb:1' }, { advertised: 'B:9092', connectTo: 'lb:2' }");
+
+    assertThat(issues(config))
+        .singleElement()
+        .asString()
+        .contains("addressMappings[2].advertised: duplicate address B:9092; first mapped on line");
+  }
+
+  @Test
+  void shouldRejectAddressMappingToOwnGateway() {
+    assertThat(issues(withMappings("{ advertised: 'b:9092', connectTo: 'localhost:9192' }")))
+        .singleElement()
+        .asString()
+        .contains("addressMappings points to this proxy");
+  }
+
+  private static String withMappings(String pairs) {
+    return """
+        virtualClusters:
+          - name: orders
+            targetCluster: { bootstrapServers: "kafka:9092", addressMappings: [%s] }
+            gateways: [{ name: local, portIdentifiesNode: { bootstrapAddress: "localhost:9192" } }]
+        """
+        .formatted(pairs);
+  }
+
+  @Test
   void shouldNameBothOwnersOfConflictingPort() {
     assertThat(issues(MINIMAL_CONFIG + cluster("payments", 9195)))
         .containsExactly(

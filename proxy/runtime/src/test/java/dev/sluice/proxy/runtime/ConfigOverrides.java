@@ -2,6 +2,7 @@
 package dev.sluice.proxy.runtime;
 
 import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.config.AuthenticationConfig;
 import dev.sluice.proxy.runtime.config.FilterConfig;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
@@ -10,6 +11,7 @@ import dev.sluice.proxy.runtime.config.LoginConfig;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.tls.TlsConfig;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Copies a configuration with some of its settings replaced. */
@@ -82,7 +84,26 @@ public final class ConfigOverrides {
         config.clusterId(),
         config.source(),
         authentication,
-        logins);
+        logins,
+        config.addressMappings());
+  }
+
+  public static VirtualClusterConfig withAddressMappings(
+      VirtualClusterConfig config, Map<Endpoint, Endpoint> pairs) {
+    return new VirtualClusterConfig(
+        config.name(),
+        config.drain(),
+        config.bootstrapServers(),
+        config.gateways(),
+        config.limits(),
+        config.filters(),
+        config.upstreamTls(),
+        config.discoveryProperties(),
+        config.clusterId(),
+        config.source(),
+        config.authentication(),
+        config.logins(),
+        new AddressMappings(pairs));
   }
 
   public static VirtualClusterConfig withClusterId(VirtualClusterConfig config, String clusterId) {

@@ -73,7 +73,8 @@ public enum ConfigSection {
       case LIMITS -> config.limits();
       case CERTIFICATES -> tlsByGateway(config, TlsConfig::files);
       case FILTERS -> config.filters();
-      case UPSTREAM_ADDRESSES -> List.of(config.bootstrapServers(), config.clusterId());
+      case UPSTREAM_ADDRESSES ->
+          List.of(config.bootstrapServers(), config.clusterId(), config.addressMappings());
       case UPSTREAM_TLS -> config.upstreamTls();
       case DISCOVERY -> config.discoveryProperties();
       case LOGINS -> config.logins();

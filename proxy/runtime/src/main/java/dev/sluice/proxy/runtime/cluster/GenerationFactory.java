@@ -40,6 +40,7 @@ import dev.sluice.proxy.runtime.net.ProxyContext;
 import dev.sluice.proxy.runtime.net.TlsContexts;
 import dev.sluice.proxy.runtime.tls.FileReference;
 import dev.sluice.proxy.runtime.tls.PeerVerifier;
+import dev.sluice.proxy.runtime.upstream.AddressMappingTrial;
 import dev.sluice.proxy.runtime.upstream.Admission;
 import dev.sluice.proxy.runtime.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.runtime.upstream.ClusterIdentity;
@@ -272,6 +273,11 @@ final class GenerationFactory {
       throw targetError.get();
     }
 
+    if (serving.isPresent()) {
+      begin("trying the changed address mappings");
+      verifyAddressMappings(serving.get(), upstream);
+    }
+
     var warnings = List.<String>of();
     if (!config.logins().isEmpty()) {
       begin("trying the logins, which needs every broker and the identity provider");
@@ -295,8 +301,12 @@ final class GenerationFactory {
   }
 
   private boolean isServingSameBootstrapServers() {
-    return serving.isPresent()
-        && serving.get().config().bootstrapServers().equals(config.bootstrapServers());
+    if (serving.isEmpty()) {
+      return false;
+    }
+    var current = serving.get().config();
+    return current.bootstrapServers().equals(config.bootstrapServers())
+        && current.bootstrapConnectAddresses().equals(config.bootstrapConnectAddresses());
   }
 
   /** Returns the TLS contexts that this generation does not share with the serving one. */
@@ -586,6 +596,22 @@ final class GenerationFactory {
           "target_loop",
           "Broker %d advertises %s, which leads to this virtual cluster's own gateway, so the proxy would connect to itself. Set targetCluster.bootstrapServers to a listener for which advertised.listeners has the brokers' own addresses."
               .formatted(broker.getKey(), broker.getValue()));
+    }
+  }
+
+  private void verifyAddressMappings(Generation current, UpstreamCluster upstream)
+      throws Exception {
+    boolean sameTarget = current.routing().hasSameTarget(config);
+    var eventLoop = proxy.workerGroup().next();
+    var problems =
+        await(
+            () ->
+                toStage(
+                    AddressMappingTrial.run(current.upstream(), upstream, sameTarget, eventLoop)));
+    if (!problems.isEmpty()) {
+      throw new InitializationException(
+          "address_mapping_failed",
+          "Cannot use the changed addressMappings: " + TruncatedListFormat.format(problems) + ".");
     }
   }
 

@@ -37,6 +37,7 @@ public record PreviousConfig(Optional<VirtualClusterConfig> config, List<String>
   Optional<VirtualClusterConfig> configIfSameTarget(VirtualClusterConfig next) {
     return config
         .filter(it -> it.bootstrapServers().equals(next.bootstrapServers()))
+        .filter(it -> !next.isMappedToOtherClusterThan(it))
         .filter(it -> it.upstreamTlsSettings().equals(next.upstreamTlsSettings()));
   }
 

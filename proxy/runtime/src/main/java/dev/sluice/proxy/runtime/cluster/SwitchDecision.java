@@ -35,7 +35,7 @@ public record SwitchDecision(SwitchMode mode, Set<ConfigSection> changedSections
       // Without both cluster IDs, assume a different Kafka cluster. A consumer that stayed
       // connected could otherwise commit the old cluster's offsets to the new cluster.
       if (currentClusterId.isEmpty() || nextClusterId.isEmpty()) {
-        var reason = "the bootstrap servers changed and the cluster ID could not be verified";
+        var reason = "the upstream addresses changed and the cluster ID could not be verified";
         return new SwitchDecision(SwitchMode.DRAIN, changed, reason);
       }
       if (!currentClusterId.equals(nextClusterId)) {

@@ -14,8 +14,8 @@ import java.util.List;
  * Computes a number that is equal on instances that treat a virtual cluster's clients alike.
  *
  * <p>The hash is published, so no secret and no digest of a secret may be part of its input. It
- * also omits what may differ between instances: local addresses, threads, paths, file contents and
- * the order of the bootstrap servers.
+ * also omits what may differ between instances: local addresses, address mappings, threads, paths,
+ * file contents and the order of the bootstrap servers.
  */
 public final class ConfigHash {
 

@@ -31,6 +31,7 @@ import java.util.stream.Stream;
  * @param source the configuration as the operator wrote it, without secrets
  * @param authentication how SASL credentials are checked while there are {@code logins}
  * @param logins the broker credentials for each client, or none to pass logins through
+ * @param addressMappings where to connect in place of a bootstrap server or a broker
  */
 public record VirtualClusterConfig(
     String name,
@@ -44,7 +45,8 @@ public record VirtualClusterConfig(
     Optional<String> clusterId,
     RedactedSource source,
     Optional<AuthenticationConfig> authentication,
-    List<LoginConfig> logins) {
+    List<LoginConfig> logins,
+    AddressMappings addressMappings) {
 
   public VirtualClusterConfig {
     bootstrapServers = List.copyOf(bootstrapServers);
@@ -53,7 +55,7 @@ public record VirtualClusterConfig(
     logins = List.copyOf(logins);
   }
 
-  /** Creates a configuration that passes logins through. */
+  /** Creates a configuration that passes logins through and maps no address. */
   public VirtualClusterConfig(
       String name,
       DrainConfig drain,
@@ -77,7 +79,8 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         Optional.empty(),
-        List.of());
+        List.of(),
+        AddressMappings.NONE);
   }
 
   /** Returns a copy with the given gateways. */
@@ -94,7 +97,8 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         authentication,
-        logins);
+        logins,
+        addressMappings);
   }
 
   /**
@@ -146,7 +150,23 @@ public record VirtualClusterConfig(
         clusterId,
         source,
         authentication.map(it -> it.withFiles(byPart)),
-        logins.stream().map(login -> login.withKeyStore(byPart)).toList());
+        logins.stream().map(login -> login.withKeyStore(byPart)).toList(),
+        addressMappings);
+  }
+
+  /** Returns where the proxy connects to reach the bootstrap servers. */
+  public List<Endpoint> bootstrapConnectAddresses() {
+    return bootstrapServers.stream().map(addressMappings::connectAddress).toList();
+  }
+
+  /**
+   * Returns whether the same bootstrap servers are mapped to a cluster with a new configured ID.
+   */
+  public boolean isMappedToOtherClusterThan(VirtualClusterConfig previous) {
+    boolean newId = clusterId.isPresent() && !clusterId.equals(previous.clusterId);
+    return newId
+        && bootstrapServers.stream()
+            .noneMatch(server -> addressMappings.agreesWith(previous.addressMappings, server));
   }
 
   /** Returns whether both are equal, apart from the content of their {@link #files}. */

@@ -101,6 +101,10 @@ public record TrustPolicy(SharedConnectionContext context, GatewayEndpoints endp
    * would close all old connections at once instead of letting them drain.
    */
   @Nullable SslContext upstreamTlsFor(SharedConnectionContext other) {
+    boolean sameId = context.upstream().clusterId().equals(other.upstream().clusterId());
+    if (!sameId && context.config().isMappedToOtherClusterThan(other.config())) {
+      return null;
+    }
     for (var server : context.config().bootstrapServers()) {
       if (other.config().bootstrapServers().contains(server)
           || other.upstream().brokers().addresses().containsValue(server)) {

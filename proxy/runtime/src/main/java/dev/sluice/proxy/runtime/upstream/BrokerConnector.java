@@ -6,9 +6,11 @@ import static dev.sluice.proxy.runtime.net.NettyFutures.recover;
 
 import dev.sluice.proxy.lifecycle.DurationFormat;
 import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.config.LimitType;
 import dev.sluice.proxy.runtime.net.HostResolver;
 import dev.sluice.proxy.runtime.net.LimitedRecvByteBufAllocator;
+import dev.sluice.proxy.runtime.net.NettyFutures;
 import dev.sluice.proxy.runtime.net.ProxyContext;
 import dev.sluice.proxy.runtime.net.SocketChannels;
 import dev.sluice.proxy.runtime.net.SocketDefaults;
@@ -34,7 +36,6 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
 import java.net.ConnectException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -48,12 +49,16 @@ import java.util.function.Function;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
-/** Opens broker connections with the TLS settings of one generation. Thread-safe. */
+/**
+ * Opens broker connections with the TLS settings and address mappings of one generation.
+ * Thread-safe.
+ */
 public final class BrokerConnector {
 
   private final ProxyContext proxy;
   private final Consumer<LimitType> onLimitReached;
   private final TlsContexts tlsContexts;
+  private final AddressMappings mappings;
   private final GatewayAddresses ownGateways;
   private final UnansweredConnectionLimiter unanswered;
   private final AtomicReference<@Nullable SslContext> requiredTrust;
@@ -64,10 +69,12 @@ public final class BrokerConnector {
   public BrokerConnector(
       ProxyContext proxy,
       TlsContexts tlsContexts,
+      AddressMappings mappings,
       GatewayAddresses ownGateways,
       Consumer<LimitType> onLimitReached) {
     this.proxy = proxy;
     this.tlsContexts = tlsContexts;
+    this.mappings = mappings;
     this.ownGateways = ownGateways;
     this.unanswered = new UnansweredConnectionLimiter(proxy.config().connectTimeout());
     this.onLimitReached = onLimitReached;
@@ -83,6 +90,7 @@ public final class BrokerConnector {
     this.proxy = first.proxy;
     this.tlsContexts = new TlsContexts(Map.of(), context);
     this.onLimitReached = first.onLimitReached;
+    this.mappings = first.mappings;
     this.ownGateways = first.ownGateways;
     this.unanswered = first.unanswered;
     this.requiredTrust = first.requiredTrust;
@@ -108,18 +116,24 @@ public final class BrokerConnector {
     return context != null && !context.equals(tlsContexts.upstreamContext());
   }
 
-  GatewayAddresses ownGateways() {
-    return ownGateways;
+  /** Returns a connector for the same addresses that does not use TLS. */
+  BrokerConnector withoutTls() {
+    return new BrokerConnector(proxy, TlsContexts.PLAINTEXT, mappings, ownGateways, _ -> {});
+  }
+
+  /** See {@link AddressMappings#describe}. */
+  String describe(Endpoint endpoint) {
+    return mappings.describe(endpoint);
   }
 
   /** Returns whether the endpoint could lead to a gateway, without resolving its host. */
   boolean mayBeOwnGateway(Endpoint endpoint) {
-    return ownGateways.usesPort(endpoint.port());
+    return ownGateways.usesPort(mappings.connectAddress(endpoint).port());
   }
 
   /** Returns whether the endpoint leads to a gateway. Blocks if it has to resolve the host. */
   boolean isOwnGateway(Endpoint endpoint) {
-    return ownGateways.resolveAndCheck(endpoint.host(), endpoint);
+    return ownGateways.resolveAndCheck(endpoint.host(), mappings.connectAddress(endpoint));
   }
 
   UnansweredConnectionLimiter unanswered() {
@@ -153,35 +167,48 @@ public final class BrokerConnector {
   }
 
   /** Like {@link #connect(Endpoint, EventLoop)}, for one resolved address. */
-  Future<Channel> connect(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
+  Future<Channel> connect(Endpoint endpoint, InetSocketAddress address, EventLoop eventLoop) {
     return unanswered.open(
         endpoint, eventLoop, () -> named(endpoint, open(endpoint, address, eventLoop), eventLoop));
   }
 
-  private static Future<Channel> named(
-      Endpoint endpoint, Future<Channel> attempt, EventLoop eventLoop) {
+  private Future<Channel> named(Endpoint endpoint, Future<Channel> attempt, EventLoop eventLoop) {
     return recover(
         attempt,
         eventLoop,
         cause ->
             eventLoop.newFailedFuture(
                 failure(
-                    endpoint + ": " + cause.getMessage(), cause instanceof UpstreamTlsException)));
+                    describe(endpoint) + ": " + cause.getMessage(),
+                    cause instanceof UpstreamTlsException)));
   }
 
   /**
-   * Resolves the endpoint's host and runs {@link StaggeredAttempts} on its addresses.
+   * Returns the sockets at which a bootstrap server or broker may be reached. All connections get
+   * their addresses here, so that none can miss a mapping.
+   */
+  Future<List<InetSocketAddress>> resolve(Endpoint endpoint, EventLoop eventLoop) {
+    var target = mappings.connectAddress(endpoint);
+    return NettyFutures.map(
+        HostResolver.resolve(target.host(), eventLoop),
+        eventLoop,
+        addresses ->
+            addresses.stream().map(it -> new InetSocketAddress(it, target.port())).toList());
+  }
+
+  /**
+   * Resolves the endpoint and runs {@link StaggeredAttempts} on its addresses.
    *
    * @param preferred the address to try first, if the host still has it
    */
-  static <T> Future<T> tryAddresses(
+  <T> Future<T> tryAddresses(
       Endpoint endpoint,
-      @Nullable InetAddress preferred,
-      Function<InetAddress, Future<T>> action,
+      @Nullable InetSocketAddress preferred,
+      Function<InetSocketAddress, Future<T>> action,
       Consumer<T> discard,
       EventLoop eventLoop) {
     return handle(
-        HostResolver.resolve(endpoint.host(), eventLoop),
+        resolve(endpoint, eventLoop),
         eventLoop,
         lookup -> {
           if (!lookup.isSuccess()) {
@@ -193,14 +220,14 @@ public final class BrokerConnector {
   }
 
   private static <T> List<Attempt<T>> createAttempts(
-      List<InetAddress> addresses,
-      @Nullable InetAddress preferred,
-      Function<InetAddress, Future<T>> action) {
+      List<InetSocketAddress> addresses,
+      @Nullable InetSocketAddress preferred,
+      Function<InetSocketAddress, Future<T>> action) {
     var preferredFirst = new ArrayList<>(addresses);
     preferredFirst.sort(Comparator.comparing(address -> !address.equals(preferred)));
     var attempts = new ArrayList<Attempt<T>>();
     for (var address : preferredFirst) {
-      var label = addresses.size() == 1 ? "" : address.getHostAddress();
+      var label = addresses.size() == 1 ? "" : address.getAddress().getHostAddress();
       attempts.add(new Attempt<>(label, () -> action.apply(address)));
     }
     return attempts;
@@ -208,14 +235,14 @@ public final class BrokerConnector {
 
   /** An attempt to open a connection, including its TLS handshake. */
   private record PendingConnection(
-      Endpoint endpoint, InetAddress address, boolean jdkEngine, Promise<Channel> result) {}
+      Endpoint endpoint, InetSocketAddress address, boolean jdkEngine, Promise<Channel> result) {}
 
   /**
    * Connects to one address. The error message does not name it. The connection is not limited, so
    * that a probe can always show that the address responds.
    */
-  Future<Channel> open(Endpoint endpoint, InetAddress address, EventLoop eventLoop) {
-    if (ownGateways.contains(endpoint.host(), new InetSocketAddress(address, endpoint.port()))) {
+  Future<Channel> open(Endpoint endpoint, InetSocketAddress address, EventLoop eventLoop) {
+    if (ownGateways.contains(endpoint.host(), address)) {
       return eventLoop.newFailedFuture(
           new ConnectException(
               "this address is the virtual cluster's own gateway, so the proxy would connect to itself; correct the broker's advertised.listeners, or name another listener in targetCluster.bootstrapServers"));
@@ -224,10 +251,10 @@ public final class BrokerConnector {
   }
 
   private Future<Channel> open(
-      Endpoint endpoint, InetAddress address, boolean jdkEngine, EventLoop eventLoop) {
+      Endpoint endpoint, InetSocketAddress address, boolean jdkEngine, EventLoop eventLoop) {
     Promise<Channel> result = eventLoop.newPromise();
     var pending = new PendingConnection(endpoint, address, jdkEngine, result);
-    var connect = newBootstrap(eventLoop).connect(address, endpoint.port());
+    var connect = newBootstrap(eventLoop).connect(address);
     connect.addListener(_ -> onConnectEnded(connect, pending));
     return result;
   }

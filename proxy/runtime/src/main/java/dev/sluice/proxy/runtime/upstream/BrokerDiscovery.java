@@ -13,10 +13,8 @@ import dev.sluice.proxy.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.runtime.login.BrokerLogin;
 import dev.sluice.proxy.runtime.login.JaasLogin;
-import dev.sluice.proxy.runtime.net.HostResolver;
 import dev.sluice.proxy.runtime.net.ProxyContext;
 import dev.sluice.proxy.runtime.net.SocketChannels;
-import dev.sluice.proxy.runtime.net.TlsContexts;
 import dev.sluice.proxy.runtime.upstream.BrokerAuthenticator.LoginFailedException;
 import dev.sluice.proxy.runtime.upstream.BrokerAuthenticator.LoginRejectedException;
 import dev.sluice.proxy.runtime.upstream.BrokerAuthenticator.ProviderFailedException;
@@ -427,12 +425,12 @@ final class BrokerDiscovery {
   private Future<Void> askAddresses(
       Endpoint server, BrokerRouteVerifier first, List<Response> responses, EventLoop eventLoop) {
     return then(
-        HostResolver.resolve(server.host(), eventLoop),
+        connector.resolve(server, eventLoop),
         eventLoop,
         addresses -> {
           var asked = new ArrayList<Future<?>>();
           for (var address : addresses) {
-            if (!server.equals(first.endpoint()) || !address.equals(first.address().getAddress())) {
+            if (!server.equals(first.endpoint()) || !address.equals(first.address())) {
               var channel = connector.connect(server, address, eventLoop);
               var response = then(channel, eventLoop, this::requestMetadata);
               asked.add(map(response, eventLoop, responses::add));
@@ -602,11 +600,10 @@ final class BrokerDiscovery {
       onComplete.run();
       return;
     }
-    var plaintext =
-        new BrokerConnector(proxy, TlsContexts.PLAINTEXT, connector.ownGateways(), _ -> {});
+
     var eventLoop = proxy.workerGroup().next();
     var attempt =
-        new BrokerProber(brokers, identity, plaintext, shared, proxy)
+        new BrokerProber(brokers, identity, connector.withoutTls(), shared, proxy)
             .connectToBootstrapServer(eventLoop);
     var ping =
         then(

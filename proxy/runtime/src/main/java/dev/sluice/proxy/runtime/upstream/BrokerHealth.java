@@ -2,6 +2,7 @@
 package dev.sluice.proxy.runtime.upstream;
 
 import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -33,9 +34,9 @@ public record BrokerHealth(
   }
 
   /** Returns a name for log messages, such as {@code Broker 1 at kafka-1:9092}. */
-  String displayName() {
+  String displayName(AddressMappings mappings) {
     return nodeId.isPresent()
-        ? "Broker " + nodeId.getAsInt() + " at " + address
-        : "Bootstrap server " + address;
+        ? "Broker " + nodeId.getAsInt() + " at " + mappings.describe(address)
+        : "Bootstrap server " + mappings.describe(address);
   }
 }

@@ -10,7 +10,6 @@ import static dev.sluice.proxy.runtime.net.NettyFutures.then;
 import dev.sluice.proxy.lifecycle.DurationFormat;
 import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MetadataProbeCodec;
-import dev.sluice.proxy.runtime.net.HostResolver;
 import dev.sluice.proxy.runtime.net.NettyFutures;
 import dev.sluice.proxy.runtime.net.ProxyContext;
 import dev.sluice.proxy.runtime.net.SocketChannels;
@@ -25,7 +24,6 @@ import io.netty.util.concurrent.Promise;
 import io.netty.util.concurrent.PromiseNotifier;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
@@ -49,8 +47,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BrokerProber {
 
-  /** An IP address at which a server has just responded. */
-  private record Responder(Endpoint endpoint, InetAddress address) {}
+  /** A socket at which a server has just responded. */
+  private record Responder(Endpoint endpoint, InetSocketAddress address) {}
 
   /** Less than the two seconds after which kafka-python 2.0 gives up on its bootstrap server. */
   private static final long FALLBACK_DELAY_MS = 1_000;
@@ -104,11 +102,12 @@ final class BrokerProber {
     }
     var endpoint = bootstrapServers.getFirst().endpoint;
     return handle(
-        HostResolver.resolve(endpoint.host(), eventLoop),
+        connector.resolve(endpoint, eventLoop),
         eventLoop,
         lookup -> {
           if (!lookup.isSuccess()) {
-            return eventLoop.newFailedFuture(new ConnectException(endpoint + ": no such host"));
+            return eventLoop.newFailedFuture(
+                new ConnectException(connector.describe(endpoint) + ": no such host"));
           }
           return lookup.getNow().size() == 1
               ? via.connect(endpoint, lookup.getNow().getFirst(), eventLoop)
@@ -172,13 +171,13 @@ final class BrokerProber {
     var attempts =
         servers.stream()
             .sorted(Comparator.comparing(server -> server.isUnresponsive(nowNanos)))
-            .map(server -> new Attempt<>(server.endpoint.toString(), server::probe))
+            .map(server -> new Attempt<>(connector.describe(server.endpoint), server::probe))
             .toList();
     return StaggeredAttempts.start(attempts, _ -> {}, probeLoop);
   }
 
   /** Probes a broker or bootstrap server now, and returns the address that has responded. */
-  Future<InetAddress> probe(Endpoint endpoint) {
+  Future<InetSocketAddress> probe(Endpoint endpoint) {
     var server = bootstrapServer(endpoint).orElseGet(() -> new Server(endpoint));
     return NettyFutures.map(submit(probeLoop, server::probe), probeLoop, Responder::address);
   }
@@ -199,7 +198,7 @@ final class BrokerProber {
    * @param previous null for the first probe
    * @return null if none is due
    */
-  @Nullable Run<Future<InetAddress>> nextProbe(
+  @Nullable Run<Future<InetSocketAddress>> nextProbe(
       Endpoint endpoint, @Nullable Run<?> previous, Duration interval) {
     // Do not share the probes of an address that may be this virtual cluster's gateway. Other
     // virtual clusters are allowed to connect there, and their success would hide the loop.
@@ -223,7 +222,7 @@ final class BrokerProber {
   }
 
   /** Lets clients avoid a bootstrap server that has failed the probe of another generation. */
-  void adopt(Endpoint endpoint, Future<InetAddress> probe) {
+  void adopt(Endpoint endpoint, Future<InetSocketAddress> probe) {
     if (probe.isSuccess()) {
       connector.unanswered().onResponse(endpoint);
     }
@@ -238,7 +237,7 @@ final class BrokerProber {
   Optional<String> tlsFailure() {
     for (var server : bootstrapServers) {
       if (server.lastFailure instanceof UpstreamTlsException failure) {
-        return Optional.of(server.endpoint + ": " + failure.getMessage());
+        return Optional.of(connector.describe(server.endpoint) + ": " + failure.getMessage());
       }
     }
     return Optional.empty();
@@ -255,7 +254,7 @@ final class BrokerProber {
    * Applies the connect timeout to the TLS handshake too. The handshake timeout is long enough for
    * a reconnect storm, so it would delay the detection of a hung broker.
    */
-  private Future<Channel> openProbeConnection(Endpoint endpoint, InetAddress address) {
+  private Future<Channel> openProbeConnection(Endpoint endpoint, InetSocketAddress address) {
     if (!connector.usesTls()) {
       return connector.open(endpoint, address, probeLoop);
     }
@@ -298,7 +297,7 @@ final class BrokerProber {
     private final Endpoint endpoint;
     private @Nullable Future<Responder> pending;
     private long pendingSinceNanos;
-    private volatile @Nullable InetAddress lastResponder;
+    private volatile @Nullable InetSocketAddress lastResponder;
 
     /** An address that responded to the last probe, but that {@link ClusterIdentity} refuses. */
     private Optional<Responder> refused = Optional.empty();
@@ -323,8 +322,7 @@ final class BrokerProber {
       }
       refused = Optional.empty();
       var probe =
-          BrokerConnector.tryAddresses(
-              endpoint, lastResponder, this::probeAddress, _ -> {}, probeLoop);
+          connector.tryAddresses(endpoint, lastResponder, this::probeAddress, _ -> {}, probeLoop);
       pending = probe;
       pendingSinceNanos = System.nanoTime();
       return probe.addListener(
@@ -334,30 +332,35 @@ final class BrokerProber {
           });
     }
 
-    void record(@Nullable InetAddress responder, @Nullable Throwable failure) {
+    void record(@Nullable InetSocketAddress responder, @Nullable Throwable failure) {
       lastFailure = failure;
       if (responder != null) {
         lastResponder = responder;
       }
     }
 
-    private Future<Responder> probeAddress(InetAddress address) {
-      var response =
-          then(openProbeConnection(endpoint, address), probeLoop, BrokerProber.this::ping);
+    private Future<Responder> probeAddress(InetSocketAddress address) {
+      var connection = openProbeConnection(endpoint, address);
+      connection.addListener(
+          _ -> {
+            if (!connection.isSuccess()) {
+              connector.unanswered().onConnectFailed(endpoint, connection.cause());
+            }
+          });
+      var response = then(connection, probeLoop, BrokerProber.this::ping);
       return handle(response, probeLoop, _ -> onProbed(address, response.cause()));
     }
 
-    private Future<Responder> onProbed(InetAddress address, @Nullable Throwable failure) {
-      var socketAddress = new InetSocketAddress(address, endpoint.port());
+    private Future<Responder> onProbed(InetSocketAddress address, @Nullable Throwable failure) {
       if (failure != null) {
-        identity.onUnreachable(socketAddress);
+        identity.onUnreachable(address);
         var loopHint = connector.unanswered().findLoopHint(endpoint);
         return probeLoop.newFailedFuture(
             loopHint.isPresent() ? new ConnectException(loopHint.get()) : failure);
       }
       connector.unanswered().onResponse(endpoint);
       var responder = new Responder(endpoint, address);
-      var refusal = identity.refusal(socketAddress);
+      var refusal = identity.refusal(address);
       if (refusal.isEmpty()) {
         return probeLoop.newSucceededFuture(responder);
       }

@@ -7,7 +7,6 @@ import dev.sluice.proxy.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.protocol.rewrite.ApiVersionsRewriter;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Objects;
@@ -56,12 +55,12 @@ public final class BrokerRouteVerifier {
   private State state = State.VERIFIED;
   private @Nullable Map<Integer, Endpoint> checkedAddresses;
 
-  private BrokerRouteVerifier(Endpoint endpoint, InetAddress address) {
-    this.address = new InetSocketAddress(address, endpoint.port());
+  private BrokerRouteVerifier(Endpoint endpoint, InetSocketAddress address) {
+    this.address = address;
     this.endpoint = endpoint;
   }
 
-  static void attach(Channel channel, Endpoint endpoint, InetAddress address) {
+  static void attach(Channel channel, Endpoint endpoint, InetSocketAddress address) {
     channel.attr(ATTRIBUTE).set(new BrokerRouteVerifier(endpoint, address));
   }
 
@@ -69,6 +68,7 @@ public final class BrokerRouteVerifier {
     return Objects.requireNonNull(channel.attr(ATTRIBUTE).get());
   }
 
+  /** Returns the address before any mapping. Thread-safe. */
   public Endpoint endpoint() {
     return endpoint;
   }

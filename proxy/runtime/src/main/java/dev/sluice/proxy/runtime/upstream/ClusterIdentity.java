@@ -145,7 +145,7 @@ public final class ClusterIdentity {
     var reason =
         "%s %s, but virtual cluster %s belongs to cluster %s"
             .formatted(
-                route.endpoint(),
+                config.addressMappings().describe(route.endpoint()),
                 reported.map("belongs to Kafka cluster "::concat).orElse("reports no cluster ID"),
                 config.name(),
                 expected);

@@ -3,6 +3,7 @@ package dev.sluice.proxy.runtime.upstream;
 
 import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MetadataProbeCodec.ClusterMetadata;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.tls.FileReference;
 import dev.sluice.proxy.runtime.tls.TlsConfig;
@@ -10,7 +11,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.lang.ref.WeakReference;
-import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The latest health probes and discovery of all generations that have the same bootstrap servers,
- * TLS material and discovery credentials.
+ * address mappings, TLS material and discovery credentials.
  *
  * <p>Whichever generation is due first does the I/O, and the others adopt its result. Each judges
  * that result by itself and owns no part of another, so they still fail, drain and reload
@@ -38,6 +39,7 @@ public final class SharedProbes {
   /** Files are compared by path and content, so no generation gains from another's credentials. */
   private record Settings(
       List<Endpoint> bootstrapServers,
+      AddressMappings addressMappings,
       Optional<TlsConfig> tls,
       Optional<FileReference> discoveryProperties) {}
 
@@ -70,7 +72,8 @@ public final class SharedProbes {
         }
       }
       return new Subscription(
-          find(new Settings(config.bootstrapServers(), tls, credentials)), createdNanos);
+          find(new Settings(config.bootstrapServers(), config.addressMappings(), tls, credentials)),
+          createdNanos);
     }
 
     private synchronized SharedProbes find(Settings settings) {
@@ -144,18 +147,18 @@ public final class SharedProbes {
   /** Also keeps the entry of the registry alive. */
   private final Settings settings;
 
-  private final Map<Endpoint, Run<Future<InetAddress>>> health = new ConcurrentHashMap<>();
+  private final Map<Endpoint, Run<Future<InetSocketAddress>>> health = new ConcurrentHashMap<>();
   private volatile @Nullable Run<Discovery> discovery;
 
   private SharedProbes(Settings settings) {
     this.settings = settings;
   }
 
-  @Nullable Run<Future<InetAddress>> latestHealth(Endpoint endpoint) {
+  @Nullable Run<Future<InetSocketAddress>> latestHealth(Endpoint endpoint) {
     return health.get(endpoint);
   }
 
-  void publishHealth(Endpoint endpoint, Run<Future<InetAddress>> run) {
+  void publishHealth(Endpoint endpoint, Run<Future<InetSocketAddress>> run) {
     if (health.put(endpoint, run) == null) {
       health.values().removeIf(other -> other.isOlderThan(HEALTH_RETENTION));
     }

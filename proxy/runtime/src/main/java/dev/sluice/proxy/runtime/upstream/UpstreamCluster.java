@@ -79,7 +79,9 @@ public final class UpstreamCluster {
     this.proxy = proxy;
     this.bootstrapServers = config.bootstrapServers();
     this.brokers = new BrokerAddressCache(config.name(), config.bootstrapServers(), gateways);
-    this.connector = new BrokerConnector(proxy, tlsContexts, ownGateways, onLimitReached);
+    this.connector =
+        new BrokerConnector(
+            proxy, tlsContexts, config.addressMappings(), ownGateways, onLimitReached);
     this.identity = identity;
     this.shared = shared;
     this.credentials = credentials;
@@ -105,16 +107,18 @@ public final class UpstreamCluster {
       VirtualClusterConfig config, ProxyContext proxy) {
     Promise<Void> promise = proxy.controlExecutor().newPromise();
     var servers = config.bootstrapServers();
-    var unresolved = new ArrayList<Endpoint>();
+    var mappings = config.addressMappings();
+    var unresolved = new ArrayList<String>();
     for (var server : servers) {
-      var lookup = HostResolver.resolve(server.host(), proxy.controlExecutor());
+      var lookup =
+          HostResolver.resolve(mappings.connectAddress(server).host(), proxy.controlExecutor());
       lookup.addListener(
           _ -> {
             if (lookup.isSuccess()) {
               promise.trySuccess(null);
               return;
             }
-            unresolved.add(server);
+            unresolved.add(mappings.describe(server));
             if (unresolved.size() == servers.size()) {
               promise.tryFailure(unresolvable(unresolved));
             }
@@ -123,7 +127,7 @@ public final class UpstreamCluster {
     return promise;
   }
 
-  private static InitializationException unresolvable(List<Endpoint> servers) {
+  private static InitializationException unresolvable(List<String> servers) {
     return new InitializationException(
         "bootstrap_unresolvable",
         "Cannot resolve bootstrap "
@@ -362,7 +366,7 @@ public final class UpstreamCluster {
             if (probe.isSuccess()) {
               result.complete(Optional.empty());
             } else {
-              errors.add(server + ": " + probe.cause().getMessage());
+              errors.add(connector.describe(server) + ": " + probe.cause().getMessage());
             }
             if (errors.size() == bootstrapServers.size()) {
               result.complete(Optional.of(TruncatedListFormat.format(errors)));
@@ -377,11 +381,16 @@ public final class UpstreamCluster {
     return connector.mayBeOwnGateway(address);
   }
 
+  /** Returns whether the last discovery found another Kafka cluster at the address. */
+  boolean refusedInDiscovery(Endpoint address) {
+    return discovery.result().refusals().containsKey(address);
+  }
+
   BrokerProber prober() {
     return prober;
   }
 
-  /** Returns whether both have loaded the same bootstrap servers, TLS material and credentials. */
+  /** Returns whether both have loaded the same addresses, TLS material and credentials. */
   public boolean hasSameSettings(UpstreamCluster other) {
     return shared.probes().equals(other.shared.probes());
   }

@@ -2,12 +2,13 @@
 package dev.sluice.proxy.runtime.upstream;
 
 import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.metrics.BrokerHealthMetrics;
 import dev.sluice.proxy.runtime.net.NettyFutures;
 import dev.sluice.proxy.runtime.net.ProxyContext;
 import dev.sluice.proxy.runtime.upstream.SharedProbes.Run;
 import io.netty.util.concurrent.Future;
-import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -128,14 +129,14 @@ public final class UpstreamHealthMonitor {
   }
 
   private void onProbeComplete(
-      UpstreamCluster source, Endpoint address, Future<InetAddress> probe) {
+      UpstreamCluster source, Endpoint address, Future<InetSocketAddress> probe) {
     if (!source.equals(upstream) || !probing.remove(address) || !addresses.contains(address)) {
       return;
     }
     source.prober().adopt(address, probe);
     var error = Optional.ofNullable(probe.cause()).map(cause -> String.valueOf(cause.getMessage()));
     if (tracker.onProbeComplete(address, error, proxy.clock().instant())) {
-      logChange(address, error);
+      logChange(address, error, source.identity().config().addressMappings());
       if (error.isEmpty()) {
         source.retryAnonymousDiscovery();
       }
@@ -143,13 +144,13 @@ public final class UpstreamHealthMonitor {
     publish();
   }
 
-  private void logChange(Endpoint address, Optional<String> error) {
+  private void logChange(Endpoint address, Optional<String> error, AddressMappings mappings) {
     var name =
         tracker.health().brokers().stream()
             .filter(broker -> broker.address().equals(address))
             .findFirst()
             .orElseThrow()
-            .displayName();
+            .displayName(mappings);
     if (error.isPresent()) {
       LOG.atWarn()
           .addKeyValue("virtualCluster", virtualCluster)

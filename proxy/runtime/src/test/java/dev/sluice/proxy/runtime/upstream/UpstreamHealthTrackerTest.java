@@ -5,6 +5,7 @@ import static dev.sluice.proxy.runtime.upstream.UpstreamHealthTracker.RETENTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.upstream.BrokerHealth.ProbeError;
 import dev.sluice.proxy.runtime.upstream.UpstreamHealth.Status;
 import java.time.Instant;
@@ -124,6 +125,8 @@ class UpstreamHealthTrackerTest {
   }
 
   private List<String> names() {
-    return tracker.health().brokers().stream().map(BrokerHealth::displayName).toList();
+    return tracker.health().brokers().stream()
+        .map(broker -> broker.displayName(AddressMappings.NONE))
+        .toList();
   }
 }

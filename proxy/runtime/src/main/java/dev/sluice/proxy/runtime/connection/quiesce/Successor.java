@@ -3,6 +3,7 @@ package dev.sluice.proxy.runtime.connection.quiesce;
 
 import dev.sluice.proxy.runtime.connection.forward.ForwardingPath;
 import dev.sluice.proxy.runtime.connection.state.SharedConnectionContext;
+import dev.sluice.proxy.runtime.upstream.BrokerRouteVerifier;
 
 /**
  * What replaces the generation that serves a connection. {@link #decide} is the one place that
@@ -29,8 +30,15 @@ public sealed interface Successor {
 
     /** Returns whether the connection's present broker connection may not be used any more. */
     boolean needsNewBroker(ForwardingPath path) {
-      return path.broker().isConnected()
-          && !context.hasSameUpstreamSettings(path.state().context());
+      var channel = path.broker().currentChannel();
+      if (channel.isEmpty()) {
+        return false;
+      }
+      var current = path.state().context();
+      var broker = BrokerRouteVerifier.of(channel.get()).endpoint();
+      boolean sameAddress =
+          context.config().addressMappings().agreesWith(current.config().addressMappings(), broker);
+      return !sameAddress || !context.hasSameUpstreamSettings(current);
     }
 
     /** Returns whether the proxy has logged in for the client with credentials that change. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.sluice.proxy.runtime.StubBroker;
 import dev.sluice.proxy.runtime.TestNetworkContexts;
 import dev.sluice.proxy.runtime.TestSocket;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.net.TlsContexts;
 import dev.sluice.proxy.runtime.net.Transport;
 import dev.sluice.proxy.runtime.upstream.BrokerConnector;
@@ -34,6 +35,7 @@ class ClientInfoTest {
           new BrokerConnector(
                   TestNetworkContexts.create(transport, eventLoopGroup, new SimpleMeterRegistry()),
                   TlsContexts.PLAINTEXT,
+                  AddressMappings.NONE,
                   GatewayAddresses.NONE,
                   _ -> {})
               .connect(peer.endpoint(), eventLoopGroup.next());
