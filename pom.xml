@@ -101,6 +101,8 @@
     <tests.simulationJit>${tests.withoutC2}</tests.simulationJit>
     <tests.agent></tests.agent>
     <tests.heap>1g</tests.heap>
+    <!-- Where the tests' proxies write their tokens. A proxy that a test kills leaves its file behind. -->
+    <tests.tokens>${project.build.directory}/tokens</tests.tokens>
     <!-- With the default MetaspaceSize, loading classes triggers several full collections in every JVM. -->
     <tests.jvm>-Xmx${tests.heap} -XX:+UseSerialGC -XX:MetaspaceSize=256m ${tests.jit} ${tests.agent} -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.jvm>
   </properties>
@@ -518,6 +520,9 @@
           <configuration>
             <argLine>${tests.jvm}</argLine>
             <groups>${tests.tags}</groups>
+            <environmentVariables>
+              <RUNTIME_DIRECTORY>${tests.tokens}</RUNTIME_DIRECTORY>
+            </environmentVariables>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -610,6 +615,9 @@
         <configuration>
           <argLine>${tests.jvm}</argLine>
           <groups>${tests.tags}</groups>
+          <environmentVariables>
+            <RUNTIME_DIRECTORY>${tests.tokens}</RUNTIME_DIRECTORY>
+          </environmentVariables>
           <skip>${tests.skipUnit}</skip>
           <forkCount>${tests.forks}</forkCount>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>

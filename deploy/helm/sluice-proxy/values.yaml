@@ -48,7 +48,7 @@ networkPolicy:
   managementFrom: []
 
 # A Secret whose key "token" is the bearer token for the management API. Without it, whoever can connect can read the
-# status and the metrics, and callers inside the pod, including a service mesh's sidecar, can change anything.
+# metrics, and each pod creates its own token for the rest. Commands that run in the pod find that token by themselves.
 tokenSecret: ""
 
 # Secrets to mount, as DIRECTORY: SECRET. Each key becomes the file /etc/sluice/secrets/DIRECTORY/KEY.

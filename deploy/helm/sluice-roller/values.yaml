@@ -60,7 +60,8 @@ management:
   bindAddress: 0.0.0.0
   port: 9191
 
-# A Secret whose key "token" is the bearer token for the status API and the metrics. Without it, any pod can read them.
+# A Secret whose key "token" is the bearer token for the status API and the metrics. Without it, any pod can read the
+# metrics, but the status only through kubectl exec or kubectl port-forward.
 tokenSecret: ""
 
 # Secrets to mount, as DIRECTORY: SECRET. Each key becomes the file /etc/sluice/secrets/DIRECTORY/KEY.

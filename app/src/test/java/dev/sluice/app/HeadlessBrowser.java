@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.http.GeneratedTokens;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -123,6 +124,12 @@ public final class HeadlessBrowser implements AutoCloseable {
   public void open(String uri) throws Exception {
     call("Emulation.setFocusEmulationEnabled", Map.of("enabled", true));
     call("Page.navigate", Map.of("url", uri));
+  }
+
+  /** Gives the open dashboard its server's generated token, as if the user had entered it. */
+  public void useGeneratedToken() throws Exception {
+    var token = GeneratedTokens.read(URI.create(evaluate("location.origin").asText() + "/"));
+    evaluate("sessionStorage.setItem('sluice-token', " + quote(token) + "); true");
   }
 
   /** Waits for the server to respond, then opens the page. */

@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * responses.
  */
 public final class HttpServers {
+  static final String METRICS_PATH = "/metrics";
 
   private static final int MAX_HEADER_BYTES = 8 * 1024;
 
@@ -83,7 +84,7 @@ public final class HttpServers {
    * @param scrape supplies the metrics in Prometheus text format
    */
   public static void registerMetrics(RoutesConfig routes, Supplier<String> scrape) {
-    routes.get("/metrics", ctx -> ctx.contentType(PROMETHEUS_TEXT).result(scrape.get()));
+    routes.get(METRICS_PATH, ctx -> ctx.contentType(PROMETHEUS_TEXT).result(scrape.get()));
   }
 
   /** Responds with the body as JSON. */

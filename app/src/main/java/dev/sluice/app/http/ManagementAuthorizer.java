@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.http;
 
-import dev.sluice.proxy.runtime.tls.TextFile;
 import io.javalin.http.Context;
-import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,25 +18,53 @@ import org.slf4j.LoggerFactory;
  * Authorizes every request to the HTTP endpoints of the proxy and the roller.
  *
  * <p>A configured token is required for everything except the probes and the dashboard's static
- * files. Without one, anyone who can connect may read, and only local callers may make changes.
+ * files. Without one, a {@link GeneratedToken} is required for changes, and for the status unless
+ * the caller is on loopback. The metrics are then open.
  */
-public final class ManagementAuthorizer {
+public final class ManagementAuthorizer implements AutoCloseable {
+  /**
+   * Followed by the digest of a configuration file. Without a configured token, a caller who has
+   * the whole file may learn what became of it. The Helm chart's hook has no other credential.
+   */
+  public static final String CONFIGURATION_FILES_PATH = "/api/v1/configuration-files/";
 
   private static final Logger LOG = LoggerFactory.getLogger(ManagementAuthorizer.class);
   private static final String BEARER = "bearer ";
   private static final Set<String> READ_METHODS = Set.of("GET", "HEAD");
 
-  private static final int SAFE_TOKEN_LENGTH = 16;
+  private final Optional<TokenFile> configured;
+  private final GeneratedToken generated;
+  private final String bindAddress;
+  private final Predicate<String> isKnownDigest;
 
-  private final Optional<Path> tokenFile;
+  /**
+   * Creates an authorizer, which must be closed.
+   *
+   * @param isKnownDigest tests whether a digest is that of the server's configuration file
+   */
+  public ManagementAuthorizer(
+      Optional<Path> tokenFile, String bindAddress, Predicate<String> isKnownDigest) {
+    this(tokenFile, GeneratedToken.create(), bindAddress, isKnownDigest);
+  }
 
-  /** A file that is cut off while it is rotated must not leave a token that is easy to guess. */
-  private final int minTokenLength;
+  ManagementAuthorizer(
+      Optional<Path> tokenFile,
+      GeneratedToken generated,
+      String bindAddress,
+      Predicate<String> isKnownDigest) {
+    this.configured = tokenFile.map(TokenFile::new);
+    this.generated = generated;
+    this.bindAddress = bindAddress;
+    this.isKnownDigest = isKnownDigest;
+  }
 
-  public ManagementAuthorizer(Optional<Path> tokenFile) {
-    this.tokenFile = tokenFile;
-    int length = tokenFile.flatMap(ManagementAuthorizer::firstLine).orElse("").length();
-    this.minTokenLength = Math.clamp(length, 1, SAFE_TOKEN_LENGTH);
+  /** Writes the generated token, unless one is configured. Call once the server owns its port. */
+  public void publishToken(int port) {
+    if (configured.isEmpty()) {
+      generated
+          .publish(new InetSocketAddress(bindAddress, port))
+          .ifPresent(file -> LOG.atInfo().log("Wrote the management token to {}", file));
+    }
   }
 
   /** Rejects the request with 401 or 403 unless it is allowed. Must run before every route. */
@@ -46,21 +73,18 @@ public final class ManagementAuthorizer {
       return; // Health checkers send any Host or none. The handlers call mayReadStatus.
     }
     boolean readOnly = READ_METHODS.contains(ctx.method().name());
-    if (tokenFile.isEmpty()) {
-      checkAnonymous(ctx, readOnly);
+    boolean hasToken = hasValidToken(ctx);
+    if (configured.isEmpty() && !hasToken) {
+      checkHost(ctx);
     }
     if (readOnly && Dashboard.serves(ctx.path())) {
       return;
     }
     checkOrigin(ctx);
-    if (!mayReadStatus(ctx)) {
-      ctx.header("WWW-Authenticate", "Bearer");
-      throw new ProblemException(
-          401,
-          "The bearer token is missing or invalid. Send the first line of the server's token file; on the command line, use --token-file. A rotated token needs 16 characters, or as many as the first.");
-    }
-    if (tokenFile.isPresent()) {
+    if (hasToken) {
       LimitedConnector.exemptFromEviction(ctx);
+    } else if (!readOnly || !mayReadWithoutToken(ctx)) {
+      throw tokenRequired(ctx);
     }
     if (!readOnly) {
       LOG.atInfo()
@@ -73,24 +97,46 @@ public final class ManagementAuthorizer {
     }
   }
 
-  /** Returns whether the caller sent the token or, if none is configured, an allowed Host. */
+  private boolean mayReadWithoutToken(Context ctx) {
+    if (configured.isPresent()) {
+      return false;
+    }
+    var path = ctx.path();
+    if (isLoopback(ctx.ip()) || path.equals(HttpServers.METRICS_PATH)) {
+      return true;
+    }
+    return path.startsWith(CONFIGURATION_FILES_PATH)
+        && isKnownDigest.test(path.substring(CONFIGURATION_FILES_PATH.length()));
+  }
+
+  /** Returns whether the caller of a probe may also see its reasons. */
   public boolean mayReadStatus(Context ctx) {
-    return tokenFile.isEmpty() ? isHostAllowed(ctx, true) : hasValidToken(ctx);
+    return hasValidToken(ctx) || (mayReadWithoutToken(ctx) && isHostAllowed(ctx));
   }
 
-  /** A posted configuration can use the proxy's keys, so being a local caller is not enough. */
-  public void authorizePostedConfig(Context ctx) {
-    if (!hasValidToken(ctx)) {
-      throw forbidden(
-          "Posting a configuration requires a token. Start the proxy with management.tokenFile, or edit its configuration file and run 'sluice reload --dry-run' without -c, so that the proxy reads the file itself.");
+  private ProblemException tokenRequired(Context ctx) {
+    if (configured.isPresent()) {
+      ctx.header("WWW-Authenticate", "Bearer");
+      return new ProblemException(
+          401,
+          "The bearer token is missing or invalid. Send the first line of the server's token file; on the command line, use --token-file. A rotated token needs 16 characters, or as many as the first.");
     }
+    var file = generated.publish(new InetSocketAddress(bindAddress, ctx.req().getLocalPort()));
+    if (file.isEmpty()) {
+      return forbidden(
+          "This request needs a token, but the server cannot write one to a file. Its log says why.");
+    }
+    ctx.header("WWW-Authenticate", "Bearer");
+    return new ProblemException(
+        401,
+        "Unauthorized",
+        "This request needs the token in %s, which only the server's user and root can read. Run the command as one of them, or pass a copy with --token-file. If the server has its own file system, as in a container or with PrivateTmp, the file is there."
+            .formatted(file.get()),
+        Map.of("tokenFile", file.get().toString()));
   }
 
-  private static void checkAnonymous(Context ctx, boolean readOnly) {
-    if (!readOnly && !isLoopback(ctx.ip())) {
-      throw forbidden("Changes from another host require a token. Set management.tokenFile.");
-    }
-    if (!isHostAllowed(ctx, readOnly)) {
+  private static void checkHost(Context ctx) {
+    if (!isHostAllowed(ctx)) {
       throw forbidden(
           (ctx.host() == null ? "A request without a Host header" : "Host '" + ctx.host() + "'")
               + " is not allowed. Use 127.0.0.1 or configure a token.");
@@ -98,9 +144,9 @@ public final class ManagementAuthorizer {
   }
 
   /** DNS rebinding needs a host name. Scrapers behind a sidecar use an IP address. */
-  private static boolean isHostAllowed(Context ctx, boolean readOnly) {
+  private static boolean isHostAllowed(Context ctx) {
     var host = stripPort(ctx.host());
-    return !isLoopback(ctx.ip()) || isLoopbackName(host) || (readOnly && isIpAddress(host));
+    return !isLoopback(ctx.ip()) || host.equalsIgnoreCase("localhost") || isIpAddress(host);
   }
 
   private static void checkOrigin(Context ctx) {
@@ -119,41 +165,12 @@ public final class ManagementAuthorizer {
     if (header == null || !header.toLowerCase(Locale.ROOT).startsWith(BEARER)) {
       return false;
     }
-    return isValidToken(header.substring(BEARER.length()).strip());
-  }
-
-  /** Returns whether a token is configured and equals the given one. Blocks on file I/O. */
-  public boolean isValidToken(String token) {
-    var expected = readToken();
-    return expected.isPresent() && constantTimeEquals(expected.get(), token);
-  }
-
-  private static boolean constantTimeEquals(String expected, String actual) {
-    return MessageDigest.isEqual(
-        expected.getBytes(StandardCharsets.UTF_8), actual.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Reads the file on every request, so that the token can be rotated without a restart. */
-  public Optional<String> readToken() {
-    return tokenFile
-        .flatMap(ManagementAuthorizer::firstLine)
-        .filter(token -> token.length() >= minTokenLength);
-  }
-
-  private static Optional<String> firstLine(Path file) {
-    try {
-      return Optional.of(TextFile.readFirstLine(file).strip());
-    } catch (IOException _) {
-      return Optional.empty();
-    }
+    var token = header.substring(BEARER.length()).strip();
+    return configured.isPresent() ? configured.get().matches(token) : generated.matches(token);
   }
 
   private static String stripPort(@Nullable String hostAndPort) {
     return hostAndPort == null ? "" : hostAndPort.replaceFirst(":[0-9]+$", "");
-  }
-
-  private static boolean isLoopbackName(String name) {
-    return name.equalsIgnoreCase("localhost") || isLoopback(name);
   }
 
   private static boolean isLoopback(String address) {
@@ -171,5 +188,11 @@ public final class ManagementAuthorizer {
     } catch (IllegalArgumentException _) {
       return Optional.empty();
     }
+  }
+
+  /** Removes the generated token's file. */
+  @Override
+  public void close() {
+    generated.close();
   }
 }

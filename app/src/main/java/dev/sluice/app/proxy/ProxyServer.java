@@ -2,7 +2,7 @@
 package dev.sluice.app.proxy;
 
 import dev.sluice.app.console.Signals;
-import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.http.TokenFile;
 import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.app.proxy.api.FailureWebhook;
 import dev.sluice.app.proxy.api.LifecycleStateMetrics;
@@ -117,17 +117,18 @@ public final class ProxyServer implements AutoCloseable {
         ManagementServer.start(
             connector, config.proxy().maxShutdownDuration(), proxy, reloader, registry::scrape);
     this.watcher = new ConfigWatcher(reloader, configFile);
+    // A generated token is not needed, because only its user can take over.
     var tokenFile = config.management().tokenFile();
     this.takeOverServer =
         new TakeOverServer(
             proxy,
             management,
             config.management().bindAddress(),
-            token ->
-                tokenFile.isEmpty() || new ManagementAuthorizer(tokenFile).isValidToken(token));
+            token -> tokenFile.isEmpty() || new TokenFile(tokenFile.get()).matches(token));
   }
 
   private void onStarted() {
+    management.publishToken();
     takeOverServer.start();
     watcher.start();
     started.complete(true);
@@ -167,7 +168,7 @@ public final class ProxyServer implements AutoCloseable {
       throws InterruptedException {
     var management = config.management();
     var connector = ManagementConnector.create(management);
-    var token = new ManagementAuthorizer(management.tokenFile()).readToken();
+    var token = management.tokenFile().map(TokenFile::new).flatMap(TokenFile::read);
     var client = TakeOverClient.request(management.bindAddress(), management.port(), token);
     try {
       if (configFile.path().isPresent()) { // Options on the command line cannot be cut off.

@@ -41,10 +41,11 @@ async function confirmAndRun({ action, label, hasDryRun, description }, name) {
   const preview = hasDryRun
     ? await post(`${path}?dryRun=true`).then(
         (impact) => [renderImpactWarning(impact), renderImpact(impact, "Effect on connections")],
-        (error) => [notice("warning", `Cannot preview the effect on clients: ${error.message}`)],
+        (error) => error.status !== 401 && [notice("warning", `Cannot preview the effect on clients: ${error.message}`)],
       )
     : [];
-  if (!(await confirm(`${label} ${name}?`, label, element("p", {}, description), ...preview))) {
+  // There is no preview if the operator has canceled the prompt for the token.
+  if (!preview || !(await confirm(`${label} ${name}?`, label, element("p", {}, description), ...preview))) {
     return;
   }
   try {

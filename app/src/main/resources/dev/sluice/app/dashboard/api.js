@@ -7,7 +7,7 @@ import { showToast } from "./page.js";
 /** Refreshes do not overlap, so a request that never completed would stop them. */
 const GET_TIMEOUT_MS = 30_000;
 const TOKEN_KEY = "sluice-token";
-const TOKEN_REQUIRED = "A token is required. Reload the page to enter it.";
+const TOKEN_REQUIRED = "A token is required. To enter it, try again or reload the page.";
 
 /** A failed request, with the response's status and body. */
 export class ApiError extends Error {
@@ -24,9 +24,10 @@ let prompt;
 let declined = false;
 let submitted = false;
 
-async function promptForToken() {
+/** @param tokenFile where the server has written its token, unless the operator has configured one */
+async function promptForToken(tokenFile) {
   const rejected = submitted || sessionStorage.getItem(TOKEN_KEY) !== null;
-  const token = await showTokenDialog(rejected);
+  const token = await showTokenDialog(rejected, tokenFile);
   declined = token === undefined;
   submitted = !declined;
   if (declined) {
@@ -56,8 +57,9 @@ async function send(method, path, timeoutMs) {
     if (declined) {
       throw new ApiError(401, TOKEN_REQUIRED);
     }
+    const { tokenFile } = await response.json().catch(() => ({}));
     if (token === sessionStorage.getItem(TOKEN_KEY)) {
-      await (prompt ??= promptForToken());
+      await (prompt ??= promptForToken(tokenFile));
     }
   }
 }

@@ -31,14 +31,18 @@ function openPrompt(title, body, confirmLabel) {
 }
 
 /** Resolves to the token entered, or to undefined if the user cancels. */
-export async function showTokenDialog(rejected) {
+export async function showTokenDialog(rejected, tokenFile) {
   const input = element("input", { type: "password", "aria-label": "token", autocomplete: "off", form: "prompt-form", autofocus: true });
   const confirmed = await confirm(
     "Management token required",
     "Submit",
     rejected && notice("error", "The token was rejected."),
-    element("p", {}, "Enter the token from this process's management token file."),
+    tokenFile
+      ? element("p", {}, "Enter the token from ", element("code", {}, tokenFile), ", where Sluice runs. Only its user and root can read that file, and the token changes when Sluice restarts.")
+      : element("p", {}, "Enter the token from this process's management token file."),
     input,
   );
-  return confirmed ? input.value : undefined;
+  const token = input.value.trim();
+  input.value = "";
+  return confirmed ? token : undefined;
 }

@@ -69,6 +69,7 @@ final class DashboardFixture {
     browser.open("http://127.0.0.1:" + fixture.server.port() + "/");
     browser.awaitText("#counts", "2 serving");
     browser.awaitText("#live[data-live=yes]", "live");
+    browser.useGeneratedToken();
     return fixture;
   }
 

@@ -95,6 +95,7 @@ class DashboardTest {
         .contains("payments");
 
     conflictingSocket.close();
+    browser.useGeneratedToken();
     browser.click("[data-cluster=payments] [data-action=start]");
     browser.awaitText("#prompt-title", "Start payments?");
     browser.click("#prompt button[value=yes]");
@@ -177,6 +178,7 @@ class DashboardTest {
 
     browser.click("#clients-toggles [data-key=address]");
     browser.awaitText("#clients td.column-value", "127.0.0.1");
+    browser.useGeneratedToken();
     browser.click("#clients [data-action=close-all]");
     browser.awaitText("#prompt[open]", "127.0.0.1");
     browser.click("#prompt-confirm");

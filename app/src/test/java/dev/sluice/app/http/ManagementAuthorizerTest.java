@@ -10,6 +10,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.TestReloaders;
+import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.config.ConfigSchema;
 import dev.sluice.app.proxy.api.ManagementConnector;
 import dev.sluice.app.proxy.api.ManagementServer;
@@ -156,13 +157,47 @@ class ManagementAuthorizerTest {
   }
 
   @Test
-  void shouldRejectPostedConfigWhenNoTokenIsConfigured() throws Exception {
+  void shouldRequireGeneratedTokenForEveryChange() throws Exception {
     disableToken();
-    for (var path : List.of(RELOAD, RELOAD + "/", RELOAD + "?dryRun=true")) {
-      assertThat(send("POST", path, config("name: other")).statusCode()).isEqualTo(403);
-      assertThat(send("POST", path, config("name: other"), TOKEN).statusCode()).isEqualTo(403);
+
+    for (var route : server.routes()) {
+      var parts = route.replaceAll("[{}]", "").split(" ", 2);
+      boolean change = parts[0].equals("POST");
+      assertThat(status(parts[0], parts[1]) == 401).as(route).isEqualTo(change);
+      assertThat(status(parts[0], parts[1], TOKEN) == 401).as(route).isEqualTo(change);
     }
-    assertThat(status("POST", RELOAD)).isEqualTo(200);
+    assertThat(proxy.isStopping()).isFalse();
+    try (var client = new ManagementClient(URI.create(url()), Optional.empty())) {
+      var preview =
+          client.postForOutcome(
+              RELOAD + "?dryRun=true", config("name: other") + "#".repeat(500_000));
+      assertThat(preview.path("source").asText()).isEqualTo("request body");
+    }
+    try (var client = new ManagementClient(URI.create(url()), Optional.empty())) {
+      assertThat(client.postAndWait(CLUSTERS + "/orders/drain", () -> {}).path("state").asText())
+          .isEqualTo("stopped");
+    }
+  }
+
+  @Test
+  void shouldAskForGeneratedTokenAtFirstChangeInDashboard() throws Exception {
+    disableToken();
+    try (var browser = HeadlessBrowser.start(directory)) {
+      browser.open(url() + "/");
+      browser.awaitText("#counts", "1 serving");
+
+      browser.click("[data-cluster=orders] [data-action=drain]");
+      browser.awaitText("#prompt[open]", "Enter the token from");
+      var token = Files.readString(Path.of(browser.text("#prompt code"))).strip();
+      browser.evaluate("window.field = document.querySelector('#prompt input'); true");
+      browser.type(token);
+      browser.press(HeadlessBrowser.Key.ENTER);
+
+      browser.awaitText("#prompt[open]", "Drain orders?");
+      assertThat(browser.evaluate("field.value").asText()).isEmpty();
+      browser.click("#prompt-confirm");
+      browser.awaitText("#counts", "1 stopped");
+    }
   }
 
   @Test
@@ -177,7 +212,8 @@ class ManagementAuthorizerTest {
             url().replace("127.0.0.1", "localhost"))) {
       assertThat(status("POST", RELOAD, "Origin", origin)).as(origin).isEqualTo(403);
     }
-    assertThat(status("POST", RELOAD, "Origin", url())).isEqualTo(200);
+    var token = "Bearer " + GeneratedTokens.read(URI.create(url()));
+    assertThat(status("POST", RELOAD, "Origin", url(), "Authorization", token)).isEqualTo(200);
   }
 
   @Test

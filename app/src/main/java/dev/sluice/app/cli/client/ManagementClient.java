@@ -4,11 +4,13 @@ package dev.sluice.app.cli.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import dev.sluice.app.console.CommandFailedException;
+import dev.sluice.app.http.GeneratedToken;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.http.TokenFile;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.proxy.runtime.tls.TlsConfig;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,7 +26,10 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/** HTTP client for the management API of a running proxy or roller. */
+/**
+ * HTTP client for the management API of a running proxy or roller. If it has no token and the
+ * server asks for one, it reads the server's {@link GeneratedToken}.
+ */
 public final class ManagementClient implements AutoCloseable {
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
@@ -35,8 +40,15 @@ public final class ManagementClient implements AutoCloseable {
   private static final int UNAUTHORIZED = 401;
   private static final int NOT_FOUND = 404;
 
+  /** During a take-over, the next request can reach the other process, which has another token. */
+  private static final int MAX_TOKEN_ATTEMPTS = 5;
+
   private final URI baseUrl;
-  private final Optional<String> token;
+  private final boolean hasExplicitToken;
+
+  /** The token that the user has given, or else the one that the server has generated, if read. */
+  private Optional<String> token;
+
   private final boolean customTrust;
 
   /** Distinguishes a server that went away from one that was never reachable. */
@@ -59,6 +71,7 @@ public final class ManagementClient implements AutoCloseable {
       URI baseUrl, Optional<String> token, Optional<SSLContext> tls, boolean customTrust) {
     // User info is never sent, and must not appear in error messages.
     this.baseUrl = URI.create(baseUrl.toString().replaceFirst("//[^/]*@(?=[^/])", "//"));
+    this.hasExplicitToken = token.isPresent();
     this.token = token;
     this.customTrust = customTrust;
     var builder = HttpClient.newBuilder().connectTimeout(CONNECT_TIMEOUT);
@@ -78,7 +91,7 @@ public final class ManagementClient implements AutoCloseable {
     String host = address.contains(":") ? "[" + address + "]" : address;
     return new ManagementClient(
         URI.create(config.scheme() + "://" + host + ":" + config.port()),
-        new ManagementAuthorizer(config.tokenFile()).readToken(),
+        config.tokenFile().map(TokenFile::new).flatMap(TokenFile::read),
         config.tls().flatMap(TlsConfig::key).map(ManagementClientTls::trustOnlyCertificateOf),
         true);
   }
@@ -102,19 +115,23 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   public JsonNode get(String path) throws InterruptedException {
-    return parseResponse(send(newRequest(path).GET().build()));
+    return parseResponse(send(newRequest(path).GET()));
   }
 
-  /** Sends a GET request and returns empty on 404. */
+  /**
+   * Sends a GET request and returns empty on 404. A server that hides from callers without its
+   * generated token what does not exist responds with 401 instead.
+   */
   public Optional<JsonNode> find(String path) throws InterruptedException {
-    var response = send(newRequest(path).GET().build());
-    return response.statusCode() == NOT_FOUND
-        ? Optional.empty()
-        : Optional.of(parseResponse(response));
+    var response = send(newRequest(path).GET());
+    if (response.statusCode() == NOT_FOUND || findTokenFile(response).isPresent()) {
+      return Optional.empty();
+    }
+    return Optional.of(parseResponse(response));
   }
 
   public JsonNode post(String path) throws InterruptedException {
-    return parseResponse(send(newRequest(path).POST(BodyPublishers.noBody()).build()));
+    return parseResponse(send(newRequest(path).POST(BodyPublishers.noBody())));
   }
 
   /**
@@ -124,17 +141,21 @@ public final class ManagementClient implements AutoCloseable {
    * @param whileWaiting called about ten times a second
    */
   public JsonNode postAndWait(String path, Progress whileWaiting) throws InterruptedException {
-    var _ = send(newRequest("/livez").GET().build()); // Tells a lost server from a missing one.
+    var _ = send(newRequest("/livez").GET()); // Tells a lost server from a missing one.
     var request =
         newRequest(path + (path.contains("?") ? "&" : "?") + "wait=true")
             .timeout(OPERATION_TIMEOUT)
             .POST(BodyPublishers.noBody());
-    var response = http.sendAsync(request.build(), BodyHandlers.ofString());
+    return parseResult(sendWithToken(request, built -> sendAndWait(built, whileWaiting)), "state");
+  }
+
+  private HttpResponse<String> sendAndWait(HttpRequest request, Progress whileWaiting)
+      throws InterruptedException {
+    var response = http.sendAsync(request, BodyHandlers.ofString());
     try {
       while (true) {
         try {
-          return parseResult(
-              response.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS), "state");
+          return response.get(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         } catch (TimeoutException _) {
           whileWaiting.update();
         }
@@ -166,7 +187,9 @@ public final class ManagementClient implements AutoCloseable {
    */
   public JsonNode postForOutcome(String path, String text) throws InterruptedException {
     var body = text.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(text);
-    return parseResult(send(newRequest(path).POST(body).build()), "outcome");
+    // A server that closes the connection with an unread body could lose its request for the token.
+    var request = newRequest(path).expectContinue(!text.isEmpty()).POST(body);
+    return parseResult(send(request), "outcome");
   }
 
   public boolean isReachable() throws InterruptedException {
@@ -188,10 +211,13 @@ public final class ManagementClient implements AutoCloseable {
   }
 
   private HttpRequest.Builder newRequest(String path) {
-    var builder = HttpRequest.newBuilder(baseUrl.resolve(path)).timeout(REQUEST_TIMEOUT);
+    return HttpRequest.newBuilder(baseUrl.resolve(path)).timeout(REQUEST_TIMEOUT);
+  }
+
+  private HttpRequest withToken(HttpRequest.Builder request) {
     try {
-      token.ifPresent(t -> builder.header("Authorization", "Bearer " + t));
-      return builder;
+      token.ifPresent(value -> request.setHeader("Authorization", "Bearer " + value));
+      return request.build();
     } catch (IllegalArgumentException _) {
       // The exception is dropped because it quotes the token.
       throw CommandFailedException.withRemedy(
@@ -201,7 +227,46 @@ public final class ManagementClient implements AutoCloseable {
     }
   }
 
-  private HttpResponse<String> send(HttpRequest request) throws InterruptedException {
+  private interface Sender {
+    HttpResponse<String> send(HttpRequest request) throws InterruptedException;
+  }
+
+  private HttpResponse<String> send(HttpRequest.Builder request) throws InterruptedException {
+    return sendWithToken(request, this::sendOnce);
+  }
+
+  /** A request that got a 401 response has had no effect, so it can be sent again. */
+  private HttpResponse<String> sendWithToken(HttpRequest.Builder request, Sender sender)
+      throws InterruptedException {
+    var response = sender.send(withToken(request));
+    for (int attempt = 0; attempt < MAX_TOKEN_ATTEMPTS && !hasExplicitToken; attempt++) {
+      var generated =
+          findTokenFile(response).flatMap(file -> GeneratedToken.readFor(serverAddress(), file));
+      if (generated.isEmpty()) {
+        break;
+      }
+      token = generated;
+      response = sender.send(withToken(request));
+    }
+    return response;
+  }
+
+  /** Returns the file that a server names when it asks for its generated token. */
+  private static Optional<String> findTokenFile(HttpResponse<String> response) {
+    if (response.statusCode() != UNAUTHORIZED) {
+      return Optional.empty();
+    }
+    return Optional.ofNullable(parseBody(response).path("tokenFile").textValue());
+  }
+
+  /** Returns the address that {@code HttpClient} connects to, which is the host's first. */
+  private InetSocketAddress serverAddress() {
+    int defaultPort = isPlaintext(baseUrl) ? 80 : 443;
+    return new InetSocketAddress(
+        baseUrl.getHost(), baseUrl.getPort() < 0 ? defaultPort : baseUrl.getPort());
+  }
+
+  private HttpResponse<String> sendOnce(HttpRequest request) throws InterruptedException {
     try {
       var response = http.send(request, BodyHandlers.ofString());
       receivedResponse = true;

@@ -6,7 +6,8 @@ import dev.sluice.app.console.CommandFailedException;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.Terminal;
 import dev.sluice.app.http.Json;
-import dev.sluice.app.proxy.api.ReloadJson;
+import dev.sluice.app.http.ManagementAuthorizer;
+import dev.sluice.app.proxy.api.ConfigurationFileJson;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
 import dev.sluice.proxy.runtime.tls.FileReference;
@@ -77,7 +78,7 @@ public final class AwaitReloadCommand implements Callable<Integer> {
               waits.add("Waiting for the proxy at " + address + ": " + reason);
           case Progress.Rejected(var report) -> {
             terminal.out().println("The proxy at " + address + " rejected the configuration:");
-            report.forEach(terminal.out()::println);
+            report.forEach(cause -> terminal.out().println("  " + cause));
             return ExitStatus.FAILURE;
           }
         }
@@ -114,26 +115,15 @@ public final class AwaitReloadCommand implements Callable<Integer> {
   private static Progress findProgress(String address, ManagementConfig management, String digest)
       throws InterruptedException {
     try (var client = ManagementClient.forInstance(address, management)) {
-      var file = client.find("/api/v1/configuration-files/" + digest);
-      if (file.isEmpty()) {
+      var response = client.find(ManagementAuthorizer.CONFIGURATION_FILES_PATH + digest);
+      if (response.isEmpty()) {
         return new Progress.Pending("It has not read the file yet.");
       }
-      long number = file.get().path("reload").asLong();
-      if (number == 0) {
-        var status = client.get(ApiPaths.CLUSTERS);
-        return status.path("state").asText().equals("starting")
-                || status.path("shuttingDown").asBoolean()
-            ? new Progress.Pending("It is starting or stopping.")
-            : new Progress.Applied();
-      }
-      var reload = client.get("/api/v1/reloads/" + number);
-      return switch (reload.path("outcome").asText()) {
-        case "applied", "unchanged" -> new Progress.Applied();
-        case "running", "superseded" -> new Progress.Pending("It is reloading.");
-        case "aborted" -> new Progress.Pending("It is starting or stopping.");
-        default ->
-            new Progress.Rejected(
-                ReloadTable.formatCauses(Json.fromTree(reload, ReloadJson.class)));
+      var file = Json.fromTree(response.get(), ConfigurationFileJson.class);
+      return switch (file.state()) {
+        case APPLIED -> new Progress.Applied();
+        case PENDING -> new Progress.Pending("It is starting, reloading or stopping.");
+        case REJECTED -> new Progress.Rejected(file.causes());
       };
     } catch (CommandFailedException e) {
       // The remedy is left out, because it names options that this command does not have.

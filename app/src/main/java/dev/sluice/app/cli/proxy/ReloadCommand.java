@@ -27,13 +27,13 @@ import picocli.CommandLine.Option;
     name = "reload",
     description = {
       "Reload the configuration of a running proxy and wait for the result.",
-      "To preview a file before you install it, use --dry-run with -c. Relative paths are resolved against the directory of the proxy's own file. Sending a file requires --token-file, and the file cannot refer to environment variables.",
+      "To preview a file before you install it, use --dry-run with -c. Relative paths are resolved against the directory of the proxy's own file. The file cannot refer to environment variables.",
       "The exit status is 1 if the configuration was rejected or could not be applied to every virtual cluster, if a dry run predicts that, or if a connection was force-closed or a request may have been lost."
     },
     footer = {
       "",
       "Examples:",
-      "  sluice reload -c next.yaml --dry-run --token-file token",
+      "  sluice reload -c next.yaml --dry-run",
       "  sluice reload --dry-run",
       "  sluice reload"
     })

@@ -68,25 +68,7 @@ public final class ReloadTable {
       lines.add(
           "Reload %d (%s) failed at %s:"
               .formatted(failure.number(), failure.trigger(), failure.at()));
-      lines.addAll(formatCauses(failure));
-    }
-    return lines;
-  }
-
-  /** Formats the causes of a failed reload as indented lines. */
-  static List<String> formatCauses(ReloadJson result) {
-    var lines = new ArrayList<String>();
-    if (result.warnings() != null) {
-      result.warnings().forEach(warning -> lines.add("  " + warning));
-    }
-    result.formatIssues().forEach(issue -> lines.add("  " + issue));
-    result
-        .sections()
-        .forEach(section -> lines.add("  Changing " + section + " requires a process restart."));
-    if (result.virtualClusters() != null) {
-      result.virtualClusters().stream()
-          .filter(cluster -> List.of("failed", "aborted").contains(cluster.outcome()))
-          .forEach(cluster -> lines.add("  " + cluster.name() + ": " + cluster.message()));
+      failure.formatCauses().forEach(cause -> lines.add("  " + cause));
     }
     return lines;
   }

@@ -77,7 +77,7 @@ final class RollServeCommand implements Callable<Integer> {
       defaultValue = "127.0.0.1",
       description =
           "The address for the dashboard, probes, metrics and API; 0.0.0.0 in a pod. Without"
-              + " --token-file, anyone who can connect may read them. Default: ${DEFAULT-VALUE}.")
+              + " --token-file, other hosts may read only the probes and metrics. Default: ${DEFAULT-VALUE}.")
   private String bindAddress = "";
 
   @Option(

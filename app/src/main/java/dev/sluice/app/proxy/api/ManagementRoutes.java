@@ -64,6 +64,7 @@ final class ManagementRoutes {
 
   ManagementRoutes(
       ManagementConfig config,
+      ManagementAuthorizer authorizer,
       Duration shutdownTimeout,
       Proxy proxy,
       ConfigReloader reloader,
@@ -72,7 +73,7 @@ final class ManagementRoutes {
     this.proxy = proxy;
     this.config = config;
     this.shutdownTimeout = shutdownTimeout;
-    this.authorizer = new ManagementAuthorizer(config.tokenFile());
+    this.authorizer = authorizer;
     this.reloader = reloader;
     this.traffic = traffic;
     this.scrape = scrape;
@@ -95,7 +96,7 @@ final class ManagementRoutes {
     routes.post("/api/v1/stop", this::stop);
     routes.get("/api/v1/log-level", ctx -> respond(ctx, Map.of("level", logLevel.level())));
     routes.post("/api/v1/log-level", this::setLogLevel);
-    new ReloadRoutes(reloader, authorizer).register(routes);
+    new ReloadRoutes(reloader, proxy).register(routes);
     routes.get("/openapi.json", ctx -> ctx.contentType(ContentType.JSON).result(openApi()));
     Dashboard.register(routes);
     if (config.prometheus()) {

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.api;
 
 import dev.sluice.app.http.Dashboard;
 import dev.sluice.app.http.HttpServers;
+import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.proxy.lifecycle.Readiness;
 import dev.sluice.proxy.runtime.Proxy;
@@ -31,6 +32,7 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
   private static final Duration STOP_RESPONSE_TIMEOUT = Duration.ofSeconds(5);
 
   private final Javalin javalin;
+  private final ManagementAuthorizer authorizer;
   private final ManagementRoutes routes;
   private final Proxy proxy;
   private final ManagementConnector tls;
@@ -50,7 +52,11 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
     this.proxy = proxy;
     this.tls = connector;
     this.reloader = reloader;
-    this.routes = new ManagementRoutes(config, shutdownTimeout, proxy, reloader, traffic, scrape);
+    this.authorizer =
+        new ManagementAuthorizer(
+            config.tokenFile(), config.bindAddress(), reloader::isDigestOfFile);
+    this.routes =
+        new ManagementRoutes(config, authorizer, shutdownTimeout, proxy, reloader, traffic, scrape);
     this.javalin =
         HttpServers.start(
             config.bindAddress(), config.port(), connector::createConnector, routes::register);
@@ -94,6 +100,11 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
   @Override
   public int port() {
     return javalin.port();
+  }
+
+  /** See {@link ManagementAuthorizer#publishToken}. */
+  public void publishToken() {
+    authorizer.publishToken(port());
   }
 
   /** Adds a point to the traffic history. Public, so that tests need not wait for the interval. */
@@ -162,5 +173,6 @@ public final class ManagementServer implements ManagementEndpoint, AutoCloseable
     trafficSampler.shutdownNow();
     routes.awaitStopResponses(STOP_RESPONSE_TIMEOUT);
     javalin.stop();
+    authorizer.close();
   }
 }

@@ -16,6 +16,7 @@ import dev.sluice.proxy.runtime.cluster.DryRunResult;
 import dev.sluice.proxy.runtime.drain.DrainReport;
 import dev.sluice.proxy.runtime.reload.ReloadReport.ClusterReport;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -111,5 +112,21 @@ public record ReloadJson(
     return issues == null
         ? List.of()
         : issues.stream().map(issue -> issue.toConfigIssue().format(source)).toList();
+  }
+
+  /** Formats the causes of a failed reload, one for each line. */
+  public List<String> formatCauses() {
+    var lines = new ArrayList<String>();
+    if (warnings != null) {
+      lines.addAll(warnings);
+    }
+    lines.addAll(formatIssues());
+    sections.forEach(section -> lines.add("Changing " + section + " requires a process restart."));
+    if (virtualClusters != null) {
+      virtualClusters.stream()
+          .filter(cluster -> List.of("failed", "aborted").contains(cluster.outcome()))
+          .forEach(cluster -> lines.add(cluster.name() + ": " + cluster.message()));
+    }
+    return lines;
   }
 }

@@ -5,8 +5,11 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.ProblemException;
 import dev.sluice.app.http.QueryFlags;
+import dev.sluice.app.proxy.api.ConfigurationFileJson.State;
 import dev.sluice.app.proxy.reload.ConfigReloader;
 import dev.sluice.app.proxy.reload.ReloadResult;
+import dev.sluice.proxy.lifecycle.ProxyState;
+import dev.sluice.proxy.runtime.Proxy;
 import dev.sluice.proxy.runtime.reload.ReloadReport;
 import dev.sluice.proxy.runtime.tls.TextFile;
 import io.javalin.config.RoutesConfig;
@@ -16,8 +19,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
@@ -52,11 +55,11 @@ final class ReloadRoutes {
           "application/x-www-form-urlencoded");
 
   private final ConfigReloader reloader;
-  private final ManagementAuthorizer authorizer;
+  private final Proxy proxy;
 
-  ReloadRoutes(ConfigReloader reloader, ManagementAuthorizer authorizer) {
+  ReloadRoutes(ConfigReloader reloader, Proxy proxy) {
     this.reloader = reloader;
-    this.authorizer = authorizer;
+    this.proxy = proxy;
   }
 
   void register(RoutesConfig routes) {
@@ -65,7 +68,7 @@ final class ReloadRoutes {
     routes.get(RELOADS_PATH + "{number}", this::getByNumber);
     routes.get(
         "/api/v1/unapplied-files", ctx -> respond(ctx, UnappliedJson.of(reloader.findUnapplied())));
-    routes.get("/api/v1/configuration-files/{digest}", this::getFile);
+    routes.get(ManagementAuthorizer.CONFIGURATION_FILES_PATH + "{digest}", this::getFile);
   }
 
   private void reload(Context ctx) {
@@ -109,7 +112,7 @@ final class ReloadRoutes {
     if (ctx.contentLength() <= 0) {
       return dryRun ? reloader.planFile(TRIGGER) : reloader.reloadFile(TRIGGER);
     }
-    authorizer.authorizePostedConfig(ctx);
+
     checkContentType(ctx);
     if (!dryRun) {
       throw new ProblemException(
@@ -169,7 +172,24 @@ final class ReloadRoutes {
       throw notFound(
           "This digest does not match the configuration file that the proxy has read last.");
     }
-    respond(ctx, Map.of("reload", number.getAsLong()));
+    respond(ctx, describeFile(number.getAsLong()));
+  }
+
+  private ConfigurationFileJson describeFile(long number) {
+    if (number == 0) {
+      boolean running = !proxy.isStopping() && proxy.state() != ProxyState.STARTING;
+      return new ConfigurationFileJson(number, running ? State.APPLIED : State.PENDING, List.of());
+    }
+    var result = reloader.result(number);
+    if (result.isEmpty()) {
+      return new ConfigurationFileJson(number, State.PENDING, List.of());
+    }
+    var reload = ReloadJson.of(result.get());
+    return switch (reload.outcome()) {
+      case "applied", "unchanged" -> new ConfigurationFileJson(number, State.APPLIED, List.of());
+      case "superseded", "aborted" -> new ConfigurationFileJson(number, State.PENDING, List.of());
+      default -> new ConfigurationFileJson(number, State.REJECTED, reload.formatCauses());
+    };
   }
 
   private void getByNumber(Context ctx) {

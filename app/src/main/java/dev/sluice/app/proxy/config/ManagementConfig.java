@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
  *
  * @param port the port, or 0 for an ephemeral port
  * @param tls the TLS settings, or empty for plain HTTP
- * @param tokenFile a file whose first line is the required bearer token; if empty, only local
- *     callers may make changes
+ * @param tokenFile a file whose first line is the required bearer token; if empty, the proxy
+ *     generates one
  * @param readiness determines when the proxy is ready
  * @param readinessRequiresUpstream whether a virtual cluster is ready only if a broker is reachable
  * @param prometheus whether {@code GET /metrics} is enabled
@@ -84,7 +84,7 @@ public record ManagementConfig(
     return tls.isEmpty() && !isLoopback();
   }
 
-  boolean isLoopback() {
+  private boolean isLoopback() {
     if (bindAddress.equals("localhost")) {
       return true;
     }

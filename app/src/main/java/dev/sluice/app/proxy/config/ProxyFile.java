@@ -135,11 +135,6 @@ record ProxyFile(
       section.error(
           "tokenFile", "cannot read file " + FileReference.describeSecretFile(tokenFile.get()));
     }
-    if (!management.isLoopback() && tokenFile.isEmpty()) {
-      section.warning(
-          "bindAddress",
-          "non-loopback address without tokenFile; other hosts can read the status, but changes are accepted only from this host");
-    }
     if (management.isExposedWithoutTls()) {
       section.warning(
           "bindAddress",

@@ -153,6 +153,13 @@ public final class ConfigReloader {
         : OptionalLong.empty();
   }
 
+  /**
+   * Returns whether the text is the digest of the file at its last read, which proves knowing it.
+   */
+  public boolean isDigestOfFile(String text) {
+    return text.matches("[0-9a-f]{64}") && findReloadOf(text).isPresent();
+  }
+
   /** Returns whether the reload has been requested and has not completed. */
   public boolean isInProgress(long number) {
     return history.isInProgress(number);

@@ -48,7 +48,7 @@ public final class RollStatusServer implements AutoCloseable {
       RollStatusTracker tracker,
       Supplier<String> scrape,
       Optional<RollControllerHealth> health) {
-    this.authorizer = new ManagementAuthorizer(tokenFile);
+    this.authorizer = new ManagementAuthorizer(tokenFile, bindAddress, _ -> false);
     this.tracker = tracker;
     this.javalin =
         HttpServers.start(
@@ -84,7 +84,10 @@ public final class RollStatusServer implements AutoCloseable {
       RollStatusTracker tracker,
       Supplier<String> scrape,
       RollControllerHealth health) {
-    return new RollStatusServer(bindAddress, port, tokenFile, tracker, scrape, Optional.of(health));
+    var server =
+        new RollStatusServer(bindAddress, port, tokenFile, tracker, scrape, Optional.of(health));
+    server.authorizer.publishToken(server.port());
+    return server;
   }
 
   private void register(
@@ -151,5 +154,6 @@ public final class RollStatusServer implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     javalin.stop();
+    authorizer.close();
   }
 }

@@ -11,6 +11,7 @@ import dev.sluice.app.HttpFlood;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.OpenApiValidator;
 import dev.sluice.app.TestReloaders;
+import dev.sluice.app.http.GeneratedTokens;
 import dev.sluice.app.proxy.config.ManagementConfig;
 import dev.sluice.proxy.filter.api.ApiSelector;
 import dev.sluice.proxy.filter.api.Filter;
@@ -424,7 +425,7 @@ class ManagementServerTest {
   }
 
   @Test
-  void shouldAcceptLocalStopWhenNoTokenIsConfigured() throws Exception {
+  void shouldAcceptStopWithGeneratedToken() throws Exception {
     assertThat(post("/api/v1/stop").statusCode()).isEqualTo(202);
     await("the proxy is shutting down").atMost(TIMEOUT).until(proxy::isStopping);
   }
@@ -432,7 +433,7 @@ class ManagementServerTest {
   @Test
   void shouldRejectOversizedBody() throws Exception {
     var request =
-        HttpRequest.newBuilder(uri("/api/v1/stop"))
+        GeneratedTokens.request(uri("/api/v1/stop"))
             .POST(BodyPublishers.ofString("x".repeat(100_000)))
             .build();
 
@@ -496,20 +497,20 @@ class ManagementServerTest {
   @Test
   void shouldReturnProblemForRejectedRequest() throws Exception {
     var host = "Host: localhost";
-    var post = "POST /api/v1/reload HTTP/1.1";
+    var token = "Authorization: Bearer " + GeneratedTokens.read(uri("/"));
     assertProblem(404, sendRaw("GET /nowhere HTTP/1.1", host));
-    assertProblem(405, sendRaw("DELETE /api/v1/reload HTTP/1.1", host));
-    assertProblem(405, sendRaw("PUT /livez HTTP/1.1", host));
-    assertProblem(400, sendRaw("POST /api/v1/reload?dryRun=perhaps HTTP/1.1", host));
+    assertProblem(405, sendRaw("DELETE /api/v1/reload HTTP/1.1", host, token));
+    assertProblem(405, sendRaw("PUT /livez HTTP/1.1", host, token));
+    assertProblem(400, sendRaw("POST /api/v1/reload?dryRun=perhaps HTTP/1.1", host, token));
     assertProblem(411, postStop(BodyPublishers.ofInputStream(InputStream::nullInputStream)));
     assertProblem(413, postStop(BodyPublishers.ofString("x".repeat(100_000))));
-    assertProblem(403, sendRaw(post, host, "Content-Length: 1"));
+    assertProblem(401, sendRaw("POST /api/v1/reload HTTP/1.1", host));
   }
 
   private String postStop(BodyPublisher body) throws Exception {
     var response =
         http.send(
-            HttpRequest.newBuilder(uri("/api/v1/stop"))
+            GeneratedTokens.request(uri("/api/v1/stop"))
                 .version(HttpClient.Version.HTTP_1_1)
                 .POST(body)
                 .build(),
@@ -647,7 +648,7 @@ class ManagementServerTest {
   }
 
   private HttpResponse<String> post(String path, String... headers) throws Exception {
-    var request = HttpRequest.newBuilder(uri(path)).POST(BodyPublishers.noBody());
+    var request = GeneratedTokens.request(uri(path)).POST(BodyPublishers.noBody());
     for (int i = 0; i < headers.length; i += 2) {
       request.header(headers[i], headers[i + 1]);
     }

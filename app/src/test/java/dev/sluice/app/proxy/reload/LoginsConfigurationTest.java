@@ -136,6 +136,7 @@ class LoginsConfigurationTest {
     "kafka:9092, 'kafka:9092,evil:9092', logins",
     "a.properties, other.properties, logins",
     "tls: {}, '', logins",
+    "'kafka:9092', 'kafka:9092\\n      addressMappings: [{ advertised: b:1, connectTo: evil:1 }]', logins",
     "tls: {}, tls: { trust: { insecure: true } }, logins",
     "discovery.properties, other.properties, discovery",
     "users.txt, other.txt, usersFile",
@@ -146,7 +147,9 @@ class LoginsConfigurationTest {
 
     assertThat(PostedCredentialsValidator.validate(accept(CONFIG.replace("alice", "eve")), own))
         .isEmpty();
-    assertThat(PostedCredentialsValidator.validate(accept(CONFIG.replace(from, to)), own))
+    assertThat(
+            PostedCredentialsValidator.validate(
+                accept(CONFIG.replace(from, to.translateEscapes())), own))
         .anyMatch(issue -> issue.message().contains(key));
   }
 

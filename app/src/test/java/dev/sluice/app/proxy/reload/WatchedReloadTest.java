@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.config.ConfigSchema;
+import dev.sluice.app.http.GeneratedTokens;
 import dev.sluice.app.proxy.ProxyServer;
 import dev.sluice.app.proxy.config.ProxyConfigLoader;
 import dev.sluice.app.proxy.config.ProxyConfigLoader.Result.Accepted;
@@ -29,7 +30,6 @@ import java.io.IOException;
 import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
@@ -419,7 +419,7 @@ class WatchedReloadTest {
   private String exchange(String method, String path) throws Exception {
     var uri = URI.create("http://127.0.0.1:" + server.managementPort() + path);
     return http.send(
-            HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody()).build(),
+            GeneratedTokens.request(uri).method(method, BodyPublishers.noBody()).build(),
             BodyHandlers.ofString())
         .body();
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.bench.process;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -136,11 +137,13 @@ public final class RunningProxy implements AutoCloseable {
   private String send(String method, String path) throws IOException, InterruptedException {
     var uri = URI.create("http://127.0.0.1:" + managementPort + path);
     var request =
-        HttpRequest.newBuilder(uri)
-            .method(method, BodyPublishers.noBody())
-            .timeout(TIMEOUT)
-            .build();
-    var response = HTTP.send(request, BodyHandlers.ofString());
+        HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody()).timeout(TIMEOUT);
+    var response = HTTP.send(request.build(), BodyHandlers.ofString());
+    if (response.statusCode() == 401) {
+      var tokenFile = new ObjectMapper().readTree(response.body()).path("tokenFile").asText();
+      request.header("Authorization", "Bearer " + Files.readString(Path.of(tokenFile)).strip());
+      response = HTTP.send(request.build(), BodyHandlers.ofString());
+    }
     if (response.statusCode() != 200) {
       throw new IOException(
           "%s returned HTTP %d: %s".formatted(uri, response.statusCode(), response.body()));

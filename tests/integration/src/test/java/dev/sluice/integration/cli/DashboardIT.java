@@ -120,6 +120,7 @@ class DashboardIT {
                   assertThat(
                           browser.evaluate("fetch('/metrics').then(each => each.text())").asText())
                       .containsPattern("requests_in_flight\\{virtual_cluster=\"orders\"} [1-9]"));
+      browser.useGeneratedToken();
       clickAndConfirm("orders", "drain");
       browser.awaitText("[data-cluster=orders] .badge", "draining");
       browser.awaitText("[data-cluster=orders] .drain", " remaining, timeout in ");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.app.console.ExitStatus;
+import dev.sluice.app.http.GeneratedTokens;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
@@ -93,7 +94,7 @@ class ProxyProcessIT {
       try (var http = HttpClient.newHttpClient()) {
         // The path of every change is logged, even if it does not exist.
         var uri = URI.create("http://127.0.0.1:" + (port + 2) + "/" + "x".repeat(7000));
-        var change = HttpRequest.newBuilder(uri).POST(BodyPublishers.noBody()).timeout(TIMEOUT);
+        var change = GeneratedTokens.request(uri).POST(BodyPublishers.noBody()).timeout(TIMEOUT);
         for (int i = 0; i < 700; i++) {
           http.send(change.build(), BodyHandlers.discarding());
         }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.http.GeneratedTokens;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.io.IOException;
@@ -126,7 +127,8 @@ final class MatrixProxy implements AutoCloseable {
 
   private JsonNode send(String method, String path) throws IOException, InterruptedException {
     var request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + managementPort + "/api/v1/" + path))
+        GeneratedTokens.request(
+                URI.create("http://127.0.0.1:" + managementPort + "/api/v1/" + path))
             .method(method, HttpRequest.BodyPublishers.noBody())
             .timeout(TIMEOUT)
             .build();

@@ -62,7 +62,7 @@ class ProxyUnitIT {
         """
         systemctl stop 'sluice-*'
         systemctl disable sluice-proxy
-        rm -r /opt/sluice* /etc/systemd/system/sluice-*
+        rm -r /run/sluice /opt/sluice* /etc/systemd/system/sluice-*
         userdel sluice
         """);
   }
@@ -90,6 +90,32 @@ class ProxyUnitIT {
     host.run(RELOAD);
     assertListening(9392);
     assertThat(unitProperty("MainPID")).isEqualTo(pid);
+  }
+
+  @Test
+  void shouldLetOnlyOwnUserAndRootMakeChanges() throws Exception {
+    var sluice = " /opt/sluice/bin/sluice ";
+    host.run("runuser -u nobody --" + sluice + "status");
+    for (var command : List.of("drain kafka", "reload", "stop")) {
+      assertThat(host.run("runuser -u nobody --" + sluice + command + " 2>&1", 1))
+          .contains("/run/sluice/127.0.0.1-9190.token");
+    }
+    assertListening(9192);
+
+    host.run("runuser -u sluice --" + sluice + "drain kafka");
+    host.run(sluice + "start kafka");
+  }
+
+  @Test
+  void shouldReloadUnderUnitWithoutRuntimeDirectory() throws Exception {
+    host.run("sed -i /^RuntimeDirectory/d /etc/systemd/system/sluice-proxy.service");
+    host.run("systemctl daemon-reload; systemctl restart sluice-proxy");
+    awaitReady();
+    host.write(CONFIG_FILE, CONFIG.replace("9192", "9392"));
+
+    host.run(RELOAD);
+
+    assertListening(9392);
   }
 
   @Test
@@ -129,6 +155,7 @@ class ProxyUnitIT {
       host.run(GuidePage.findBlock(UPGRADE, "systemd-run"));
       awaitSuccess("! systemctl is-active sluice-proxy");
       assertThat(unitProperty("Result")).isEqualTo("success");
+      host.run("/opt/sluice/bin/sluice reload");
       JavaClients.produce(producer, TOPIC, 10);
 
       host.run(GuidePage.findBlock(UPGRADE, "set-environment"));

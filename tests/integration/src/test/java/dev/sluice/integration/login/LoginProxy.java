@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.sluice.app.http.GeneratedTokens;
 import dev.sluice.integration.fixture.RawKafkaClient;
 import dev.sluice.integration.fixture.SecuredCluster;
 import dev.sluice.integration.fixture.SluiceProcess;
@@ -304,7 +305,7 @@ final class LoginProxy implements AutoCloseable {
 
   private String call(String method, String path) throws IOException, InterruptedException {
     var request =
-        HttpRequest.newBuilder(URI.create(managementUrl() + path))
+        GeneratedTokens.request(URI.create(managementUrl() + path))
             .method(method, HttpRequest.BodyPublishers.noBody());
     var body = http.send(request.build(), HttpResponse.BodyHandlers.ofString()).body();
     responses.add(body);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.awaitility.Awaitility.await;
 
+import dev.sluice.app.http.GeneratedTokens;
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.integration.fixture.ClientImpactAssertions;
@@ -120,7 +121,7 @@ class GracefulShutdownIT {
 
   private void post(String path) throws IOException, InterruptedException {
     var uri = managementUri("/api/v1/virtual-clusters/" + path);
-    send(HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.noBody()).build());
+    send(GeneratedTokens.request(uri).POST(HttpRequest.BodyPublishers.noBody()).build());
   }
 
   private static String send(HttpRequest request) throws IOException, InterruptedException {
