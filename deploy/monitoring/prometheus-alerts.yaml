@@ -86,7 +86,7 @@ groups:
         expr: increase(sluice_log_dropped_lines_total[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} dropped log lines, which may include audit records"
+          summary: "{{ $labels.instance }} dropped log lines, and audited requests may be waiting"
           runbook: docs/proxy/troubleshooting.md#log-lines-are-dropped
 
       - alert: SluiceReloadFailing

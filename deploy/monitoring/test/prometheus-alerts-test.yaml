@@ -365,7 +365,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
-              summary: "a:9190 dropped log lines, which may include audit records"
+              summary: "a:9190 dropped log lines, and audited requests may be waiting"
               runbook: docs/proxy/troubleshooting.md#log-lines-are-dropped
       - alertname: SluiceLogLinesDropped
         eval_time: 30m

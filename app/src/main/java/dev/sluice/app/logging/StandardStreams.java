@@ -31,7 +31,7 @@ public final class StandardStreams {
     public static final MetricDefinition DROPPED_LINES =
         MetricDefinition.counter(
             "sluice.log.dropped.lines",
-            "Number of log lines, including audit records, that were dropped because standard error or standard output was too slow or failed. `sluice roll serve` has it too.",
+            "Number of log lines that were dropped because standard error or standard output was too slow or failed. `sluice roll serve` has it too.",
             "Detect gaps in the log. `SluiceLogLinesDropped` fires on any increase.");
 
     private Metrics() {}

@@ -4,9 +4,11 @@ package dev.sluice.app.logging;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.proxy.runtime.filterchain.LosslessLog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -78,6 +80,58 @@ class QueuedOutputStreamTest {
 
     assertThat(stream.droppedLines()).isEqualTo(2);
     assertThat(gaps).isEmpty();
+  }
+
+  @Test
+  void shouldKeepLosslessLineBeyondCapacityAndWaitForIt() throws Exception {
+    stream.startQueueing();
+    stream.write((event("a") + event("b")).getBytes(UTF_8));
+    var logged = new CompletableFuture<Boolean>();
+
+    var result =
+        LosslessLog.submit(
+            () -> {
+              new PrintStream(stream, false, UTF_8).print(event("c"));
+              logged.complete(true);
+            });
+    logged.join();
+    stream.awaitWritten(Duration.ofMillis(1));
+    assertThat(result).isNotDone();
+
+    reading.complete(true);
+    result.join();
+    assertThat(written.toString(UTF_8)).endsWith(event("c"));
+    assertThat(stream.droppedLines()).isZero();
+  }
+
+  @Test
+  void shouldRepeatLosslessLineThatFullDiskHasCutOff() {
+    var disk =
+        new OutputStream() {
+          private boolean hasFailed;
+
+          @Override
+          public void write(int value) throws IOException {
+            if (written.size() == 3 && !hasFailed) {
+              hasFailed = true;
+              throw new IOException("No space left on device");
+            }
+            written.write(value);
+          }
+
+          @Override
+          public void write(byte[] bytes, int offset, int length) throws IOException {
+            for (int i = 0; i < length; i++) {
+              write(bytes[offset + i]);
+            }
+          }
+        };
+    var log = new QueuedOutputStream(disk, 2500, gaps::add);
+    log.startQueueing();
+
+    LosslessLog.submit(() -> new PrintStream(log, false, UTF_8).print("record\n")).join();
+
+    assertThat(written.toString(UTF_8)).isEqualTo("rec\nrecord\n");
   }
 
   /** Returns two lines with 1,002 bytes. */

@@ -76,6 +76,9 @@ class RuntimeModulesTest {
           // Its steps run on a virtual thread of their own.
           .and()
           .doNotHaveFullyQualifiedName("dev.sluice.proxy.runtime.cluster.GenerationFactory")
+          // It waits for the log on a thread of its own.
+          .and()
+          .doNotHaveFullyQualifiedName("dev.sluice.proxy.runtime.filterchain.LosslessLog")
           .should()
           .accessTargetWhere(
               describe("the target is a blocking call", RuntimeModulesTest::isBlockingCall))

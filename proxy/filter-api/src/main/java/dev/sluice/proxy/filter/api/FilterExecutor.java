@@ -42,4 +42,18 @@ public interface FilterExecutor {
    *     if the connection closes first.
    */
   <T> CompletionStage<T> submit(long memoryBytes, Callable<T> task);
+
+  /**
+   * Runs an action that logs lines which must not be lost, such as audit records. The proxy drops
+   * other lines while the reader of its log stalls. The wait does not count toward the filter's
+   * {@code timeout}, and holds up only this connection.
+   *
+   * @param logging runs on a thread that all virtual clusters share, so it must only log
+   * @return completes once the lines have been written to standard error or standard output, or
+   *     have been passed to another appender. For a request, it fails if the connection closes
+   *     first.
+   */
+  default CompletionStage<Void> logWithoutLoss(Runnable logging) {
+    return CompletableFuture.runAsync(logging, Runnable::run);
+  }
 }

@@ -70,6 +70,9 @@ public final class FilterChainInvocation {
     /** Reserves memory for a filter's task. The wait is canceled if the connection closes. */
     MemoryReservation reserveMemory(long bytes);
 
+    /** Cancels the future if the connection closes first. */
+    void cancelOnClose(CompletableFuture<?> future);
+
     void countRejection();
 
     /** Returns the map behind {@link FilterContext#connectionState}. */
@@ -88,12 +91,16 @@ public final class FilterChainInvocation {
   private final int firstFilter;
   private final List<FilterContext> contexts;
 
-  // Waiting for memory, or for a response behind the client's long poll, is not the filter's time.
+  // Waiting for memory, the log or a response behind the client's long poll, is not the filter's
+  // time.
   private final AtomicInteger waits = new AtomicInteger();
   private final AtomicLong waitNanos = new AtomicLong();
 
   /** Whether {@link InlineFilter}s are running, which must not start asynchronous work. */
   private boolean inline;
+
+  /** Whether the response is being filtered. */
+  private volatile boolean responding;
 
   /** The patches of the filters from this index on have been handed to a streaming patcher. */
   private int firstPatchedFilter = Integer.MAX_VALUE;
@@ -325,6 +332,7 @@ public final class FilterChainInvocation {
   }
 
   private CompletionStage<ApiMessage> filterResponseFrom(int index, ApiMessage unpatched) {
+    responding = true;
     if (index < firstFilter) {
       return completedFuture(unpatched);
     }
@@ -425,6 +433,21 @@ public final class FilterChainInvocation {
 
   private final class TaskExecutor implements FilterExecutor {
     private final AtomicInteger unfinished = new AtomicInteger();
+
+    @Override
+    public CompletionStage<Void> logWithoutLoss(Runnable logging) {
+      if (inline) {
+        return unavailableInline();
+      }
+      var resumeTimeout = suspendTimeout();
+      var written = LosslessLog.submit(logging);
+      // A request whose connection has closed is never forwarded. A response reports what has
+      // already happened, and a stalled log lets no new request of that kind through.
+      if (!responding) {
+        connection.cancelOnClose(written);
+      }
+      return written.whenCompleteAsync((_, _) -> resumeTimeout.run(), chain.executor());
+    }
 
     @Override
     public <T> CompletionStage<T> submit(long memoryBytes, Callable<T> task) {

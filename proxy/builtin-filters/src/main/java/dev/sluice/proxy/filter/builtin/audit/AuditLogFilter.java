@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.apache.kafka.common.message.CreateAclsRequestData;
@@ -25,7 +24,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractResponse;
 
-/** Logs the requests of selected APIs and their results. Stateless and thread-safe. */
+/**
+ * Logs the requests of selected APIs and their results, and forwards each only once its record has
+ * been written. Stateless and thread-safe.
+ */
 final class AuditLogFilter implements Filter {
 
   /** Bounds the text that is kept for each ACL until the response arrives. */
@@ -59,13 +61,6 @@ final class AuditLogFilter implements Filter {
   public CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
     var resources = ResourceNameExtractor.extract(request);
     boolean validateOnly = ResourceNameExtractor.isValidateOnly(request);
-    sink.accept(context, new AuditLogEntry.Request(resources, validateOnly));
-    if (AuditText.split(resources).size() > AuditText.MAX_PARTS) {
-      // Forwarding it would let a client hide a resource behind others.
-      return CompletableFuture.completedFuture(
-          new CloseConnection(
-              "the request names too many resources for the audit log; send smaller requests"));
-    }
     if (request instanceof CreateAclsRequestData || request instanceof DeleteAclsRequestData) {
       var acls =
           resources.stream()
@@ -75,7 +70,19 @@ final class AuditLogFilter implements Filter {
     } else if (validateOnly) {
       context.attach(new PendingRequest(List.of(), true));
     }
-    return RequestFilterResult.forward(request);
+    var written = write(context, new AuditLogEntry.Request(resources, validateOnly));
+    if (AuditText.split(resources).size() > AuditText.MAX_PARTS) {
+      // Forwarding it would let a client hide a resource behind others.
+      return written.thenApply(
+          _ ->
+              new CloseConnection(
+                  "the request names too many resources for the audit log; send smaller requests"));
+    }
+    return written.thenCompose(_ -> RequestFilterResult.forward(request));
+  }
+
+  private CompletionStage<Void> write(FilterContext context, AuditLogEntry entry) {
+    return context.executor().logWithoutLoss(() -> sink.accept(context, entry));
   }
 
   @Override
@@ -88,13 +95,12 @@ final class AuditLogFilter implements Filter {
         results.set(i, request.acls().get(i) + "=" + results.get(i));
       }
     }
-    sink.accept(
-        context,
+    var entry =
         new AuditLogEntry.Response(
             errorCounts(response, context.apiVersion()),
             results,
-            request != null && request.validateOnly()));
-    return ResponseFilterResult.forward(response);
+            request != null && request.validateOnly());
+    return write(context, entry).thenCompose(_ -> ResponseFilterResult.forward(response));
   }
 
   /** Re-encodes the response, because Kafka's generic way to count errors starts from bytes. */

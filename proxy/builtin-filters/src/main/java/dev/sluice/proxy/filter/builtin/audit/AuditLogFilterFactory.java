@@ -92,6 +92,10 @@ public final class AuditLogFilterFactory implements FilterFactory {
   }
 
   private static void log(String virtualCluster, FilterContext context, AuditLogEntry entry) {
+    if (!LOG.isInfoEnabled()) {
+      throw new IllegalStateException(
+          "The audit log is off. In your Logback file, set the level of dev.sluice.AuditLog to INFO.");
+    }
     var parts =
         AuditText.split(
             switch (entry) {

@@ -27,7 +27,9 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -89,6 +91,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   private @Nullable DecodeTask requestTask;
   private @Nullable DecodeTask responseTask;
 
+  private final List<CompletableFuture<?>> canceledOnClose = new ArrayList<>();
   private boolean filteringRequest;
 
   ConnectionFilters(
@@ -539,6 +542,16 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
   }
 
   @Override
+  public void cancelOnClose(CompletableFuture<?> future) {
+    runOnEventLoop(
+        () -> {
+          canceledOnClose.removeIf(CompletableFuture::isDone);
+          canceledOnClose.add(future);
+        },
+        () -> future.cancel(false));
+  }
+
+  @Override
   public ConcurrentMap<Class<?>, Object> filterStates() {
     return filterStates;
   }
@@ -571,6 +584,7 @@ final class ConnectionFilters implements FilterChainInvocation.Connection {
       responseTask.cancel();
       responseTask = null;
     }
+    canceledOnClose.forEach(future -> future.cancel(false));
     invocations = null;
     releaseRetainedChain();
     filteringRequest = false;
