@@ -41,13 +41,13 @@ async function promptForToken(tokenFile) {
 }
 
 /** Sends a request, prompting for the token until the server accepts it or the user cancels. */
-async function send(method, path, timeoutMs) {
+async function send(method, path, createSignal) {
   for (;;) {
     const token = sessionStorage.getItem(TOKEN_KEY);
     let response;
     try {
       const headers = token ? { Authorization: `Bearer ${token}` } : {};
-      response = await fetch(path, { method, headers, signal: timeoutMs && AbortSignal.timeout(timeoutMs) });
+      response = await fetch(path, { method, headers, signal: createSignal?.() });
     } catch {
       throw new ApiError(0, "Cannot connect to Sluice. Check that it is still running.");
     }
@@ -64,8 +64,8 @@ async function send(method, path, timeoutMs) {
   }
 }
 
-async function request(method, path, timeoutMs) {
-  const response = await send(method, path, timeoutMs);
+async function request(method, path, createSignal) {
+  const response = await send(method, path, createSignal);
   const text = await response.text();
   const body = text && response.headers.get("content-type")?.includes("json") ? JSON.parse(text) : {};
   if (!response.ok) {
@@ -74,7 +74,7 @@ async function request(method, path, timeoutMs) {
   return body;
 }
 
-export const get = (path) => request("GET", path, GET_TIMEOUT_MS);
+export const get = (path) => request("GET", path, () => AbortSignal.timeout(GET_TIMEOUT_MS));
 
 export function post(path) {
   declined = false;
@@ -82,13 +82,13 @@ export function post(path) {
 }
 
 /** Like get, but returns undefined for a 404 response. */
-export async function getOptional(path) {
-  try {
-    return await get(path);
-  } catch (error) {
-    if (error.status === 404) {
-      return undefined;
-    }
+export const getOptional = (path) => get(path).catch(ignoreNotFound);
+
+/** Like getOptional, for a response that the server holds back. */
+export const awaitResponse = (path, signal) => request("GET", path, () => signal).catch(ignoreNotFound);
+
+function ignoreNotFound(error) {
+  if (error.status !== 404) {
     throw error;
   }
 }

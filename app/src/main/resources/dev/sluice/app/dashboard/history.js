@@ -9,15 +9,13 @@ const MAX_ACTIVITY = 6;
 const RELOAD_REASONS = new Set(["reloaded", "reload_needs_drain", "configuration_changed"]);
 
 /** Returns the reloads, restarts, drains and failures of a virtual cluster, each with a time, a label and the state whose color it has. */
-export function findMarkers({ history, previous }) {
-  const markers = history.flatMap(({ at, to, reason }) => {
+export function findMarkers({ history }) {
+  return history.flatMap(({ at, to, reason }) => {
     if (reason.code === "restarted" || RELOAD_REASONS.has(reason.code)) {
       return { at, label: reason.code === "restarted" ? "restart" : "reload", state: "initializing" };
     }
     return to === "draining" || to === "failed" ? { at, label: to === "failed" ? "failure" : "drain", state: to } : [];
   });
-  // Starting a stopped virtual cluster clears its history.
-  return previous ? [{ at: previous.stoppedAt, label: "drain", state: "draining" }, ...markers] : markers;
 }
 
 /** Renders the latest transitions of all virtual clusters. */

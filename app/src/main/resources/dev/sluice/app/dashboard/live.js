@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides when the page is refreshed: every five seconds, and every second while something is changing.
-// Refreshes never overlap, and a hidden tab sends no requests.
+// Refreshes never overlap, and a hidden tab is loaded only once.
 
 const POLL_INTERVAL_MS = 5000;
 const CHANGE_POLL_INTERVAL_MS = 1000;
@@ -14,7 +14,7 @@ let requested = false;
 export function startPolling(loader) {
   load = loader;
   document.addEventListener("visibilitychange", refreshNow);
-  refreshNow();
+  run();
 }
 
 /** Refreshes in response to the user. */

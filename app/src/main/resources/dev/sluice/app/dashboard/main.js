@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the page from the URL and from the kind of process that serves it: a proxy or a roller.
 
-import { CLUSTERS_PATH, getOptional } from "./api.js";
+import { awaitResponse, CLUSTERS_PATH, getOptional } from "./api.js";
 import { openCluster, refreshCluster } from "./cluster.js";
 import { refreshNow, startPolling } from "./live.js";
 import { refreshOverview } from "./overview.js";
@@ -10,6 +10,8 @@ import { showUnapplied } from "./reload.js";
 import { showRoll } from "./roll.js";
 
 const CURRENT_ROLL_PATH = "api/v1/rolls/current";
+/** A frozen process accepts connections, so only its silence shows that the page is out of date. */
+const RESPONSE_WAIT_MS = 3000;
 
 /** Undefined until the server has responded. */
 let isProxy;
@@ -19,10 +21,23 @@ let clusterName;
 let focusAfterLoad;
 /** A roller exits when its roll has ended, so losing the connection is then no error. */
 let rollEnded = false;
+let lastRoll;
 let refreshedAt;
+/** Ends the request with which a hidden tab waits for the result of a roll. */
+let resultWait;
 
 /** Returns whether something is changing. */
 async function refresh() {
+  const silence = setTimeout(() => showUnconfirmed("Sluice does not respond."), RESPONSE_WAIT_MS);
+  try {
+    return await refreshPage();
+  } finally {
+    clearTimeout(silence);
+    onVisibilityChange();
+  }
+}
+
+async function refreshPage() {
   const name = clusterName;
   try {
     if (isProxy === undefined) {
@@ -41,7 +56,6 @@ async function refresh() {
     }
     return clusters.some(isChanging);
   } catch (error) {
-    showConnection(error.status === 404);
     if (name === clusterName) {
       showError(error);
     }
@@ -51,20 +65,53 @@ async function refresh() {
 
 const isChanging = ({ state, drain }) => state === "initializing" || state === "draining" || drain !== undefined;
 
-/** The last status stays visible after the process exits. */
 async function refreshRoll() {
-  let roll;
   try {
-    roll = await getOptional(CURRENT_ROLL_PATH);
-  } catch {
-    showConnection(false);
-    return !rollEnded;
+    confirmRoll(await getOptional(CURRENT_ROLL_PATH));
+  } catch (error) {
+    showUnconfirmed(error.message);
   }
+  return !rollEnded;
+}
+
+function confirmRoll(roll) {
+  lastRoll = roll;
   rollEnded = roll?.result !== undefined;
+  refreshedAt = Date.now();
   showRoll(byId("roll"), byId("roll-body"), roll);
   byId("placeholder").hidden = true;
+  byId("error").hidden = true;
   showConnection(true);
-  return true;
+}
+
+/** A hidden tab does not poll, so its title must not name a state that may have changed. */
+function onVisibilityChange() {
+  if (!document.hidden) {
+    resultWait?.abort();
+    resultWait = undefined;
+  } else if (isProxy) {
+    document.title = "Sluice";
+  } else if (isProxy === false && !rollEnded && !resultWait) {
+    resultWait = new AbortController();
+    awaitRollResult(resultWait.signal);
+  }
+}
+
+/** The roller's port closes soon after the roll, and browsers delay the timers of a hidden tab by up to a minute. */
+async function awaitRollResult(signal) {
+  document.title = "roll · Sluice";
+  try {
+    while (!rollEnded) {
+      const roll = await awaitResponse(`${CURRENT_ROLL_PATH}?wait=true`, signal);
+      if (roll?.result) {
+        confirmRoll(roll);
+      }
+    }
+  } catch (error) {
+    if (!signal.aborted) {
+      showUnconfirmed(error.message);
+    }
+  }
 }
 
 function showPage(id) {
@@ -79,19 +126,36 @@ function showPlaceholder(...text) {
   refreshedAt = undefined;
 }
 
-/** Keeps stale data visible, because it may be the last that an operator can get. */
 function showError(error) {
   if (error.status === 404 && clusterName) {
+    showConnection(true);
     showPlaceholder(`Virtual cluster ${clusterName} does not exist.`, "A reload may have removed it.");
-  } else if (refreshedAt) {
-    updateChildren(byId("error"), [`Refresh failed: ${error.message} Showing the status as of ${formatTime(refreshedAt)}.`]);
-    byId("error").hidden = false;
+    document.title = `${clusterName} · Sluice`;
   } else {
-    showPlaceholder("Cannot load the status.", error.message);
+    showUnconfirmed(error.message);
   }
 }
 
+/** Keeps the last status visible but gray, because it may be the last that an operator can get. */
+function showUnconfirmed(reason) {
+  if (rollEnded) {
+    return;
+  }
+  showConnection(false);
+  if (refreshedAt) {
+    updateChildren(byId("error"), [`${reason} Showing the status as of ${formatTime(refreshedAt)}.`]);
+    byId("error").hidden = false;
+  } else {
+    showPlaceholder("Cannot load the status.", reason);
+  }
+  if (lastRoll) {
+    showRoll(byId("roll"), byId("roll-body"), { ...lastRoll, unconfirmed: true });
+  }
+  document.title = "no connection · Sluice";
+}
+
 function showConnection(connected) {
+  document.body.toggleAttribute("data-unconfirmed", !connected);
   byId("live").dataset.live = rollEnded ? "finished" : connected ? "yes" : "no";
   updateChildren(byId("live"), [rollEnded ? "roll ended" : connected ? "live" : "reconnecting"]);
 }
@@ -119,6 +183,8 @@ byId("skip").addEventListener("click", (event) => {
   event.preventDefault();
   byId("main").focus();
 });
+
+document.addEventListener("visibilitychange", onVisibilityChange);
 
 readLocation();
 startPolling(refresh);

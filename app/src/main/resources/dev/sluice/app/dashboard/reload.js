@@ -11,17 +11,17 @@ const RELOADS_PATH = "api/v1/reloads/";
 const HISTORY_SIZE = 5;
 const SUCCESS_OUTCOMES = new Set(["applied", "unchanged", "planned"]);
 
-/** Completed reloads never change, so they are cached by number. */
-const completedReloads = new Map();
+/** The earlier reloads change only with the last one. Its time is part of the key, because a new process starts again at 1. */
+let cachedHistory = {};
 
 const loadLatest = latestOnly();
 
 /** Shows the latest reload in full and earlier ones collapsed. */
 export async function showReloads(body) {
   const children = await loadLatest(async () => {
-    const last = await getOptional(`${RELOADS_PATH}last`).catch(() => undefined);
+    const last = await getOptional(`${RELOADS_PATH}last`);
     return last
-      ? [...renderReload(last), ...(await loadHistory(last.number)).map(renderCollapsed)]
+      ? [...renderReload(last), ...(await loadHistory(last)).map(renderCollapsed)]
       : [emptyState("No reloads since the proxy started.", "Edit the configuration file, then choose Reload to preview its effect on clients.")];
   });
   if (children) {
@@ -40,26 +40,29 @@ export async function showUnapplied() {
   }
   nextUnappliedCheckAt = performance.now() + UNAPPLIED_INTERVAL_MS;
   const { files = [], failures = [] } = (await getOptional("api/v1/unapplied-files")) ?? {};
-  const names = files.join(", ");
-  updateChildren(byId("unapplied"), [
-    failures.length > 0
-      ? `The proxy has rejected ${names}, and keeps running what it had before. The list of reloads on the overview says why. Correct the file and reload, or undo the change.`
-      : `The proxy does not run the current content of ${names}. Reload, or undo the change.`,
-  ]);
+  updateChildren(byId("unapplied"), [describeUnapplied(files.join(", "), failures)]);
   byId("unapplied").hidden = files.length === 0;
 }
 
-async function loadHistory(last) {
-  const history = [];
-  for (let number = last - 1; number > 0 && number >= last - HISTORY_SIZE; number--) {
-    const reload = completedReloads.get(number) ?? (await getOptional(RELOADS_PATH + number).catch(() => undefined));
-    if (reload && reload.outcome !== "running") {
-      completedReloads.set(number, reload);
-      history.push(reload);
-    }
+function describeUnapplied(names, failures) {
+  const remedy = "The list of reloads on the overview says why. Correct the file and reload, or undo the change and reload.";
+  if (failures.some(({ outcome }) => outcome === "partially_applied")) {
+    return `The proxy has applied only a part of ${names}. ${remedy}`;
   }
-  [...completedReloads.keys()].filter((number) => number < last - HISTORY_SIZE).forEach((number) => completedReloads.delete(number));
-  return history;
+  if (failures.length > 0) {
+    return `The proxy has rejected ${names}, and keeps running what it had before. ${remedy}`;
+  }
+  return `The proxy does not run the current content of ${names}. Reload, or undo the change.`;
+}
+
+async function loadHistory(last) {
+  const key = `${last.number} ${last.at}`;
+  if (cachedHistory.key !== key) {
+    const numbers = Array.from({ length: Math.min(HISTORY_SIZE, last.number - 1) }, (_, index) => last.number - 1 - index);
+    const reloads = await Promise.all(numbers.map((number) => getOptional(RELOADS_PATH + number)));
+    cachedHistory = { key, reloads: reloads.filter((reload) => reload && reload.outcome !== "running") };
+  }
+  return cachedHistory.reloads;
 }
 
 const renderCollapsed = (reload) =>
@@ -83,9 +86,6 @@ export async function planAndReload() {
       return `Reload ${formatCode(outcome)}.`;
     }
     const changed = (plan.virtualClusters ?? []).filter(({ change }) => change !== "unchanged");
-    if (changed.length === 0) {
-      return "The configuration file matches the running configuration.";
-    }
     const outdated = confirmed && notice("warning", "The configuration file has changed. Review it again.");
     if (!(await confirm("Reload the configuration?", "Reload", outdated, ...renderPlan(plan, changed)))) {
       return undefined;
@@ -108,7 +108,13 @@ async function loadPlan() {
 }
 
 const renderPlan = (plan, changed) => [
-  element("p", {}, `Reloading ${plan.source} would make these changes. Nothing has been applied yet.`),
+  element(
+    "p",
+    {},
+    changed.length > 0
+      ? `Reloading ${plan.source} would make these changes. Nothing has been applied yet.`
+      : `Reloading ${plan.source} would change no virtual cluster. It applies the rest of the file, such as the management API's certificate.`,
+  ),
   ...changed.map(({ name, impact }) => renderImpactWarning(impact, name)),
   ...renderChanges(plan),
   ...changed

@@ -2,7 +2,7 @@
 // Renders a roll: its progress, what the next batch waits for, the nodes by rack and a timeline.
 
 import {
-  announce, element, emptyState, formatDuration, formatTime, localizeTimestamps, muted, notice, pluralize, table, tag, updateChildren,
+  announce, byId, element, emptyState, formatDuration, formatTime, localizeTimestamps, muted, notice, pluralize, table, tag, updateChildren,
 } from "./page.js";
 
 const NO_ACTION = "no action required";
@@ -72,6 +72,10 @@ let lastAnnounced;
 export function showRoll(section, body, roll) {
   section.hidden = false;
   updateChildren(body, roll ? renderRoll(roll) : [element("div", { class: "panel" }, emptyState("Waiting for the first check of the cluster."))]);
+  if (roll) {
+    const subject = [roll.clusterId && `Kafka cluster ${roll.clusterId}`, roll.reason].filter(Boolean).join(" · ");
+    updateChildren(byId("roll-subject"), [subject]);
+  }
 }
 
 const seconds = (count) => (count < 1 ? "0s" : formatDuration(Math.round(count) * 1000));
@@ -139,8 +143,11 @@ function listBatches({ report, currentBatch, remainingPlan, nodes: clusterNodes,
   return [...started, ...planned, ...blocked].map((batch, index) => ({ ...batch, number: index + 1 }));
 }
 
-/** Returns why nodes are blocked. A node that a running batch passes over is not blocked if a later batch has it. */
-function listBlockers({ state, waitingFor, blocked, remainingPlan }) {
+/** Returns why nodes are blocked. A running batch holds up the others in every roll, so no node counts as blocked meanwhile. */
+function listBlockers({ state, waitingFor, blocked, remainingPlan, currentBatch }) {
+  if (currentBatch !== undefined || waitingFor?.kind === "restart") {
+    return [];
+  }
   const all = state === "halted" || waitingFor?.kind === "safety_check" ? blocked : (remainingPlan?.blocked ?? []);
   return all.filter(({ rule }) => rule !== "skipped");
 }
@@ -178,7 +185,15 @@ function describeNode({ nodeId, selected, state, requiredAction, failedCheck, so
   return { status: "planned", label: batch?.status === "planned" ? `batch ${batch.number}` : "pending" };
 }
 
-function renderHeadline({ state, nodes, waitingFor }) {
+function renderHeadline({ state, nodes, waitingFor, unconfirmed }) {
+  if (unconfirmed) {
+    return element(
+      "p",
+      { class: "roll-headline" },
+      element("strong", { class: "badge", "data-roll": "unknown" }, "unknown"),
+      "The roller does not answer, so check its output. If it has exited, run the same command again to resume.",
+    );
+  }
   const active = nodes.filter(({ status }) => status === "active").map(({ nodeId }) => nodeId);
   const text = {
     idle: "No node needs a restart or a config update.",
@@ -223,26 +238,26 @@ const tile = (name, title, value, detail) =>
   element("div", { class: "roll-tile panel", "data-key": name }, muted(title), element("b", {}, value), element("small", {}, detail));
 
 function renderTiles(roll) {
-  const { nodes, batches, blockers, report } = roll;
+  const { nodes, batches, report } = roll;
   const included = nodes.filter(({ selected, status }) => selected && status !== "excluded");
   const doneCount = included.filter(({ status }) => status === "done").length;
   const doneBatches = batches.filter(({ status }) => status === "done").length;
-  const blockedCount = new Set(blockers.map(({ nodeId }) => nodeId)).size;
-  const batchCount = batches.filter(({ status }) => status !== "blocked").length;
-  const plannedCount = batches.filter(({ status }) => status === "planned").length;
+  const count = (wanted) => included.filter(({ status }) => status === wanted).length;
   const progress = element("progress", { max: included.length || 1, value: doneCount, "aria-label": "Nodes done" });
   return element(
     "div",
     { class: "tiles" },
     tile("nodes", "Nodes done", `${doneCount} of ${included.length}`, progress),
+    // The number of batches to follow depends on the state of the cluster, so only their nodes are counted.
     tile(
       "batches",
       "Batches done",
-      batchCount > 0 ? `${doneBatches} of ${batchCount}` : "0",
+      String(doneBatches),
       [
         batches.some(({ status }) => status === "active") && "1 in progress",
-        plannedCount > 0 && `${plannedCount} to follow`,
-        blockedCount > 0 && `${pluralize(blockedCount, "node")} blocked`,
+        count("planned") > 0 && `${pluralize(count("planned"), "node")} pending`,
+        count("blocked") > 0 && `${pluralize(count("blocked"), "node")} blocked`,
+        count("failed") > 0 && `${pluralize(count("failed"), "node")} not ready`,
       ]
         .filter(Boolean)
         .join(", ") || "None left",
@@ -252,7 +267,10 @@ function renderTiles(roll) {
   );
 }
 
-function describeTimeLeft({ state, at, waitingFor, estimatedSecondsLeft, blockers }) {
+function describeTimeLeft({ state, at, waitingFor, estimatedSecondsLeft, blockers, unconfirmed }) {
+  if (unconfirmed) {
+    return ["–", "The roller does not answer"];
+  }
   if (state === "finished" || state === "halted" || state === "stopped") {
     return ["–", `${sentence(state)} at ${formatTime(at)}`];
   }
@@ -278,9 +296,10 @@ function renderNextBatch({ waitingFor, batches, blockers, nodes }) {
   const rows = [
     ...(kind === "restart" ? active.map(renderActiveNode) : []),
     ...(kind === "restart" || kind === "safety_check" ? [] : [reasonRow("wait", kind.replace("_", " "), "warning", sentence(waitingFor.message))]),
+    ...(blockers.length > 0 ? nodes.filter(({ state }) => state !== "ready").map(renderUnreadyNode) : []),
     ...blockers.map(renderBlocker),
   ];
-  const title = next || blockers.length > 0 ? `Next batch${next ? `: ${formatNodes(next.nodeIds)}` : ""}` : kind === "cluster_health" ? "Final check" : "Last batch";
+  const title = next || nodes.some(({ status }) => status === "planned" || status === "blocked") ? `Next batch${next ? `: ${formatNodes(next.nodeIds)}` : ""}` : kind === "cluster_health" ? "Final check" : "Last batch";
   const list = (items) => element("ul", { class: "roll-reasons" }, ...items);
   return (
     rows.length > 0 &&
@@ -299,6 +318,12 @@ const reasonRow = (key, label, tone, content) => element("li", { "data-key": key
 function renderActiveNode({ nodeId, state, reason, label, failedCheck }) {
   const progress = label === "reconfiguring" ? "is applying a config update" : state === "ready" ? "has not stopped yet" : `is ${reason}`;
   return reasonRow(nodeId, state === "recovering" ? RULE_LABELS.recovering : label, failedCheck ? "warning" : "active", sentence(`node ${nodeId} ${progress}`));
+}
+
+/** A node that is not ready is the usual reason why the others cannot be spared. */
+function renderUnreadyNode({ nodeId, state, reason, label, selected }) {
+  const remedy = state === "stopped" || state === "not_running" ? `Start it${selected ? "" : ", or include it in the roll"}.` : "If it does not become ready by itself, check its log.";
+  return reasonRow(`unready ${nodeId}`, label, "error", `${sentence(`node ${nodeId} is ${reason}`)}. ${remedy}`);
 }
 
 /** If several partitions block the node, shows their number and lists them on request. */

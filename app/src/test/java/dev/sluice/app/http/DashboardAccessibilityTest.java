@@ -38,22 +38,6 @@ class DashboardAccessibilityTest {
           : window.originalFetch.call(window, path, init);
       """;
 
-  /** Rejects POST requests that carry no token. */
-  private static final String REQUIRE_TOKEN_SCRIPT =
-      """
-      const plain = window.fetch;
-      window.fetch = (path, init) => {
-        if (init.method === 'POST') {
-          window.sentAuthorization = init.headers.Authorization;
-          if (!window.sentAuthorization) {
-            return Promise.resolve(new Response('{"detail":"A token is required."}',
-                { status: 401, headers: { 'content-type': 'application/problem+json' } }));
-          }
-        }
-        return plain.call(window, path, { ...init, headers: {} });
-      };
-      """;
-
   @TempDir private Path dir;
   private DashboardFixture fixture;
   private HeadlessBrowser browser;
@@ -114,19 +98,20 @@ class DashboardAccessibilityTest {
   @Test
   @Tag("acceptance")
   void shouldReloadAndEnterTokenByKeyboard() throws Exception {
-    browser.evaluate(REQUIRE_TOKEN_SCRIPT);
+    var token = browser.evaluate("sessionStorage.getItem('sluice-token')").asText();
+    browser.evaluate("sessionStorage.clear()");
     fixture.writeConfig("7s", fixture.basePort());
     tabTo("Reload…");
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#prompt[open]", "Enter the token");
     awaitFocus("token");
-    browser.type("let me in");
+    browser.type(token);
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#prompt[open]", "Nothing has been applied yet.");
     tabTo("Reload");
     browser.press(HeadlessBrowser.Key.ENTER);
     browser.awaitText("#reload-body strong", "applied");
-    assertThat(browser.evaluate("window.sentAuthorization").asText()).isEqualTo("Bearer let me in");
+
     awaitFocus("Reload…");
   }
 
@@ -136,7 +121,7 @@ class DashboardAccessibilityTest {
     browser.click("[data-cluster=orders] a");
     browser.awaitText("#cluster:not([hidden])", "Lifecycle");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(503));
-    browser.awaitText("#error:not([hidden])", "Refresh failed: The proxy is busy.");
+    browser.awaitText("#error:not([hidden])", "The proxy is busy. Showing the status as of");
     assertThat(browser.text("#cluster:not([hidden])")).contains("Lifecycle");
     browser.evaluate(STUB_STATUS_SCRIPT.formatted(404));
     browser.awaitText("#placeholder:not([hidden])", "Virtual cluster orders does not exist.");

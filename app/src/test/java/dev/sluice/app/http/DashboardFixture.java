@@ -15,8 +15,13 @@ import dev.sluice.proxy.runtime.Proxy;
 import dev.sluice.proxy.runtime.ProxyOperations;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Optional;
@@ -31,14 +36,19 @@ final class DashboardFixture {
   private final Path file;
   private final int basePort;
   private final HeadlessBrowser browser;
-  private final Proxy proxy;
-  private final ManagementServer server;
+  private Proxy proxy;
+  private ManagementServer server;
 
   private DashboardFixture(HeadlessBrowser browser, Path dir) throws Exception {
     this.browser = browser;
     this.file = dir.resolve("proxy.yaml");
-    this.basePort = LoopbackPorts.consecutive(6);
+    this.basePort = LoopbackPorts.consecutive(7);
     writeConfig("10s", basePort);
+    startProxy();
+  }
+
+  /** Starts a proxy with the file as it is now. The management port is always the same. */
+  void startProxy() {
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
     var config = ((Accepted) loader.load(file)).config();
     var registry = new SimpleMeterRegistry();
@@ -84,10 +94,14 @@ final class DashboardFixture {
 
   /** Rewrites the configuration file without triggering a reload. */
   void writeConfig(String drainTimeout, int port) throws IOException {
+    writeConfig(drainTimeout, port, basePort + 2);
+  }
+
+  void writeConfig(String drainTimeout, int port, int paymentsPort) throws IOException {
     Files.writeString(
         file,
         """
-        management: { port: 0 }
+        management: { port: %d }
         virtualClusters:
           - name: orders
             drainTimeout: %s
@@ -97,7 +111,7 @@ final class DashboardFixture {
             targetCluster: { bootstrapServers: "127.0.0.1:1" }
             gateways: [ { name: local, portIdentifiesNode: %s } ]
         """
-            .formatted(drainTimeout, gateway(port), gateway(basePort + 2)));
+            .formatted(basePort + 6, drainTimeout, gateway(port), gateway(paymentsPort)));
   }
 
   private static String gateway(int port) {
@@ -105,10 +119,28 @@ final class DashboardFixture {
         .formatted(port);
   }
 
+  void addComment() throws IOException {
+    Files.writeString(file, "# A comment\n", StandardOpenOption.APPEND);
+  }
+
+  /** Calls the API as another operator would. */
+  void post(String path) throws Exception {
+    var uri = URI.create("http://127.0.0.1:" + server.port() + path);
+    try (var http = HttpClient.newHttpClient()) {
+      http.send(
+          GeneratedTokens.request(uri).POST(BodyPublishers.noBody()).build(),
+          BodyHandlers.discarding());
+    }
+  }
+
+  void stopProxy() throws Exception {
+    server.close();
+    proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
   void close() throws Exception {
     try {
-      server.close();
-      proxy.stop("test finished").toCompletableFuture().get(60, TimeUnit.SECONDS);
+      stopProxy();
     } finally {
       browser.close();
     }

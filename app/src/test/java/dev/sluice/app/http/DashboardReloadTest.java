@@ -8,6 +8,7 @@ import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.app.LoopbackPorts;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -89,6 +90,82 @@ class DashboardReloadTest {
     browser.click("[data-cluster=orders] a");
     browser.awaitText("#path .path-hops", fixture.basePort() + "–" + (fixture.basePort() + 1));
     browser.screenshot(SCREENSHOT_DIR.resolve("previous-ports.png"));
+  }
+
+  @Test
+  void shouldSayThatReloadWasPartlyAppliedAndLetButtonClearWarning() throws Exception {
+    int takenPort = fixture.basePort() + 4;
+    try (var _ = LoopbackPorts.occupy(takenPort)) {
+      fixture.writeConfig("6s", fixture.basePort(), takenPort);
+      fixture.post("/api/v1/reload");
+    }
+    browser.awaitText("#unapplied:not([hidden])", "The proxy has applied only a part of");
+
+    fixture.writeConfig("6s", fixture.basePort());
+    fixture.addComment();
+    planReload("Reload the configuration?");
+    assertThat(browser.text("#prompt-body")).contains("would change no virtual cluster");
+    browser.click("#prompt-confirm");
+
+    browser.awaitText("#reload-body strong", "unchanged");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> browser.texts("#unapplied:not([hidden])").isEmpty());
+  }
+
+  @Test
+  void shouldGrayOutStoppedProxyAndForgetItsReloads() throws Exception {
+    for (var drainTimeout : List.of("6s", "7s")) {
+      fixture.writeConfig(drainTimeout, fixture.basePort());
+      fixture.post("/api/v1/reload");
+    }
+    browser.awaitText("#reload-body summary", "applied");
+    var servingColor = badgeColor();
+
+    fixture.stopProxy();
+    browser.awaitText("#error:not([hidden])", "Cannot connect to Sluice");
+    assertThat(badgeColor()).isNotEqualTo(servingColor);
+    assertThat(browser.evaluate("document.title").asText()).startsWith("no connection");
+    browser.screenshot(SCREENSHOT_DIR.resolve("no-connection.png"));
+
+    fixture.startProxy();
+    fixture.writeConfig("soon", fixture.basePort());
+    fixture.post("/api/v1/reload");
+    fixture.post("/api/v1/reload");
+    browser.awaitText("#reload-body summary", "invalid");
+    browser.awaitText("#live[data-live=yes]", "live");
+    assertThat(badgeColor()).isEqualTo(servingColor);
+  }
+
+  @Test
+  void shouldGrayOutFrozenProxyBeforeItsRequestsTimeOut() throws Exception {
+    browser.evaluate("window.fetch = () => new Promise(() => {}); true");
+
+    browser.awaitText("[data-unconfirmed] #error:not([hidden])", "Sluice does not respond.");
+    assertThat(browser.text("#live")).isEqualTo("reconnecting");
+  }
+
+  @Test
+  void shouldKeepHistoryOfDrainAfterStart() throws Exception {
+    fixture.post("/api/v1/virtual-clusters/orders/drain?wait=true");
+    fixture.post("/api/v1/virtual-clusters/orders/start?wait=true");
+
+    browser.click("[data-cluster=orders] a");
+
+    browser.awaitText("#cluster:not([hidden]) #history", "serving");
+    assertThat(browser.texts("#history li strong"))
+        .containsExactly(
+            "initializing → serving",
+            "draining → stopped",
+            "serving → draining",
+            "initializing → serving");
+  }
+
+  private String badgeColor() throws Exception {
+    return browser
+        .evaluate(
+            "getComputedStyle(document.querySelector('[data-cluster=orders] .badge')).getPropertyValue('--state-color')")
+        .asText();
   }
 
   private String headerColor() throws Exception {

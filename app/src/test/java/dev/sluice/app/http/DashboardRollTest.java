@@ -37,6 +37,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +70,7 @@ class DashboardRollTest {
   private final Map<Integer, Instant> restartTimes = new TreeMap<>();
   private final Set<Integer> laggingNodeIds = new HashSet<>();
   private final Set<Integer> faultyNodeIds = new HashSet<>();
+  private final Set<Integer> stoppedNodeIds = new HashSet<>();
   private final Set<Integer> deadListenerIds = new HashSet<>();
   private RollPolicy policy = RollPolicy.DEFAULT.withMaxParallel(3);
   private int brokerCount = 9;
@@ -87,7 +89,7 @@ class DashboardRollTest {
       browser.awaitText(".roll-batch[data-status=active]", "Batch 1");
       assertThat(browser.text("[data-key=time-left]")).contains("No estimate yet");
       assertThat(browser.text("[data-key=batches]"))
-          .contains("0 of " + browser.texts(".roll-batch").size(), "1 in progress");
+          .contains("Batches done\n0\n", "1 in progress, 8 nodes pending");
       assertThat(browser.texts(".roll-rack h4 span:first-child"))
           .containsExactly("Controllers", "Rack <b>", "Rack zone-1", "Rack zone-2", "No rack");
       assertThat(browser.texts("[aria-label='Rack zone-1'] b"))
@@ -105,6 +107,7 @@ class DashboardRollTest {
           .contains("Batch 3", "planned")
           .doesNotContain("about");
       assertThat(browser.text("[data-key=time-left]")).contains("about", "Ends around");
+      assertThat(browser.texts(".roll-node[data-status=blocked]")).isEmpty();
       assertThat(browser.text(".roll-next"))
           .contains("Waiting for the current batch", "Node " + secondBatch.getFirst() + " is ");
       assertThat(browser.text("details[open]:focus-within"))
@@ -126,7 +129,9 @@ class DashboardRollTest {
       verifyLayout(browser, "roll-blocked");
 
       var halt = awaitDecision(RollDecision.Halt.class::isInstance);
-      var logTails = new TreeMap<>(Map.of(1, List.of("ERROR <b>Disk error</b> in /var/lib/kafka")));
+      var logTails =
+          new TreeMap<>(
+              Map.of(1, Collections.nCopies(100, "ERROR <b>Disk error</b> in /var/lib/kafka")));
       tracker.onRollEnded(
           new RollOutcome.Halted((RollDecision.Halt) halt, logTails, List.of(), ""));
       browser.awaitText(".roll-log", "ERROR <b>Disk error</b>");
@@ -135,6 +140,14 @@ class DashboardRollTest {
           .startsWith("Blocked without progress for 30m: ")
           .containsOnlyOnce("is needed to maintain min ISR");
       assertThat(browser.text(".roll-next")).contains("is needed to maintain min ISR");
+      assertThat(browser.text("[data-key=batches]")).doesNotContain("None left");
+      assertThat(
+              browser
+                  .evaluate(
+                      "{ const log = document.querySelector('.roll-log pre'); log.scrollTop += 1000; const end = log.scrollTop; log.scrollTop = -1000; [Math.abs(end) < 2, log.scrollTop < -100].join() }")
+                  .asText())
+          .as("the log opens at its end, which has position 0")
+          .isEqualTo("true,true");
       verifyLayout(browser, "roll-halted");
 
       tracker.onRollEnded(new RollOutcome.Stopped("reached the deadline"));
@@ -243,6 +256,66 @@ class DashboardRollTest {
       assertThat(browser.text(".roll-timeline")).contains("Timeline of the last roll");
       assertThat(browser.texts(".roll-node[data-status=done]")).hasSize(100);
       verifyLayout(browser, "roll-idle");
+    }
+  }
+
+  @Test
+  void shouldNotClaimProgressOnceRollerIsGone() throws Exception {
+    tracker.onRollRequested("azV9Wo5O", Optional.of("OS <b>patch"));
+    runNextBatch();
+    runNextBatch();
+    try (var browser = HeadlessBrowser.start(directory)) {
+      try (var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+        browser.open("http://127.0.0.1:" + server.port() + "/");
+        browser.awaitText("[data-key=time-left]", "about");
+        assertThat(browser.text("#roll-subject")).isEqualTo("Kafka cluster azV9Wo5O · OS <b>patch");
+      }
+
+      browser.awaitText("[data-unconfirmed] #error:not([hidden])", "Cannot connect to Sluice");
+      assertThat(browser.text("[data-roll]")).isEqualTo("unknown");
+      assertThat(browser.text("[data-key=time-left]")).doesNotContain("about");
+      assertThat(browser.evaluate("document.title").asText()).doesNotContain("rolling");
+      verifyLayout(browser, "roll-unconfirmed");
+    }
+  }
+
+  @Test
+  void shouldShowResultOfRollThatEndedWhileTabWasHidden() throws Exception {
+    runNextBatch();
+    try (var browser = HeadlessBrowser.start(directory)) {
+      try (var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+        browser.open("http://127.0.0.1:" + server.port() + "/");
+        browser.awaitText("[data-roll]", "rolling");
+        // A hidden tab's timers can be a minute late, so none runs here.
+        browser.evaluate(
+            """
+            Object.defineProperty(document, 'hidden', { value: true });
+            window.setTimeout = () => {};
+            document.dispatchEvent(new Event('visibilitychange'));
+            """);
+
+        tracker.onRollEnded(new RollOutcome.Stopped("reached the deadline"));
+      }
+
+      browser.awaitText(".roll-problem", "Reached the deadline");
+      assertThat(browser.text("#live")).isEqualTo("roll ended");
+    }
+  }
+
+  @Test
+  void shouldNameNodeThatIsDownAsReasonForWait() throws Exception {
+    brokerCount = 3;
+    restartTimes.put(3, OLD_START_TIME);
+    stoppedNodeIds.add(3);
+    policy = policy.withSkippedNodes(Set.of(3));
+    decide(observe(Set.of(3)));
+    try (var browser = HeadlessBrowser.start(directory);
+        var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+      browser.open("http://127.0.0.1:" + server.port() + "/");
+
+      browser.awaitText(".roll-next", "Blocked by a safety check");
+      assertThat(browser.text(".roll-reasons li")).contains("Node 3 is", "Start it");
+      verifyLayout(browser, "roll-node-down");
     }
   }
 
@@ -357,7 +430,13 @@ class DashboardRollTest {
         roles(id),
         Observed.known(
             new PlatformStatus(
-                ProcessState.RUNNING, since, reachable, "", restarted ? "b" : "a", "b", List.of()),
+                stoppedNodeIds.contains(id) ? ProcessState.ABSENT : ProcessState.RUNNING,
+                since,
+                reachable,
+                "",
+                restarted ? "b" : "a",
+                "b",
+                List.of()),
             now),
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
         Observed.known(reachable, now),

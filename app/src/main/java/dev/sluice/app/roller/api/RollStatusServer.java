@@ -3,6 +3,7 @@ package dev.sluice.app.roller.api;
 
 import dev.sluice.app.http.Dashboard;
 import dev.sluice.app.http.HttpServers;
+import dev.sluice.app.http.Json;
 import dev.sluice.app.http.LimitedConnector;
 import dev.sluice.app.http.ManagementAuthorizer;
 import dev.sluice.app.http.Probes;
@@ -16,6 +17,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 
@@ -29,6 +34,11 @@ public final class RollStatusServer implements AutoCloseable {
   /** A client that has not polled for this long has left. */
   private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(10);
 
+  /** How long a response is held back at most. Reverse proxies often give up after a minute. */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(50);
+
+  private static final int MAX_WAITING = 100;
+
   record Health(boolean alive, boolean leader, boolean healthy, String at, String message) {}
 
   /** The health fields that unauthenticated callers may read. */
@@ -37,6 +47,9 @@ public final class RollStatusServer implements AutoCloseable {
   private final ManagementAuthorizer authorizer;
   private final RollStatusTracker tracker;
   private final Javalin javalin;
+
+  /** The responses that are held back until the server closes. */
+  private final Queue<CompletableFuture<Boolean>> waiting = new ConcurrentLinkedQueue<>();
 
   /** When a client last saw that the roll was in progress. */
   private volatile Instant watchedAt = Instant.EPOCH;
@@ -93,7 +106,7 @@ public final class RollStatusServer implements AutoCloseable {
   private void register(
       RoutesConfig routes, Supplier<String> scrape, Optional<RollControllerHealth> health) {
     routes.before(authorizer::authorize);
-    routes.get("/api/v1/rolls/current", this::respondWithStatus);
+    routes.get("/api/v1/rolls/current", this::getStatus);
     HttpServers.registerMetrics(routes, scrape);
     Dashboard.register(routes);
     if (health.isPresent()) {
@@ -119,6 +132,30 @@ public final class RollStatusServer implements AutoCloseable {
     Probes.respond(ctx, alive && (status.healthy() || !mustBeHealthy), body);
   }
 
+  /** With {@code wait=true}, a client that cannot poll gets the result before the port closes. */
+  private void getStatus(Context ctx) {
+    if (!"true".equals(ctx.queryParam("wait"))) {
+      respondWithStatus(ctx);
+      return;
+    }
+    if (waiting.size() >= MAX_WAITING) {
+      throw new ProblemException(503, "Too many clients are waiting for the result of the roll.");
+    }
+    var wait = new CompletableFuture<Boolean>();
+    waiting.add(wait);
+    if (hasEnded(tracker.status())) {
+      wait.complete(true); // Checked after the addition, so that close() cannot miss this request.
+    }
+    ctx.future(
+        () ->
+            wait.completeOnTimeout(false, MAX_WAIT.toSeconds(), TimeUnit.SECONDS)
+                .thenRun(
+                    () -> {
+                      waiting.removeIf(CompletableFuture::isDone);
+                      respondWithStatus(ctx);
+                    }));
+  }
+
   private void respondWithStatus(Context ctx) {
     var current = tracker.status();
     if (!hasEnded(current)) {
@@ -128,7 +165,10 @@ public final class RollStatusServer implements AutoCloseable {
       throw new ProblemException(
           404, "No roll status is available until the first cluster check completes.");
     }
-    HttpServers.respond(ctx, RollJson.of(current.get()));
+    var json = Json.toTree(RollJson.of(current.get()));
+    tracker.clusterId().ifPresent(id -> json.put("clusterId", id));
+    tracker.reason().ifPresent(reason -> json.put("reason", reason));
+    HttpServers.respond(ctx, json);
   }
 
   private static boolean hasEnded(Optional<RollStatusTracker.Status> status) {
@@ -146,8 +186,10 @@ public final class RollStatusServer implements AutoCloseable {
    */
   @Override
   public void close() {
+    boolean watched = !waiting.isEmpty() || watchedAt.plus(WATCH_TIMEOUT).isAfter(Instant.now());
     try {
-      if (hasEnded(tracker.status()) && watchedAt.plus(WATCH_TIMEOUT).isAfter(Instant.now())) {
+      if (watched && hasEnded(tracker.status())) {
+        waiting.forEach(wait -> wait.complete(true));
         Thread.sleep(MAX_POLL_INTERVAL);
       }
     } catch (InterruptedException _) {

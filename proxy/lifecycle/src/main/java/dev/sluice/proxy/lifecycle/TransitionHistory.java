@@ -8,14 +8,14 @@ import java.util.List;
  * The last {@link #MAX_SIZE} transitions of a virtual cluster.
  *
  * @param transitions oldest first
- * @param total the number of transitions since the cluster started
+ * @param total the number of transitions since the cluster first started
  */
 public record TransitionHistory(List<Transition> transitions, long total) {
 
   /** The maximum number of retained transitions. */
   public static final int MAX_SIZE = 100;
 
-  /** The history of a newly started cluster. */
+  /** The history of a new cluster. */
   public static final TransitionHistory EMPTY = new TransitionHistory(List.of(), 0);
 
   public TransitionHistory {

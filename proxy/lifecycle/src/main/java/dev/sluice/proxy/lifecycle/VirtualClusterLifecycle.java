@@ -44,7 +44,7 @@ public record VirtualClusterLifecycle(
 
   /** Starts a lifecycle. The result contains the action that prepares generation 1. */
   public static Update start(String name, Setup setup, Barrier barrier, Instant at) {
-    return start(name, setup, barrier, at, Optional.empty());
+    return start(name, setup, barrier, at, TransitionHistory.EMPTY, Optional.empty());
   }
 
   /** Returns the lifecycle of a cluster that an operator drained before this process took over. */
@@ -65,7 +65,7 @@ public record VirtualClusterLifecycle(
   }
 
   /**
-   * Starts a new lifecycle under the same name.
+   * Starts a new lifecycle under the same name, which keeps its history.
    *
    * @throws IllegalStateException if the cluster is not stopped
    */
@@ -75,18 +75,23 @@ public record VirtualClusterLifecycle(
           "Cannot start virtual cluster " + name + " because it " + state.kind().verbPhrase());
     }
     var previousRun = new PreviousRun(since, stopped.stopReason(), reason);
-    return start(name, setup, barrier, at, Optional.of(previousRun));
+    return start(name, setup, barrier, at, history, Optional.of(previousRun));
   }
 
   private static Update start(
-      String name, Setup setup, Barrier barrier, Instant at, Optional<PreviousRun> previous) {
+      String name,
+      Setup setup,
+      Barrier barrier,
+      Instant at,
+      TransitionHistory history,
+      Optional<PreviousRun> previous) {
     var reason =
         new TransitionReason(
             TransitionReason.Code.FIRST_CONFIGURATION, "Applying the initial configuration.");
     var state = new Initializing(1, 1, setup, barrier);
     var snapshot =
         new VirtualClusterLifecycle(
-            name, state, at, reason, TransitionHistory.EMPTY, 1, false, Optional.empty(), previous);
+            name, state, at, reason, history, 1, false, Optional.empty(), previous);
     return new Update(
         snapshot,
         new TransitionResult.Updated(

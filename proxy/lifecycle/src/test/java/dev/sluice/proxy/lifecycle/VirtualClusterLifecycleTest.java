@@ -96,6 +96,9 @@ class VirtualClusterLifecycleTest {
     var stopped = newSnapshot().handle(new RemovalRequested(LATER), LATER).snapshot();
     var restarted = stopped.restart(Setup.FRESH, Barrier.OPEN, LATER.plusSeconds(1)).snapshot();
     assertThat(restarted.generation()).isEqualTo(1);
+    assertThat(restarted.history().transitions())
+        .isNotEmpty()
+        .isEqualTo(stopped.history().transitions());
     assertThat(restarted.previous())
         .contains(
             new VirtualClusterLifecycle.PreviousRun(LATER, StopReason.REMOVED, stopped.reason()));

@@ -11,10 +11,14 @@ import dev.sluice.roller.runtime.model.RollOutcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Receives the events of a roll synchronously on the roll thread. */
 public interface RollListener {
+
+  /** Called before the first observation of a roll, which may be a resumed one. */
+  default void onRollRequested(String clusterId, Optional<String> reason) {}
 
   /** Called after each observation with its duration. */
   default void onObservation(Duration duration) {}

@@ -81,7 +81,7 @@ final class SecuredProxyProcess implements AutoCloseable {
 
   /** Compares majorities, because clients open and close connections in the meantime. */
   private static void assertPredicted(JsonNode plan, JsonNode result) {
-    assertThat(plan.path("message")).isEqualTo(result.path("message"));
+    assertThat(plan.path("message").asText()).startsWith(result.required("message").asText());
     assertThat(plan.findValuesAsText("principal")).contains("app");
     var predicted = plan.at("/impact/connections");
     var actual = result.path("connections");

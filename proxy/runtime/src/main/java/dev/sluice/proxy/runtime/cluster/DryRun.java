@@ -4,6 +4,7 @@ package dev.sluice.proxy.runtime.cluster;
 import static dev.sluice.proxy.runtime.net.NettyFutures.toStage;
 
 import dev.sluice.proxy.lifecycle.TransitionResult;
+import dev.sluice.proxy.runtime.config.LimitsConfig;
 import dev.sluice.proxy.runtime.config.NodeAddressMapping;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.connection.ClientConnection;
@@ -13,11 +14,13 @@ import dev.sluice.proxy.runtime.net.ProxyContext;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Predicts what an operation would do to the connections of a virtual cluster, without changing it.
@@ -106,8 +109,40 @@ public final class DryRun {
     return bootstrapErrors.thenCompose(
         errors -> {
           var outageWarning = errors.map(text -> "No bootstrap server responds: " + text + ".");
-          return predict(Optional.of(decision), impact, outageWarning, next.warnings());
+          var warning = outageWarning.or(() -> findExceededLimit(next.config().limits()));
+          return predict(Optional.of(decision), impact, warning, next.warnings());
         });
+  }
+
+  /** Returns a warning if a limit is lowered below the number of connections that are open. */
+  private Optional<String> findExceededLimit(LimitsConfig next) {
+    var current = cluster.config().limits();
+    int open = cluster.generations().connectionCount();
+    if (next.maxConnections() < Math.min(open, current.maxConnections())) {
+      return Optional.of(
+          "%d connections are open, but maxConnections would be %d, so new connections would be refused."
+              .formatted(open, next.maxConnections()));
+    }
+    if (next.maxConnectionsPerAddress() >= current.maxConnectionsPerAddress()) {
+      return Optional.empty();
+    }
+    var byAddress =
+        cluster
+            .generations()
+            .connections()
+            .collect(
+                Collectors.groupingBy(
+                    connection -> connection.info().address().getAddress(), Collectors.counting()));
+    var busiest = byAddress.entrySet().stream().max(Map.Entry.comparingByValue());
+    if (busiest.isEmpty() || busiest.get().getValue() <= next.maxConnectionsPerAddress()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "%s has %d connections open, but maxConnectionsPerAddress would be %d, so its new connections would be refused."
+            .formatted(
+                busiest.get().getKey().getHostAddress(),
+                busiest.get().getValue(),
+                next.maxConnectionsPerAddress()));
   }
 
   /**

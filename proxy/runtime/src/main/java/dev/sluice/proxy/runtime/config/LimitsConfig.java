@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.config;
 
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 
 /**
@@ -47,5 +51,30 @@ public record LimitsConfig(
         maxInFlightRequests,
         DEFAULT_MAX_CONNECTIONS_PER_ADDRESS,
         OptionalLong.empty());
+  }
+
+  /** Describes the limits that differ, such as {@code maxConnections from 10000 to 500}. */
+  public List<String> describeChangesTo(LimitsConfig next) {
+    var nextValues = next.valuesByKey();
+    var changes = new ArrayList<String>();
+    valuesByKey()
+        .forEach(
+            (key, value) -> {
+              if (!value.equals(nextValues.get(key))) {
+                changes.add("%s from %s to %s".formatted(key, value, nextValues.get(key)));
+              }
+            });
+    return changes;
+  }
+
+  private Map<String, Object> valuesByKey() {
+    var values = new LinkedHashMap<String, Object>();
+    values.put("maxFrameSize", maxFrameSize);
+    values.put("maxConnections", maxConnections);
+    values.put("maxInFlightRequests", maxInFlightRequests);
+    boolean unlimited = maxConnectionsPerAddress == DEFAULT_MAX_CONNECTIONS_PER_ADDRESS;
+    values.put("maxConnectionsPerAddress", unlimited ? "unlimited" : maxConnectionsPerAddress);
+    values.put("maxMemory", maxMemory.isPresent() ? maxMemory.getAsLong() : "the default");
+    return values;
   }
 }

@@ -11,6 +11,7 @@ import dev.sluice.proxy.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.StopReason;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Stopped;
 import dev.sluice.proxy.runtime.cluster.CommandOutcome;
+import dev.sluice.proxy.runtime.cluster.ConfigSection;
 import dev.sluice.proxy.runtime.cluster.DryRun;
 import dev.sluice.proxy.runtime.cluster.DryRunResult;
 import dev.sluice.proxy.runtime.cluster.PreviousConfig;
@@ -538,6 +539,13 @@ final class Reload {
       case DryRunResult.Planned planned -> {
         outcome = Outcome.PLANNED;
         message = planned.decision().map(SwitchDecision::message).orElse(change.message());
+        if (change.changedSections().contains(ConfigSection.LIMITS)) {
+          var limits =
+              plan.previousConfig(change.name())
+                  .limits()
+                  .describeChangesTo(plan.config(change.name()).limits());
+          message += " Sets " + String.join(", ", limits) + ".";
+        }
         warnings.addAll(planned.warnings());
       }
     }

@@ -17,6 +17,7 @@ import dev.sluice.proxy.runtime.StubBroker;
 import dev.sluice.proxy.runtime.TestSocket;
 import dev.sluice.proxy.runtime.VirtualClusterConfigs;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
+import dev.sluice.proxy.runtime.config.LimitsConfig;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.connection.quiesce.ConnectionImpact;
 import dev.sluice.proxy.runtime.connection.quiesce.ConnectionImpact.Effect;
@@ -89,6 +90,31 @@ class DryRunTest {
           .ifPresent(decision -> assertThat(result.message()).isEqualTo(decision.message()));
       assertServedIfKept(anonymous, anonymousEffect);
       assertServedIfKept(sasl, saslEffect);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 5, maxConnections would be 1", "5, 1, maxConnectionsPerAddress would be 1"})
+  void shouldWarnOfLimitBelowOpenConnections(int total, int perAddress, String warning)
+      throws Exception {
+    var current = config.limits();
+    var limits =
+        new LimitsConfig(
+            current.maxFrameSize(),
+            total,
+            current.maxInFlightRequests(),
+            perAddress,
+            current.maxMemory());
+    try (var _ = connect(false);
+        var _ = connect(false)) {
+      var request = List.of(ConfigOverrides.withLimits(config, limits));
+
+      assertThat(planReload(request).impact().warning().orElseThrow())
+          .contains("2 connections", warning);
+      assertThat(awaitResult(proxy.proxy().planReload(request)).clusters().getFirst().message())
+          .isEqualTo(
+              "Changed limits. Sets maxConnections from 10000 to %d, maxConnectionsPerAddress from unlimited to %d.",
+              total, perAddress);
     }
   }
 

@@ -12,6 +12,7 @@ import dev.sluice.roller.runtime.model.RollOutcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /** Forwards roll events to several listeners in order. */
@@ -19,6 +20,11 @@ public record CompositeRollListener(List<RollListener> listeners) implements Rol
 
   public CompositeRollListener {
     listeners = List.copyOf(listeners);
+  }
+
+  @Override
+  public void onRollRequested(String clusterId, Optional<String> reason) {
+    listeners.forEach(listener -> listener.onRollRequested(clusterId, reason));
   }
 
   @Override

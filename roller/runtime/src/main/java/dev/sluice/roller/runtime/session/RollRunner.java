@@ -313,6 +313,7 @@ public final class RollRunner {
       RollCancellation cancellation,
       RemedyFormat remedies)
       throws IOException, InterruptedException {
+    listener.onRollRequested(clusterId(), options.reason());
     RollLoopConfig config = loopConfig.withDeadline(options.until()).withRemedies(remedies);
     if (options.noLock()) {
       return runLoop(

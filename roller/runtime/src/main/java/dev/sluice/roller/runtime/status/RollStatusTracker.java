@@ -58,6 +58,8 @@ public final class RollStatusTracker implements RollListener {
   private Duration maxObservationTime = Duration.ZERO;
   private Optional<CanaryStats> canaryBaseline = Optional.empty();
   private volatile @Nullable Status status;
+  private volatile Optional<String> clusterId = Optional.empty();
+  private volatile Optional<String> reason = Optional.empty();
 
   /**
    * The current status of a roll.
@@ -110,6 +112,21 @@ public final class RollStatusTracker implements RollListener {
   /** Returns the current status, or empty before the first decision. */
   public Optional<Status> status() {
     return Optional.ofNullable(status);
+  }
+
+  public Optional<String> clusterId() {
+    return clusterId;
+  }
+
+  /** Returns why the operator has requested the roll, unless it only applies pending changes. */
+  public Optional<String> reason() {
+    return reason;
+  }
+
+  @Override
+  public void onRollRequested(String clusterId, Optional<String> reason) {
+    this.clusterId = Optional.of(clusterId);
+    this.reason = reason;
   }
 
   @Override
