@@ -122,6 +122,19 @@ class StorageCheckTest {
   }
 
   @Test
+  void shouldNotTakeReportWithoutDirectoriesForLoss() {
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    var history = roll.history;
+
+    cluster.storage(1, StorageReport.EMPTY);
+    assertThat(roll.finish().lastMessage()).contains("its log directories cannot be read");
+    assertThat(roll.restartOrder()).containsExactly(1);
+
+    cluster.storage(1, storageReport("disk", ONLY_COPY, REPLICATED));
+    assertThat(new RollTestDriver(cluster, RollPolicy.DEFAULT, history).finish().isDone()).isTrue();
+  }
+
+  @Test
   void shouldNotChangeNodeWithoutBaseline() {
     var roll = RollTestDriver.run(cluster.storageUnavailable(1));
 

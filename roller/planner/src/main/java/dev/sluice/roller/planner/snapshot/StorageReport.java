@@ -110,6 +110,18 @@ public record StorageReport(
     }
   }
 
+  /**
+   * Returns whether the baseline has the path of a log directory, and this report has none. No node
+   * runs without a log directory, so this is no loss: Sluice could not ask the node.
+   */
+  public boolean lacksPathsOf(StorageReport baseline) {
+    return baseline.hasPaths() && !hasPaths();
+  }
+
+  private boolean hasPaths() {
+    return directories.stream().anyMatch(directory -> !directory.path().equals(METADATA_LOG));
+  }
+
   /** Returns why a replacement of this storage might go unnoticed, if that is so. */
   public Optional<VerificationGap> findGap() {
     if (directories.isEmpty()) {

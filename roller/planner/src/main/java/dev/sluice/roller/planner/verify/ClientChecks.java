@@ -60,7 +60,7 @@ public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
       new CheckResult.NotVerifiable("it was not serving before the change");
 
   /** Returns whether the run that changed a controller could connect to it, and this run cannot. */
-  static boolean hasLostConnection(NodeStatus node, Change change) {
+  private static boolean hasLostConnection(NodeStatus node, Change change) {
     Optional<ListenerReport> report = node.checks().listeners().toOptional();
     return !change.baseline().listeners().isEmpty()
         && report.equals(Optional.of(ListenerReport.NO_CONNECTION));

@@ -73,10 +73,6 @@ final class StorageCheck {
     if (before.directories().isEmpty()) {
       return new CheckResult.NotVerifiable(before.findGap().orElseThrow());
     }
-    if (ClientChecks.hasLostConnection(node, change)) {
-      // The report then lists no directory, which must not pass for a loss.
-      return new CheckResult.Unconfirmed("its storage cannot be read without a connection to it");
-    }
     Observed<StorageReport> observed = node.checks().storage();
     if (observed instanceof Missing<StorageReport>(String reason)) {
       return new CheckResult.Unconfirmed("its storage cannot be read: " + reason);
@@ -84,6 +80,10 @@ final class StorageCheck {
     if (!(observed instanceof Known<StorageReport>(StorageReport after, Instant observedAt))
         || observedAt.isBefore(change.since())) {
       return new CheckResult.Unconfirmed("its storage is not verified yet");
+    }
+    if (after.lacksPathsOf(before)) {
+      return new CheckResult.Unconfirmed(
+          "its log directories cannot be read without access to its config");
     }
     List<String> offlineDirs = node.server().knownOfflineLogDirs();
     CheckResult data = compareData(before, after, offlineDirs, policy.verify().ephemeralStorage());

@@ -226,7 +226,7 @@ final class StorageMonitor implements AutoCloseable {
     boolean predatesChange = observedAt.isBefore(change.get().since());
     boolean lacksOffsets =
         report.logs().stream().anyMatch(log -> log.endOffset() == StorageReport.Log.UNKNOWN);
-    return predatesChange || lacksOffsets;
+    return predatesChange || lacksOffsets || report.lacksPathsOf(change.get().baseline().storage());
   }
 
   /**
