@@ -85,7 +85,13 @@ class KeepAliveTest {
     }
 
     private static void sendAfterIdleTime() throws IOException {
-      var broker = StubBroker.echo();
+      var broker =
+          new StubBroker(
+              peer -> {
+                // Otherwise, the stub closes an idle connection before the firewall forgets it.
+                peer.socket().setSoTimeout(0);
+                StubBroker.echo(peer);
+              });
       var client = ProxyFixture.serving(broker).connect();
       assertEchoed(client);
       // This connection sends no probes, and was used last. It shows when the firewall forgets.

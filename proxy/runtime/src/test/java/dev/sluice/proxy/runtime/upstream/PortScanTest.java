@@ -77,6 +77,7 @@ class PortScanTest {
                         .anyMatch(counter -> counter.count() > 0));
       }
 
+      await().until(() -> proxy.disconnects() == 1);
       assertThat(proxy.status().removedApiRequests()).isZero();
     }
   }
