@@ -721,10 +721,16 @@ public final class VirtualCluster {
     drainManager.start(scope, action.deadline(), onRetired);
 
     if (drainManager.outlivesDeadline()) {
-      // The new configuration takes no access away from any client, so nothing is force-closed at
-      // the deadline. The reload ends then, and a busy connection adopts the new configuration once
-      // its requests have completed.
-      timers.schedule(VirtualClusterTimers.Type.DEADLINE, action.deadline(), onRetired);
+      // The new configuration takes no access away from any client. The reload ends at the
+      // deadline,
+      // and a busy connection adopts the new configuration once its requests have completed.
+      timers.schedule(
+          VirtualClusterTimers.Type.DEADLINE,
+          action.deadline(),
+          () -> {
+            drainManager.forceCloseAtReplacedAddresses();
+            onRetired.run();
+          });
     } else {
       scheduleDeadline(action.deadline());
     }

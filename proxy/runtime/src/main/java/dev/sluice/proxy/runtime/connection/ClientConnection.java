@@ -158,6 +158,11 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
     return outcome;
   }
 
+  /** See {@link Successor.InPlace#needsNewBroker}. */
+  public boolean needsNewBroker(Successor.InPlace successor) {
+    return successor.needsNewBroker(path);
+  }
+
   /** See {@link Successor#decide}. */
   public ConnectionImpact decide(Successor successor) {
     return successor.decide(path);

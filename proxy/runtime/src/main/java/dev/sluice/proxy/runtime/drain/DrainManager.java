@@ -3,6 +3,7 @@ package dev.sluice.proxy.runtime.drain;
 
 import dev.sluice.proxy.lifecycle.DurationFormat;
 import dev.sluice.proxy.runtime.config.TruncatedListFormat;
+import dev.sluice.proxy.runtime.connection.ClientConnection;
 import dev.sluice.proxy.runtime.connection.ConnectionRegistry;
 import dev.sluice.proxy.runtime.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.runtime.metrics.VirtualClusterMetrics;
@@ -19,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,10 +133,24 @@ public final class DrainManager {
 
   /** Closes connections at once. The report waits until they have been counted. */
   public void forceClose(Collection<ConnectionRegistry> registries) {
+    forceClose(registries.stream().flatMap(ConnectionRegistry::stream));
+  }
+
+  private void forceClose(Stream<ClientConnection> connections) {
     var pending = new ArrayList<Future<?>>(List.of(reportFuture));
-    registries.forEach(
-        registry -> registry.stream().forEach(connection -> pending.add(connection.forceClose())));
+    connections.forEach(connection -> pending.add(connection.forceClose()));
     reportFuture = NettyFutures.allDone(pending, proxy.controlExecutor());
+  }
+
+  /**
+   * Closes the connections that still use an address which the reload has replaced. Their responses
+   * may never come, because a hung tunnel is a common reason to replace an address.
+   */
+  public void forceCloseAtReplacedAddresses() {
+    var drain = activeDrain;
+    if (drain != null) {
+      forceClose(drain.scope().withReplacedBroker());
+    }
   }
 
   /** Completes the active drain, if any, and publishes its report. */

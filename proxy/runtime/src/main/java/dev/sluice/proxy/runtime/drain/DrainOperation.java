@@ -58,6 +58,16 @@ public final class DrainOperation
       return successor instanceof Successor.InPlace(var context, _)
           && !context.mayRestrict(registries.getLast().context());
     }
+
+    /** Returns the connections whose broker connection the successor may not use. */
+    Stream<ClientConnection> withReplacedBroker() {
+      if (!(successor instanceof Successor.InPlace next)) {
+        return Stream.empty();
+      }
+      return registries.stream()
+          .flatMap(ConnectionRegistry::stream)
+          .filter(connection -> connection.needsNewBroker(next));
+    }
   }
 
   private final Scope scope;

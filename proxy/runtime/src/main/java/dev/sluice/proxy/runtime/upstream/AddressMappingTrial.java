@@ -43,6 +43,7 @@ public final class AddressMappingTrial {
       addresses.addAll(current.brokers().liveBrokers().values());
       addresses.addAll(current.brokers().addresses().values());
     }
+    addresses.addAll(mappingsOf(next).pairs().keySet()); // Metadata omits a stopped broker.
     addresses.removeIf(address -> mappingsOf(next).agreesWith(mappingsOf(current), address));
     var trial = new AddressMappingTrial(current, next, sameTarget, eventLoop);
     return NettyFutures.submit(eventLoop, () -> trial.tryAll(addresses));
@@ -123,7 +124,8 @@ public final class AddressMappingTrial {
       Endpoint address, Future<?> failedProbe, Future<?> currentProbe) {
     var reason = String.valueOf(failedProbe.cause().getMessage());
     if (next.refusedInDiscovery(address)) {
-      return problem(reason); // The server responds, but belongs to another cluster.
+      // The server responds, but belongs to another cluster.
+      return problem(reason + ". To move to that cluster, set targetCluster.clusterId to its ID");
     }
     return NettyFutures.handle(
         currentProbe,

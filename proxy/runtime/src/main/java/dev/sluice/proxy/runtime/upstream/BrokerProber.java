@@ -247,7 +247,8 @@ final class BrokerProber {
     return recover(
         BrokerClient.ping(channel, MetadataProbeCodec::healthRequest),
         probeLoop,
-        cause -> probeLoop.newFailedFuture(explain(cause)));
+        cause ->
+            probeLoop.newFailedFuture(explain(BrokerRouteVerifier.of(channel).endpoint(), cause)));
   }
 
   /**
@@ -276,11 +277,15 @@ final class BrokerProber {
     return result;
   }
 
-  private static Throwable explain(Throwable cause) {
+  private Throwable explain(Endpoint endpoint, Throwable cause) {
     if (SocketChannels.isNegotiationFailure(cause)) {
       return UpstreamTlsException.rejectedAfterHandshake(cause);
     }
     if (cause instanceof IOException && !(cause instanceof SocketTimeoutException)) {
+      if (identity.config().addressMappings().find(endpoint).isPresent()) {
+        return new ConnectException(
+            "the connection was accepted and closed; check that the tunnel's far end reaches the broker, and the broker's max.connections.per.ip");
+      }
       return new ConnectException(
           "the broker accepted the connection and closed it; if it is not restarting, check its max.connections.per.ip, which all clients of this proxy share");
     }

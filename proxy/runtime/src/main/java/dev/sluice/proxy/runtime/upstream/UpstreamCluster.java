@@ -133,7 +133,7 @@ public final class UpstreamCluster {
         "Cannot resolve bootstrap "
             + (servers.size() == 1 ? "server " : "servers ")
             + TruncatedListFormat.format(servers)
-            + ". Check targetCluster.bootstrapServers.");
+            + ". Check targetCluster.bootstrapServers. Behind a tunnel, check addressMappings.");
   }
 
   /**
@@ -518,6 +518,22 @@ public final class UpstreamCluster {
   Future<ClusterMetadata> readMetadata(Endpoint address, EventLoop eventLoop) {
     var connection = connectorFor(credentials).connect(address, eventLoop);
     return then(connection, eventLoop, channel -> readMetadataAndClose(channel, address));
+  }
+
+  /**
+   * Asks the broker at an address for its cluster ID. If that ID is refused, so are later probes of
+   * the address.
+   */
+  Future<Admission> identify(Endpoint address) {
+    var eventLoop = proxy.workerGroup().next();
+    return then(
+        connectorFor(credentials).connect(address, eventLoop),
+        eventLoop,
+        channel ->
+            map(
+                readMetadataAndClose(channel, address),
+                eventLoop,
+                metadata -> verify(BrokerRouteVerifier.of(channel), metadata)));
   }
 
   private Future<ClusterMetadata> readMetadataAndClose(Channel channel, Endpoint address) {

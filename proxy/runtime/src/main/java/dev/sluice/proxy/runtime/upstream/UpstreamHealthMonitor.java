@@ -39,6 +39,11 @@ public final class UpstreamHealthMonitor {
   private final Set<Endpoint> probing = new HashSet<>();
   private final Map<Endpoint, Run<?>> lastProbes = new HashMap<>();
 
+  /**
+   * The mapped addresses that have reported the right cluster ID, and have responded ever since.
+   */
+  private final Set<Endpoint> identified = new HashSet<>();
+
   /** The broker list that the tracker has seen last, or null if it must see the next one. */
   private @Nullable Map<Integer, Endpoint> listedBrokers;
 
@@ -69,6 +74,7 @@ public final class UpstreamHealthMonitor {
     upstream = next;
     probing.clear();
     lastProbes.clear();
+    identified.clear();
     listedBrokers = null;
     poll();
     next.refreshBrokers().addListener(_ -> poll());
@@ -125,16 +131,58 @@ public final class UpstreamHealthMonitor {
     }
     addresses = tracker.addresses();
     lastProbes.keySet().retainAll(addresses);
+    identified.retainAll(addresses);
     publish();
   }
 
   private void onProbeComplete(
       UpstreamCluster source, Endpoint address, Future<InetSocketAddress> probe) {
-    if (!source.equals(upstream) || !probing.remove(address) || !addresses.contains(address)) {
+    if (!source.equals(upstream)) {
       return;
     }
     source.prober().adopt(address, probe);
-    var error = Optional.ofNullable(probe.cause()).map(cause -> String.valueOf(cause.getMessage()));
+    if (probe.isSuccess() && needsIdentification(source, address)) {
+      var admission = source.identify(address);
+      NettyFutures.whenDone(
+          admission, proxy.controlExecutor(), () -> onIdentified(source, address, admission));
+    } else {
+      record(source, address, errorOf(probe));
+    }
+  }
+
+  /**
+   * A probe gets a response from any Kafka cluster, and a mistyped pair can easily lead to another
+   * one. Its ID can be read only if discovery works.
+   */
+  private boolean needsIdentification(UpstreamCluster source, Endpoint address) {
+    boolean mapped = source.identity().config().addressMappings().find(address).isPresent();
+    boolean discoveryWorks = source.isConfirmed() && !source.credentialsRejected();
+    return mapped && discoveryWorks && !identified.contains(address);
+  }
+
+  private void onIdentified(UpstreamCluster source, Endpoint address, Future<Admission> admission) {
+    if (!source.equals(upstream)) {
+      return;
+    }
+    if (admission.getNow() instanceof Admission.Refused(var reason)) {
+      record(source, address, Optional.of(reason));
+    } else {
+      identified.add(address);
+      record(source, address, errorOf(admission));
+    }
+  }
+
+  private static Optional<String> errorOf(Future<?> attempt) {
+    return Optional.ofNullable(attempt.cause()).map(cause -> String.valueOf(cause.getMessage()));
+  }
+
+  private void record(UpstreamCluster source, Endpoint address, Optional<String> error) {
+    if (!probing.remove(address) || !addresses.contains(address)) {
+      return;
+    }
+    if (error.isPresent()) {
+      identified.remove(address);
+    }
     if (tracker.onProbeComplete(address, error, proxy.clock().instant())) {
       logChange(address, error, source.identity().config().addressMappings());
       if (error.isEmpty()) {

@@ -7,23 +7,28 @@ import static org.awaitility.Awaitility.await;
 
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.proxy.filter.api.ApiSelector;
+import dev.sluice.proxy.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.runtime.ConfigOverrides;
 import dev.sluice.proxy.runtime.KafkaFrames;
 import dev.sluice.proxy.runtime.ProxyFixture;
+import dev.sluice.proxy.runtime.ProxyOperations;
 import dev.sluice.proxy.runtime.ScriptedFilter;
 import dev.sluice.proxy.runtime.StubBroker;
 import dev.sluice.proxy.runtime.TestSocket;
+import dev.sluice.proxy.runtime.config.LimitsConfig;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.reload.ReloadReport.Outcome;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -51,6 +56,7 @@ class AddressMappingTest {
     private final StubBroker stub = new StubBroker(this::serve, this::serveDiscovery);
     private volatile String clusterId = "own";
     private volatile boolean requiresSasl;
+    private volatile boolean stalled;
 
     private void serveDiscovery(TestSocket peer) throws IOException {
       if (requiresSasl) {
@@ -93,7 +99,9 @@ class AddressMappingTest {
                 yield new HeartbeatResponseData();
               }
             };
-        peer.write(KafkaFrames.response(api, frame.getShort(6), frame.getInt(8), response));
+        if (!stalled) {
+          peer.write(KafkaFrames.response(api, frame.getShort(6), frame.getInt(8), response));
+        }
       }
     }
 
@@ -155,6 +163,62 @@ class AddressMappingTest {
       }
       assertThat(moved.heartbeats).hasValue(1);
       assertThat(second.heartbeats).hasValue(1);
+    }
+  }
+
+  @Test
+  void shouldCloseOnlyConnectionThatIsStuckAtReplacedAddress() throws Exception {
+    var config =
+        ProxyFixture.clusterConfig(
+            ProxyFixture.NAME, List.of(FIRST), port, LimitsConfig.DEFAULT, Duration.ofMillis(100));
+    try (var proxy = start(ConfigOverrides.withAddressMappings(config, pairs));
+        var unaffected = connect(proxy.node(1), false);
+        var affected = connect(proxy.node(2), false)) {
+      first.stalled = true;
+      second.stalled = true;
+      unaffected.write(KafkaFrames.heartbeat(4));
+      affected.write(KafkaFrames.heartbeat(4));
+      await().until(() -> first.heartbeats.get() == 2 && second.heartbeats.get() == 2);
+
+      pairs.put(SECOND, moved.stub.endpoint());
+      awaitResult(
+          proxy.proxy().reload(List.of(ConfigOverrides.withAddressMappings(config, pairs))));
+
+      assertThat(ProxyOperations.awaitDrainReport(proxy).counts())
+          .isEqualTo(new DrainCounts(1, 0, 1, 1));
+      assertThat(affected.tryReadFrame()).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldReportPairOfAnotherClusterBeforeAnyClientUsesIt() throws Exception {
+    second.clusterId = "other";
+    try (var proxy = start(config())) {
+      var broker =
+          await()
+              .until(
+                  () ->
+                      proxy.status().upstream().brokers().stream()
+                          .filter(
+                              health ->
+                                  health.address().equals(SECOND) && health.reachable().isPresent())
+                          .findFirst(),
+                  Optional::isPresent)
+              .orElseThrow();
+
+      assertThat(broker.isReachable()).isFalse();
+      assertThat(broker.lastError().orElseThrow().message())
+          .contains("belongs to Kafka cluster other");
+    }
+  }
+
+  @Test
+  void shouldTryPairOfBrokerThatIsNotListed() throws Exception {
+    moved.clusterId = "other";
+    try (var proxy = start(config())) {
+      pairs.put(new Endpoint("stopped.temporary.test", 9092), moved.stub.endpoint());
+
+      assertRejected(proxy, "does not belong to Kafka cluster own");
     }
   }
 

@@ -29,7 +29,7 @@ public sealed interface Successor {
       implements Successor {
 
     /** Returns whether the connection's present broker connection may not be used any more. */
-    boolean needsNewBroker(ForwardingPath path) {
+    public boolean needsNewBroker(ForwardingPath path) {
       var channel = path.broker().currentChannel();
       if (channel.isEmpty()) {
         return false;
