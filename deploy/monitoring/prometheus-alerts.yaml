@@ -86,8 +86,15 @@ groups:
         expr: increase(sluice_log_dropped_lines_total[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} dropped log lines, and audited requests may be waiting"
-          runbook: docs/proxy/troubleshooting.md#log-lines-are-dropped
+          summary: "{{ $labels.instance }} dropped log lines"
+          runbook: docs/proxy/troubleshooting.md#the-log-collector-falls-behind
+
+      - alert: SluiceAuditLogStalled
+        expr: sluice_audit_log_wait_seconds > 10
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log, so audited requests wait"
+          runbook: docs/proxy/troubleshooting.md#the-log-collector-falls-behind
 
       - alert: SluiceReloadFailing
         expr: sum by (instance, outcome) (increase(sluice_reloads_total{outcome=~"partially_applied|failed|invalid|restart_required"}[15m])) > 0

@@ -365,11 +365,25 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: "a:9190" }
             exp_annotations:
-              summary: "a:9190 dropped log lines, and audited requests may be waiting"
-              runbook: docs/proxy/troubleshooting.md#log-lines-are-dropped
+              summary: "a:9190 dropped log lines"
+              runbook: docs/proxy/troubleshooting.md#the-log-collector-falls-behind
       - alertname: SluiceLogLinesDropped
         eval_time: 30m
         exp_alerts: []
+
+  - name: the audit log stalls
+    interval: 1m
+    input_series:
+      - { series: 'sluice_audit_log_wait_seconds{instance="a:9190"}', values: "1 40 0" }
+    alert_rule_test:
+      - { alertname: SluiceAuditLogStalled, eval_time: 0m, exp_alerts: [] }
+      - alertname: SluiceAuditLogStalled
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: "a:9190" }
+            exp_annotations:
+              summary: "a:9190 cannot write its audit log, so audited requests wait"
+              runbook: docs/proxy/troubleshooting.md#the-log-collector-falls-behind
 
   - name: the metrics file reports a halted roll
     interval: 1m

@@ -33,6 +33,7 @@ final class QueuedOutputStream extends OutputStream {
   private static final class Write {
     private final byte[] bytes;
     private final @Nullable CompletableFuture<Void> written;
+    private final long queuedNanos = System.nanoTime();
 
     Write(byte[] bytes, @Nullable CompletableFuture<Void> written) {
       this.bytes = bytes;
@@ -69,6 +70,16 @@ final class QueuedOutputStream extends OutputStream {
 
   synchronized long droppedLines() {
     return droppedLines;
+  }
+
+  /** Returns how long the oldest write of {@link LosslessLog} has waited, or zero if none waits. */
+  synchronized long losslessWaitNanos() {
+    for (var write : queue) {
+      if (write.written != null) {
+        return System.nanoTime() - write.queuedNanos;
+      }
+    }
+    return 0;
   }
 
   @Override

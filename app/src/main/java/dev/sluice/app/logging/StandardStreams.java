@@ -43,6 +43,11 @@ public final class StandardStreams {
     }
   }
 
+  /** Returns how long the oldest line that must not be dropped has waited to be written. */
+  public static Duration losslessWait() {
+    return Duration.ofNanos(Math.max(OUT.losslessWaitNanos(), ERR.losslessWaitNanos()));
+  }
+
   /** Replaces the streams. Call before anything keeps a reference to them. */
   public static void install() {
     System.setOut(new PrintStream(OUT, false, System.out.charset()));

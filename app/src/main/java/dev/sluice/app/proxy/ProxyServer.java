@@ -70,6 +70,13 @@ public final class ProxyServer implements AutoCloseable {
               "Renew the certificate in time. `SluiceManagementCertificateExpiring` fires a week before it expires.")
           .withUnit("seconds");
 
+  private static final MetricDefinition AUDIT_LOG_WAIT =
+      MetricDefinition.gauge(
+              "sluice.audit.log.wait",
+              "How long the audit record that is being written has waited for standard error or standard output.",
+              "Detect a stalled log collector, for which audited requests wait. `SluiceAuditLogStalled` fires after ten seconds.")
+          .withUnit("seconds");
+
   private final ProxyServerConfig config;
   private final Proxy proxy;
   private final PrometheusMeterRegistry registry;
@@ -233,6 +240,7 @@ public final class ProxyServer implements AutoCloseable {
     new UptimeMetrics().bindTo(registry);
     gcMetrics.bindTo(registry);
     StandardStreams.Metrics.register(registry);
+    AUDIT_LOG_WAIT.registerGauge(registry, () -> StandardStreams.losslessWait().toSeconds());
   }
 
   public Proxy proxy() {

@@ -97,6 +97,7 @@ class QueuedOutputStreamTest {
     logged.join();
     stream.awaitWritten(Duration.ofMillis(1));
     assertThat(result).isNotDone();
+    assertThat(stream.losslessWaitNanos()).isPositive();
 
     reading.complete(true);
     result.join();

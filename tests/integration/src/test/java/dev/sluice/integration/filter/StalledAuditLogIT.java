@@ -77,6 +77,9 @@ class StalledAuditLogIT {
       assertThatThrownBy(abandoned.all()::get).hasCauseInstanceOf(TimeoutException.class);
       JavaClients.produce(producer, existing, 10);
       assertThat(held.isDone()).isFalse();
+      await()
+          .untilAsserted(
+              () -> assertThat(metrics()).containsPattern("sluice_audit_log_wait_seconds [1-9]"));
       assertThat(JavaClients.getResult(observer.listTopics().names()))
           .doesNotContain(patient, impatient);
 
@@ -147,10 +150,15 @@ class StalledAuditLogIT {
         var change = HttpRequest.newBuilder(base.resolve(path)).header("Authorization", token);
         http.send(change.POST(BodyPublishers.noBody()).build(), BodyHandlers.discarding());
       }
-      var metrics =
-          http.send(
-              HttpRequest.newBuilder(base.resolve("metrics")).build(), BodyHandlers.ofString());
-      assertThat(metrics.body()).containsPattern("sluice_log_dropped_lines_total [1-9]");
+    }
+    assertThat(metrics()).containsPattern("sluice_log_dropped_lines_total [1-9]");
+  }
+
+  private String metrics() throws IOException, InterruptedException {
+    try (var http = HttpClient.newHttpClient()) {
+      var request =
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + managementPort + "/metrics"));
+      return http.send(request.build(), BodyHandlers.ofString()).body();
     }
   }
 }

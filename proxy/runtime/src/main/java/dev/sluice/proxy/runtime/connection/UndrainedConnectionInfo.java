@@ -32,6 +32,8 @@ public record UndrainedConnectionInfo(
   public enum BlockedBy {
     /** The broker has not responded yet. */
     BROKER_RESPONSE("waiting for a broker response"),
+    /** A filter has the request or its response. */
+    FILTER("waiting for a filter"),
     /** The client has not read its response. */
     CLIENT_READ("waiting for the client to read a response"),
     /** The broker connection is being established. */
@@ -75,6 +77,8 @@ public record UndrainedConnectionInfo(
     if (path.broker().isConnecting()
         || (inFlight.isEmpty() && path.state().interceptor() instanceof GenerationSwitch)) {
       blockedBy = BlockedBy.BROKER_CONNECT;
+    } else if (path.isWaitingForFilter()) {
+      blockedBy = BlockedBy.FILTER;
     } else if (!inFlight.isEmpty()) {
       blockedBy = awaitingResponse ? BlockedBy.BROKER_RESPONSE : BlockedBy.CLIENT_READ;
     } else {

@@ -5,25 +5,73 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
+import dev.sluice.localcluster.ports.FreePorts;
+import dev.sluice.proxy.filter.api.ApiSelector;
+import dev.sluice.proxy.filter.api.RequestFilterResult;
 import dev.sluice.proxy.runtime.KafkaFrames;
 import dev.sluice.proxy.runtime.ProxyFixture;
 import dev.sluice.proxy.runtime.ProxyOperations;
+import dev.sluice.proxy.runtime.ScriptedFilter;
 import dev.sluice.proxy.runtime.StubBroker;
+import dev.sluice.proxy.runtime.TestLimits;
 import dev.sluice.proxy.runtime.TestSocket;
 import dev.sluice.proxy.runtime.connection.UndrainedConnectionInfo;
 import dev.sluice.proxy.runtime.connection.UndrainedConnectionInfo.BlockedBy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the reporting of connections that delay a drain. */
 class SlowDrainMonitorTest {
+
+  @Test
+  void shouldNotBlameBrokerForRequestThatWaitsInFilter() throws Exception {
+    var called = new CountDownLatch(1);
+    var result = new CompletableFuture<RequestFilterResult>();
+    var filter =
+        new ScriptedFilter(ApiSelector.NONE.withRequests(ApiKeys.HEARTBEAT))
+            .timeout(TestLimits.NEVER)
+            .onRequest(
+                (_, _) -> {
+                  called.countDown();
+                  return result;
+                });
+    try (var broker = StubBroker.echo();
+        var proxy =
+            ProxyFixture.start(
+                ScriptedFilter.addTo(
+                    ProxyFixture.clusterConfig(
+                        ProxyFixture.NAME,
+                        broker.endpoint(),
+                        FreePorts.allocateRange(ProxyFixture.NODES + 1)),
+                    filter),
+                Clock.systemUTC())) {
+      proxy.awaitServing(ProxyFixture.NAME);
+      try (var client = proxy.connect()) {
+        client.write(KafkaFrames.heartbeat(1));
+        called.await();
+        ProxyOperations.awaitResult(proxy.proxy().drain(ProxyFixture.NAME));
+
+        var remaining =
+            await()
+                .until(
+                    () -> proxy.status().drain().map(DrainProgress::blockedBy).orElse(List.of()),
+                    connections -> !connections.isEmpty());
+        assertThat(remaining.getFirst().toString()).contains("Heartbeat: waiting for a filter");
+      } finally {
+        result.cancel(false);
+      }
+    }
+  }
 
   @Test
   @Tag("integration")

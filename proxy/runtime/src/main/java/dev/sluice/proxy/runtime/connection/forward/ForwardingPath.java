@@ -189,6 +189,11 @@ public final class ForwardingPath {
         && !reads.isFilteringResponse();
   }
 
+  /** Returns whether a filter has the oldest request or its response. */
+  public boolean isWaitingForFilter() {
+    return reads.isFilteringResponse() || (filters.isFilteringRequest() && !isWaitingForBroker());
+  }
+
   /**
    * Answers the waiting request in place of the broker. Call only if {@link #isWaitingForBroker}.
    */
