@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.UUID;
 
 /**
  * An in-memory certificate authority for tests and benchmarks.
@@ -32,7 +33,9 @@ public final class TestCertificateAuthority {
   private static final Duration VALIDITY = Duration.ofDays(2);
   private static final String DNS_PREFIX = "dns:";
   private static final String IP_PREFIX = "ip:";
+  private static final String SUBJECT_KEY_ID_OID = "2.5.29.14";
   private static final String SUBJECT_ALT_NAME_OID = "2.5.29.17";
+  private static final String AUTHORITY_KEY_ID_OID = "2.5.29.35";
   private static final byte[] ECDSA_WITH_SHA256 =
       HexFormat.of().parseHex("300a06082a8648ce3d040302");
   private static final byte[] CRL_NUMBER_OID = HexFormat.of().parseHex("0603551d14");
@@ -44,20 +47,23 @@ public final class TestCertificateAuthority {
   private static final int CRL_EXTENSIONS_TAG = 0xA0;
   private static final int UTC_TIME_TAG = 0x17;
   private static final int SEQUENCE_TAG = 0x30;
+  private static final int KEY_ID_TAG = 0x80;
   private static final int DNS_NAME_TAG = 0x82;
   private static final int IP_ADDRESS_TAG = 0x87;
 
   private final X509Bundle root;
+  private final byte[] keyId;
 
-  private TestCertificateAuthority(X509Bundle root) {
+  private TestCertificateAuthority(X509Bundle root, byte[] keyId) {
     this.root = root;
+    this.keyId = keyId;
   }
 
   /** Creates a self-signed certificate authority with the given common name. */
   public static TestCertificateAuthority create(String name) {
     try {
-      return new TestCertificateAuthority(
-          builder(name).setIsCertificateAuthority(true).buildSelfSigned());
+      byte[] keyId = newKeyId();
+      return new TestCertificateAuthority(authorityBuilder(name, keyId).buildSelfSigned(), keyId);
     } catch (Exception e) {
       throw new IllegalStateException("Failed to create certificate authority " + name, e);
     }
@@ -116,11 +122,9 @@ public final class TestCertificateAuthority {
   /** Creates an intermediate certificate authority. */
   public TestCertificateAuthority createIntermediate(String name) {
     try {
+      byte[] intermediateKeyId = newKeyId();
       return new TestCertificateAuthority(
-          builder(name)
-              .setIsCertificateAuthority(true)
-              .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
-              .buildIssuedBy(root));
+          buildIssued(authorityBuilder(name, intermediateKeyId)), intermediateKeyId);
     } catch (Exception e) {
       throw new IllegalStateException("Failed to create certificate authority " + name, e);
     }
@@ -189,12 +193,34 @@ public final class TestCertificateAuthority {
         .notAfter(Instant.now().plus(VALIDITY));
   }
 
+  /**
+   * Python 3.13 and later verify with {@code VERIFY_X509_STRICT}, which requires a CA's key usage
+   * and key identifiers (RFC 5280, section 4.2.1).
+   */
+  private static CertificateBuilder authorityBuilder(String name, byte[] keyId) {
+    return builder(name)
+        .setIsCertificateAuthority(true)
+        .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
+        .addExtensionOctetString(SUBJECT_KEY_ID_OID, false, encodeDer(OCTET_STRING_TAG, keyId));
+  }
+
+  private static byte[] newKeyId() {
+    return UUID.randomUUID().toString().getBytes(StandardCharsets.US_ASCII);
+  }
+
+  private X509Bundle buildIssued(CertificateBuilder builder) throws Exception {
+    return builder
+        .addExtensionOctetString(
+            AUTHORITY_KEY_ID_OID, false, sequence(encodeDer(KEY_ID_TAG, keyId)))
+        .buildIssuedBy(root);
+  }
+
   private IssuedCertificate sign(CertificateBuilder builder, String... subjectAltNames) {
     try {
       if (subjectAltNames.length > 0) {
         builder.addExtensionOctetString(SUBJECT_ALT_NAME_OID, false, encodeNames(subjectAltNames));
       }
-      X509Bundle issued = builder.buildIssuedBy(root);
+      X509Bundle issued = buildIssued(builder);
       return new IssuedCertificate(
           issued.getKeyPair().getPrivate(), List.of(issued.getCertificatePathWithRoot()));
     } catch (Exception e) {
