@@ -33,6 +33,11 @@
       </includes>
     </fileSet>
     <fileSet>
+      <directory>${project.basedir}/../deploy/checks</directory>
+      <outputDirectory>checks</outputDirectory>
+      <fileMode>0755</fileMode>
+    </fileSet>
+    <fileSet>
       <directory>${project.basedir}/../deploy/hosts</directory>
       <outputDirectory>hosts</outputDirectory>
       <fileMode>0755</fileMode>

@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the verify command of the guide "Roll a large cluster" with Kafka's own tool. */
+/** Runs the shipped verify command {@code check-lag} with Kafka's own tool. */
 @Tag("integration")
 @ExtendWith(SharedClusterExtension.class)
 class ConsumerLagScriptIT {
 
-  private static final String GUIDE = "docs/roller/large-clusters.md";
+  private static final String SCRIPT = "../../deploy/checks/check-lag";
   private static final int NOT_YET = 75;
   private static final String MAX_LAG = "10";
 
@@ -42,7 +42,7 @@ class ConsumerLagScriptIT {
   private record Answer(int exitStatus, String lastLine) {}
 
   @BeforeEach
-  void installScripts() throws IOException {
+  void installKafkaTool() throws IOException {
     Subprocess.assumeInstalled("timeout", "awk");
     var tool =
         new ArrayList<>(
@@ -53,7 +53,6 @@ class ConsumerLagScriptIT {
     tool.add(1, "-Dlogback.statusListenerClass=ch.qos.logback.core.status.NopStatusListener");
     install(
         "kafka-consumer-groups.sh", "#!/bin/sh\nexec '" + String.join("' '", tool) + "' \"$@\"\n");
-    install("check-lag", GuidePage.findBlock(GUIDE, "kafka-consumer-groups.sh"));
   }
 
   @Test
@@ -98,8 +97,7 @@ class ConsumerLagScriptIT {
     String path = "PATH=" + dir + ":" + System.getenv("PATH");
     var result =
         Subprocess.run(
-            List.of(
-                "env", path, "check-lag", group, MAX_LAG, "--bootstrap-server", bootstrapServers),
+            List.of("env", path, SCRIPT, group, MAX_LAG, "--bootstrap-server", bootstrapServers),
             "");
     return new Answer(result.exitStatus(), result.output().lines().toList().getLast());
   }

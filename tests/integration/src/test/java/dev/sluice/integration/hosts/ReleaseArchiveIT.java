@@ -66,6 +66,8 @@ class ReleaseArchiveIT {
 
     assertThat(List.of("README", "LICENSE", "NOTICE", "licenses/EPL-2.0.txt"))
         .allSatisfy(name -> assertThat(installDir.resolve(name)).isNotEmptyFile());
+    assertThat(List.of("checks/check-lag", "hosts/patch-host"))
+        .allSatisfy(name -> assertThat(installDir.resolve(name)).isExecutable());
     assertThat(installDir.resolve("README"))
         .content()
         .contains(
