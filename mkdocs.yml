@@ -105,6 +105,7 @@ nav:
       - Kafka APIs: reference/apis.md
       - Tenant APIs: reference/tenant-apis.md
       - Filter API guarantees: reference/filter-guarantees.md
+      - Your own restart commands: reference/own-commands.md
       - Node states: reference/node-states.md
       - Bad change results: reference/bad-changes.md
       - Glossary: reference/glossary.md

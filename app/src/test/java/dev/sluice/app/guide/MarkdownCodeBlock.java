@@ -27,7 +27,11 @@ public record MarkdownCodeBlock(Path page, int line, String language, String tex
 
   static List<Path> pages() {
     return Stream.of(
-            Stream.of("README.md", "CONTRIBUTING.md", "deploy/monitoring/README.md")
+            Stream.of(
+                    "README.md",
+                    "CONTRIBUTING.md",
+                    "deploy/monitoring/README.md",
+                    "docs/reference/own-commands.md")
                 .map(ROOT::resolve),
             pagesIn("docs"),
             guidePages().stream())

@@ -78,6 +78,7 @@ class RollGuideIT {
 
   @Test
   void shouldPlanAndRoll() throws Exception {
+    runNext(GETTING_STARTED, "3. restart ", NO_RESTARTS);
     runNext(GETTING_STARTED, "Next: restart", NO_RESTARTS);
     runNext(GETTING_STARTED, "done", ALL_RESTARTED);
     runNext(GETTING_STARTED, "roll requested: OS patch", NO_RESTARTS);
