@@ -22,10 +22,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -111,6 +113,7 @@ final class StubCluster implements AutoCloseable {
         case DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS -> 4;
         case LIST_PARTITION_REASSIGNMENTS, LIST_TRANSACTIONS -> 0;
         case LIST_GROUPS -> 4;
+        case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS -> 1;
         case DESCRIBE_CLUSTER -> this == KAFKA_3_9 ? 1 : 0;
         case DESCRIBE_QUORUM -> this == KAFKA_3_9 ? 2 : 1;
         case LIST_CONFIG_RESOURCES, DESCRIBE_TOPIC_PARTITIONS ->
@@ -125,6 +128,7 @@ final class StubCluster implements AutoCloseable {
   private final ApiProfile profile;
   private final Map<Integer, ServerSocket> listeners = new TreeMap<>();
   private final Map<String, List<List<Integer>>> assignments = new LinkedHashMap<>();
+  private final StubQuotas quotas = new StubQuotas();
   private final LongAdder describedPartitions = new LongAdder();
 
   /**
@@ -220,6 +224,8 @@ final class StubCluster implements AutoCloseable {
           case DESCRIBE_TOPIC_PARTITIONS ->
               describePartitions((DescribeTopicPartitionsRequestData) request);
           case LIST_CONFIG_RESOURCES -> listConfigResources();
+          case DESCRIBE_CLIENT_QUOTAS -> quotas.describe((DescribeClientQuotasRequestData) request);
+          case ALTER_CLIENT_QUOTAS -> quotas.alter((AlterClientQuotasRequestData) request);
           case LIST_GROUPS -> new ListGroupsResponseData();
           case LIST_TRANSACTIONS -> new ListTransactionsResponseData();
           case LIST_PARTITION_REASSIGNMENTS -> new ListPartitionReassignmentsResponseData();
