@@ -4,6 +4,7 @@ package dev.sluice.bench;
 import static dev.sluice.bench.process.ProxyVariant.BASELINE;
 import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
+import static dev.sluice.bench.process.ProxyVariant.HAPROXY_SPLICE;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_LOGINS;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_SASL;
@@ -55,9 +56,17 @@ final class BenchCommand implements Callable<Integer> {
   /** The variants for 1,000-byte records. */
   private static final List<ProxyVariant> THROUGHPUT =
       List.of(
-          SLUICE, BASELINE, TENANT, HAPROXY, SLUICE_TLS, BASELINE_TLS, SLUICE_SASL, SLUICE_LOGINS);
+          SLUICE,
+          BASELINE,
+          TENANT,
+          HAPROXY,
+          HAPROXY_SPLICE,
+          SLUICE_TLS,
+          BASELINE_TLS,
+          SLUICE_SASL,
+          SLUICE_LOGINS);
 
-  private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY);
+  private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY, HAPROXY_SPLICE);
   private static final List<ProxyVariant> RELOADS = List.of(SLUICE, BASELINE);
   private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT);
 

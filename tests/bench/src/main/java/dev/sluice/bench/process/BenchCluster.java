@@ -20,15 +20,16 @@ import org.apache.kafka.common.config.SslConfigs;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 
 /**
- * A single broker with three further listeners. One has TLS, and one SASL. The third advertises the
- * port of HAProxy, which cannot rewrite addresses.
+ * A single broker with further listeners: one with TLS, one with SASL, and one for each variant of
+ * HAProxy.
  */
 public final class BenchCluster implements AutoCloseable {
 
   private static final int HEAP_MEGABYTES = 1024;
   private static final String TLS_LISTENER = "SECURE";
   private static final String SASL_LISTENER = "SCRAM";
-  private static final String HAPROXY_LISTENER = "RELAYED";
+  private static final List<ProxyVariant> RELAYED =
+      List.of(ProxyVariant.HAPROXY, ProxyVariant.HAPROXY_SPLICE);
 
   /** Fixed, because TLS libraries prefer different ones. */
   private static final String CIPHER_SUITE = "TLS_AES_256_GCM_SHA384";
@@ -36,10 +37,12 @@ public final class BenchCluster implements AutoCloseable {
   /** Records are deleted soon after they have been consumed. This is more than a round produces. */
   private static final int RETENTION_BYTES = 128 << 20;
 
+  /** A listener that advertises the port of a proxy, because HAProxy cannot rewrite addresses. */
+  record Relay(int proxyPort, int brokerPort) {}
+
   private final LocalCluster cluster;
   private final BenchCertificates certificates;
-  private final String haproxyUpstream;
-  private final int haproxyPort = FreePorts.allocate();
+  private final Map<ProxyVariant, Relay> relays = new HashMap<>();
   private final String tlsBootstrapServers = "127.0.0.1:" + FreePorts.allocate();
   private final Admin admin;
 
@@ -49,24 +52,28 @@ public final class BenchCluster implements AutoCloseable {
   private BenchCluster(LocalCluster cluster) throws IOException, InterruptedException {
     this.cluster = cluster;
     this.certificates = BenchCertificates.create(Files.createDirectories(dir()));
-    int relayedPort = FreePorts.allocate();
-    this.haproxyUpstream = "127.0.0.1:" + relayedPort;
     var broker = cluster.nodes().getFirst();
     var properties = broker.properties();
-    var listeners =
-        ",%s://%s,%s://127.0.0.1:".formatted(TLS_LISTENER, tlsBootstrapServers, HAPROXY_LISTENER);
+    var tlsListener = ",%s://%s".formatted(TLS_LISTENER, tlsBootstrapServers);
+    var listeners = new StringBuilder(tlsListener);
+    var advertised = new StringBuilder(tlsListener);
+    var protocols = new StringBuilder(",%s:SSL".formatted(TLS_LISTENER));
+    for (var variant : RELAYED) {
+      var relay = new Relay(FreePorts.allocate(), FreePorts.allocate());
+      var name = "RELAYED" + relays.size();
+      relays.put(variant, relay);
+      listeners.append(",%s://127.0.0.1:%d".formatted(name, relay.brokerPort()));
+      advertised.append(",%s://127.0.0.1:%d".formatted(name, relay.proxyPort()));
+      protocols.append(",%s:PLAINTEXT".formatted(name));
+    }
     broker.updateProperties(
         Map.of(
             "listeners",
-            properties.getProperty("listeners") + listeners + relayedPort,
+            properties.getProperty("listeners") + listeners,
             "advertised.listeners",
-            properties.getProperty("advertised.listeners") + listeners + haproxyPort,
+            properties.getProperty("advertised.listeners") + advertised,
             "listener.security.protocol.map",
-            "%s,%s:SSL,%s:PLAINTEXT"
-                .formatted(
-                    properties.getProperty("listener.security.protocol.map"),
-                    TLS_LISTENER,
-                    HAPROXY_LISTENER),
+            properties.getProperty("listener.security.protocol.map") + protocols,
             "ssl.cipher.suites",
             CIPHER_SUITE,
             "ssl.keystore.type",
@@ -156,12 +163,8 @@ public final class BenchCluster implements AutoCloseable {
     };
   }
 
-  String haproxyUpstream() {
-    return haproxyUpstream;
-  }
-
-  int haproxyPort() {
-    return haproxyPort;
+  Relay relay(ProxyVariant variant) {
+    return Objects.requireNonNull(relays.get(variant));
   }
 
   BenchCertificates certificates() {

@@ -46,7 +46,7 @@ public final class ProxyLauncher {
   /** Starts a {@linkplain #prepare prepared} variant and waits until it is ready. */
   public RunningProxy start(ProxyVariant variant) throws IOException, InterruptedException {
     if (variant.program() == ProxyVariant.Program.HAPROXY) {
-      return startHaproxy();
+      return startHaproxy(variant);
     }
     int port = FreePorts.allocateRange(2);
     var keys = variant.extraKeys();
@@ -128,28 +128,30 @@ public final class ProxyLauncher {
             keys.indent(2));
   }
 
-  private RunningProxy startHaproxy() throws IOException, InterruptedException {
+  private RunningProxy startHaproxy(ProxyVariant variant) throws IOException, InterruptedException {
+    var relay = cluster.relay(variant);
     var config =
         Files.writeString(
-            cluster.dir().resolve("haproxy.cfg"),
+            cluster.dir().resolve(variant.name() + ".cfg"),
             """
             global
               nbthread 1
               maxconn 100
               tune.bufsize 262144
+              tune.pipesize 262144
             listen kafka
               mode tcp
               timeout connect 10s
               timeout client 10m
               timeout server 10m
               bind 127.0.0.1:%d
-              server broker %s
-            """
-                .formatted(cluster.haproxyPort(), cluster.haproxyUpstream()));
+              server broker 127.0.0.1:%d
+            %s"""
+                .formatted(relay.proxyPort(), relay.brokerPort(), variant.extraKeys().indent(2)));
     return RunningProxy.start(
         pinned(executable(ProxyVariant.Program.HAPROXY), "-db", "-f", config.toString()),
         config,
-        cluster.haproxyPort(),
+        relay.proxyPort(),
         0);
   }
 

@@ -10,7 +10,8 @@ import java.util.stream.Stream;
  *
  * @param topicPrefix what it adds to topic names. If set, the filter {@code tenant} is defined with
  *     it.
- * @param extraKeys further keys of its virtual cluster, as YAML without indentation
+ * @param extraKeys further keys of its virtual cluster, as YAML without indentation, or further
+ *     lines of HAProxy's {@code listen} section
  */
 public record ProxyVariant(
     String name, Program program, Security security, String topicPrefix, String extraKeys) {
@@ -42,6 +43,13 @@ public record ProxyVariant(
           "sluice-prefix", Program.SLUICE, Security.NONE, "tenant.", "filters: [ tenant ]");
   public static final ProxyVariant HAPROXY =
       new ProxyVariant("haproxy", Program.HAPROXY, Security.NONE, "", "");
+  public static final ProxyVariant HAPROXY_SPLICE =
+      new ProxyVariant(
+          "haproxy-splice",
+          Program.HAPROXY,
+          Security.NONE,
+          "",
+          "option splice-request\noption splice-response");
   public static final ProxyVariant SLUICE_TLS =
       new ProxyVariant("sluice-tls", Program.SLUICE, Security.TLS, "", "");
   public static final ProxyVariant BASELINE_TLS =

@@ -22,7 +22,7 @@ public record BenchReport(SampleLog samples) {
                   goal.title(),
                   goal.variant().name() + " ÷ " + goal.reference().name(),
                   goal.ratio(samples).map(ratio -> ratio.format(2)).orElse(""),
-                  "≤ " + goal.limit(),
+                  goal.limit().isPresent() ? "≤ " + goal.limit().getAsDouble() : "",
                   goal.verdict(samples).name().toLowerCase(Locale.ROOT).replace('_', ' '))));
     }
     return table.toString();

@@ -4,6 +4,7 @@ package dev.sluice.bench.report;
 import static dev.sluice.bench.process.ProxyVariant.BASELINE;
 import static dev.sluice.bench.process.ProxyVariant.BASELINE_TLS;
 import static dev.sluice.bench.process.ProxyVariant.HAPROXY;
+import static dev.sluice.bench.process.ProxyVariant.HAPROXY_SPLICE;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_LOGINS;
 import static dev.sluice.bench.process.ProxyVariant.SLUICE_SASL;
@@ -17,11 +18,13 @@ import dev.sluice.bench.model.Workload;
 import dev.sluice.bench.process.ProxyVariant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
 
 /**
  * A limit for the ratio between two variants.
  *
- * @param limit the highest acceptable value of the variant, divided by that of the reference
+ * @param limit the highest acceptable value of the variant, divided by that of the reference, or
+ *     empty if the ratio is only reported
  */
 public record PerformanceGoal(
     String title,
@@ -29,7 +32,7 @@ public record PerformanceGoal(
     BenchMetric metric,
     ProxyVariant variant,
     ProxyVariant reference,
-    double limit) {
+    OptionalDouble limit) {
 
   /** The published targets. */
   public static final List<PerformanceGoal> ALL =
@@ -40,58 +43,78 @@ public record PerformanceGoal(
               BenchMetric.PEAK_RSS,
               TENANT,
               SLUICE,
-              1.25),
+              OptionalDouble.of(1.25)),
           new PerformanceGoal(
               "Bytes held for a consumer that stops reading",
               Workload.LARGE_RESPONSES,
               BenchMetric.HELD,
               TENANT,
               SLUICE,
-              1),
+              OptionalDouble.of(1)),
           new PerformanceGoal(
               "Consume CPU per GB",
               Workload.RECORDS_1000,
               BenchMetric.CONSUME_CPU,
               TENANT,
               SLUICE,
-              1.1),
+              OptionalDouble.of(1.1)),
           new PerformanceGoal(
               "CPU per GB, 1,000-byte records",
               Workload.RECORDS_1000,
               BenchMetric.CPU,
               SLUICE,
               HAPROXY,
-              1),
+              OptionalDouble.of(1)),
           new PerformanceGoal(
               "CPU per GB, 100-byte records",
               Workload.RECORDS_100,
               BenchMetric.CPU,
               SLUICE,
               HAPROXY,
-              1),
+              OptionalDouble.of(1)),
+          // With splice(2), the bytes never enter HAProxy. Sluice has to read the headers.
+          new PerformanceGoal(
+              "CPU per GB, 1,000-byte records",
+              Workload.RECORDS_1000,
+              BenchMetric.CPU,
+              SLUICE,
+              HAPROXY_SPLICE,
+              OptionalDouble.empty()),
+          new PerformanceGoal(
+              "CPU per GB, 100-byte records",
+              Workload.RECORDS_100,
+              BenchMetric.CPU,
+              SLUICE,
+              HAPROXY_SPLICE,
+              OptionalDouble.empty()),
           new PerformanceGoal(
               "CPU per GB, without TLS",
               Workload.RECORDS_1000,
               BenchMetric.CPU,
               SLUICE,
               BASELINE,
-              1),
+              OptionalDouble.of(1)),
           new PerformanceGoal(
               "CPU per GB, TLS on both sides",
               Workload.RECORDS_1000,
               BenchMetric.CPU,
               SLUICE_TLS,
               BASELINE_TLS,
-              1),
+              OptionalDouble.of(1)),
           new PerformanceGoal(
-              "Pause of a reload", Workload.RELOADS, BenchMetric.PAUSE, SLUICE, BASELINE, 1),
+              "Pause of a reload",
+              Workload.RELOADS,
+              BenchMetric.PAUSE,
+              SLUICE,
+              BASELINE,
+              OptionalDouble.of(1)),
           new PerformanceGoal(
               "CPU per GB with mapped logins",
               Workload.RECORDS_1000,
               BenchMetric.CPU,
               SLUICE_LOGINS,
               SLUICE_SASL,
-              1));
+              OptionalDouble.of(1)));
 
   /** How the confidence interval of the ratio relates to the limit. */
   enum Verdict {
@@ -100,6 +123,8 @@ public record PerformanceGoal(
     /** It includes the limit. */
     LEVEL,
     MISSED,
+    /** The ratio was measured, and has no limit. */
+    NO_TARGET,
     /** There are too few rounds for a confidence of 95%, or none. */
     NOT_MEASURED
   }
@@ -113,14 +138,20 @@ public record PerformanceGoal(
     if (ratio.isEmpty()) {
       return Verdict.NOT_MEASURED;
     }
-    if (ratio.get().upper() <= limit) {
+    if (limit.isEmpty()) {
+      return Verdict.NO_TARGET;
+    }
+    if (ratio.get().upper() <= limit.getAsDouble()) {
       return Verdict.MET;
     }
-    return ratio.get().lower() <= limit ? Verdict.LEVEL : Verdict.MISSED;
+    return ratio.get().lower() <= limit.getAsDouble() ? Verdict.LEVEL : Verdict.MISSED;
   }
 
-  /** Returns whether the target is met or level. */
+  /** Returns whether the ratio was measured, and misses no target. */
   public boolean isReached(SampleLog samples) {
-    return verdict(samples) == Verdict.MET || verdict(samples) == Verdict.LEVEL;
+    return switch (verdict(samples)) {
+      case MET, LEVEL, NO_TARGET -> true;
+      case MISSED, NOT_MEASURED -> false;
+    };
   }
 }

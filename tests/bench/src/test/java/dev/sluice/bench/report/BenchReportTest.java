@@ -55,6 +55,22 @@ class BenchReportTest {
   }
 
   @Test
+  void shouldReportRatioWithoutTargetButNotJudgeIt() throws IOException {
+    var goal =
+        PerformanceGoal.ALL.stream().filter(it -> it.limit().isEmpty()).findFirst().orElseThrow();
+    var samples = new SampleLog(dir.resolve("samples.csv"));
+    assertThat(goal.isReached(samples)).as("before it is measured").isFalse();
+    for (int round = 1; round <= 6; round++) {
+      samples.add(goal.workload(), goal.reference().name(), round, goal.metric(), 1);
+      samples.add(goal.workload(), goal.variant().name(), round, goal.metric(), 2);
+    }
+
+    assertThat(new BenchReport(samples).targets())
+        .contains("| sluice ÷ haproxy-splice | 2.00 (2.00–2.00) |  | no target |");
+    assertThat(goal.isReached(samples)).isTrue();
+  }
+
+  @Test
   void shouldPrintMediansAndKeepEverySample() throws IOException {
     var samples = new SampleLog(dir.resolve("samples.csv"));
     samples.add(Workload.GROWTH, "1", 1, BenchMetric.RELOAD, 10);
