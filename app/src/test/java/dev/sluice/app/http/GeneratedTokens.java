@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.http;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,7 +21,7 @@ public final class GeneratedTokens {
         HttpRequest.newBuilder(uri.resolve("/no-such-change")).POST(BodyPublishers.noBody());
     try (var http = HttpClient.newHttpClient()) {
       var problem = http.send(request.build(), BodyHandlers.ofString()).body();
-      var file = Json.deserialize(problem, JsonNode.class).required("tokenFile").asText();
+      var file = new ObjectMapper().readTree(problem).required("tokenFile").asText();
       return Files.readString(Path.of(file)).strip();
     }
   }

@@ -85,6 +85,10 @@ public final class RunningProxy implements AutoCloseable {
     return "127.0.0.1:" + port;
   }
 
+  public String managementUrl() {
+    return "http://127.0.0.1:" + managementPort;
+  }
+
   public long pid() {
     return process.pid();
   }
@@ -134,8 +138,15 @@ public final class RunningProxy implements AutoCloseable {
     return send("POST", "/api/v1/reload");
   }
 
-  private String send(String method, String path) throws IOException, InterruptedException {
-    var uri = URI.create("http://127.0.0.1:" + managementPort + path);
+  /** Returns the state of one of Sluice's virtual clusters. */
+  public String state(String name) throws IOException, InterruptedException {
+    var status = send("GET", "/api/v1/virtual-clusters/" + name);
+    return new ObjectMapper().readTree(status).required("state").asText();
+  }
+
+  /** Calls Sluice's management API, and returns the body of the response. */
+  public String send(String method, String path) throws IOException, InterruptedException {
+    var uri = URI.create(managementUrl() + path);
     var request =
         HttpRequest.newBuilder(uri).method(method, BodyPublishers.noBody()).timeout(TIMEOUT);
     var response = HTTP.send(request.build(), BodyHandlers.ofString());
