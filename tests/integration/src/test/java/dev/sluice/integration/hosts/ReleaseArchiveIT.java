@@ -77,7 +77,9 @@ class ReleaseArchiveIT {
     assertThat(shell.run(installed("command -v sluice"))).contains(INSTALL_DIR);
 
     shell.run(installed("bin/warm-up"));
-    assertThat(installDir.resolve("lib")).isDirectoryContaining("glob:**/proxy-*.aot");
+    assertThat(installDir.resolve("lib"))
+        .isDirectoryContaining("glob:**/proxy-*.aot")
+        .isDirectoryContaining("glob:**/roll-*.aot");
   }
 
   /**
