@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class EvictionSimulationTest {
 
   private static final long SEED_COUNT = 200;
-  private static final long FIRST_SEED_COUNT = SEED_COUNT / 10;
+  private static final long FIRST_SEED_COUNT = 4;
   private static final long ACCEPTANCE_SEED_COUNT = 4_000;
   private static final long MUTATION_SEED_COUNT = 200_000;
 

@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -66,6 +67,7 @@ class ExceptionIsolationTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldKeepEnforcingTimeoutsAfterPeriodicCheckThrows() throws Exception {
     var thrown = new AtomicBoolean();
     var failingAppender =

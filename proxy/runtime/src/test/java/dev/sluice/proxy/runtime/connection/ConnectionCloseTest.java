@@ -63,6 +63,7 @@ class ConnectionCloseTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldForwardRequestsWhenClientClosesBeforeBrokerConnects() throws Exception {
     var sent = acksZeroRequests();
     var received = new CompletableFuture<byte[]>();
@@ -146,6 +147,7 @@ class ConnectionCloseTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldServeRequestsOverInFlightLimitAfterClientHalfClose() throws Exception {
     int requests = 50;
     var bytes = new ByteArrayOutputStream();

@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that frames arrive intact and in order, however the network splits them. */
@@ -260,6 +261,7 @@ class FrameForwardingTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldKeepOrderOfRequestsSentBeforeBrokerConnects() throws Exception {
     var requests = new ArrayList<byte[]>();
     for (int i = 0; i < 2000; i++) {

@@ -21,6 +21,7 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,6 +53,7 @@ class LegacyApiVersionsTest {
 
   @ParameterizedTest
   @CsvSource({"0, '', 4", "1, '', 8", "2, '', 8", "3, 00100000, 8"})
+  @Tag("integration")
   void shouldCompletePendingFetchDuringDrain(int version, String maxBytes, int responseBytes)
       throws Exception {
     var fetch =

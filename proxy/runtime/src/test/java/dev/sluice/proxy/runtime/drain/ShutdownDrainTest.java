@@ -28,6 +28,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the draining of connections during shutdown. */
@@ -178,6 +179,7 @@ class ShutdownDrainTest {
   }
 
   @Test
+  @Tag("integration")
   void shouldForwardRequestsReadBeforeBrokerConnected() throws Exception {
     try (var broker = StubBroker.echo();
         var proxy = ProxyFixture.connectingTo(broker, ProxyFixture.Options.DEFAULT);
