@@ -72,6 +72,28 @@ class ConsumerLagScriptIT {
         .isEqualTo(new Answer(0, "group " + group + " is 0 records behind"));
   }
 
+  /** Kafka's tool reports a negative lag if the committed offset is past the end of the log. */
+  @Test
+  void shouldNotLetNegativeLagHideRealLag(LocalCluster kafka) throws Exception {
+    var clients = new JavaClients(kafka.bootstrapServers());
+    var behind = new TopicPartition(clients.createTopic(1, 3), 0);
+    try (var producer = clients.producer(Map.of())) {
+      JavaClients.produce(producer, behind.topic(), 100);
+    }
+    commit(clients, behind, 1);
+    commit(clients, new TopicPartition(clients.createTopic(1, 3), 0), 9_000);
+
+    assertThat(checkLag(kafka.bootstrapServers())).isEqualTo(unreadable());
+  }
+
+  @Test
+  void shouldRejectLimitThatIsNoNumber() throws Exception {
+    var result = Subprocess.run(List.of(SCRIPT, group, "10k"), "");
+
+    assertThat(result.exitStatus()).isEqualTo(2);
+    assertThat(result.output()).contains("MAX_LAG is a number");
+  }
+
   @Test
   void shouldSayNotYetForMistypedGroup(LocalCluster kafka) throws Exception {
     assertThat(checkLag(kafka.bootstrapServers())).isEqualTo(unreadable());
