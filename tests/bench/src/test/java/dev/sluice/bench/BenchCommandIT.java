@@ -26,7 +26,11 @@ class BenchCommandIT {
     Path sluice;
     try (var entries = Files.list(Path.of("../../app/target"))) {
       sluice =
-          entries.filter(it -> Files.exists(it.resolve("bin/sluice"))).findFirst().orElseThrow();
+          entries
+              .filter(it -> it.getFileName().toString().startsWith("sluice-"))
+              .filter(it -> Files.exists(it.resolve("bin/sluice")))
+              .findFirst()
+              .orElseThrow();
     }
     var samples = dir.resolve("samples.csv");
     var output = new ByteArrayOutputStream();

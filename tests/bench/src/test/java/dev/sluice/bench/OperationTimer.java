@@ -50,6 +50,7 @@ public final class OperationTimer {
     try (var entries = Files.list(Path.of("../../app/target"))) {
       sluice =
           entries
+              .filter(entry -> entry.getFileName().toString().startsWith("sluice-"))
               .map(entry -> entry.resolve("bin/sluice").toAbsolutePath())
               .filter(Files::exists)
               .findFirst()

@@ -4,7 +4,10 @@ package dev.sluice.bench;
 import static dev.sluice.bench.OperationTimer.awaitPage;
 import static dev.sluice.bench.OperationTimer.get;
 import static dev.sluice.bench.OperationTimer.leavePage;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.app.HeadlessBrowser;
 import dev.sluice.bench.process.BenchCluster;
 import dev.sluice.bench.process.ProxyLauncher;
@@ -109,7 +112,8 @@ class ProxyOperationsBenchmark {
     timer.time("GET virtual-clusters", () -> get(url + "/api/v1/virtual-clusters"));
     timer.time("GET connections", () -> get(url + PATH + "/connections"));
     timer.time("GET connections/counts", () -> get(url + PATH + "/connections/counts?by=address"));
-    timer.time("POST reload", this::raiseLimit, proxy::reload);
+    timer.time(
+        "POST reload", this::raiseLimit, () -> assertThat(proxy.reload()).contains("\"applied\""));
     timer.time("POST restart", () -> proxy.send("POST", PATH + "/restart?wait=true"));
     timer.time(
         "POST drain", this::startAndReconnect, () -> proxy.send("POST", PATH + "/drain?wait=true"));
@@ -187,11 +191,17 @@ class ProxyOperationsBenchmark {
     Files.writeString(proxy.config(), Files.readString(proxy.config()).replace(previous, limit()));
   }
 
+  /** Also checks that the operations since the last drain have kept every connection. */
   private void startAndReconnect() throws IOException, InterruptedException {
-    if (proxy.state(NAME).equals("stopped")) {
+    if (read(PATH).required("state").asText().equals("stopped")) {
       proxy.send("POST", PATH + "/start?wait=true");
       reconnect();
     }
+    assertThat(read(PATH + "/connections").required("total").asInt()).isEqualTo(connections);
+  }
+
+  private JsonNode read(String path) throws IOException, InterruptedException {
+    return new ObjectMapper().readTree(proxy.send("GET", path));
   }
 
   private void reconnect() throws IOException {

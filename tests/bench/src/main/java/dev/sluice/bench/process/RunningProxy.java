@@ -138,12 +138,6 @@ public final class RunningProxy implements AutoCloseable {
     return send("POST", "/api/v1/reload");
   }
 
-  /** Returns the state of one of Sluice's virtual clusters. */
-  public String state(String name) throws IOException, InterruptedException {
-    var status = send("GET", "/api/v1/virtual-clusters/" + name);
-    return new ObjectMapper().readTree(status).required("state").asText();
-  }
-
   /** Calls Sluice's management API, and returns the body of the response. */
   public String send(String method, String path) throws IOException, InterruptedException {
     var uri = URI.create(managementUrl() + path);

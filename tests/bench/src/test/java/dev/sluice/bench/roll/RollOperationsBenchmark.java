@@ -17,15 +17,16 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Times the commands, the API and the dashboard of the roller, and a roll of every broker of a
- * {@link StubCluster}. A stub restarts at once, so the time of that roll is all Sluice's own. The
- * benchmark runs only when it is named, as by {@code tests/bench/operations}, and asserts no time
- * limit.
+ * {@link StubCluster}. A stub restarts at once and the roll has no {@code minReadyTime}, so its
+ * time is that of Sluice's observations and checks. The benchmark runs only when it is named, as by
+ * {@code tests/bench/operations}, and asserts no time limit.
  */
 class RollOperationsBenchmark {
 
@@ -33,6 +34,12 @@ class RollOperationsBenchmark {
   private static final int PARTITIONS_PER_TOPIC = 12;
 
   @TempDir private Path dir;
+
+  /** A failure can leave the roller running. */
+  @AfterEach
+  void stopRoller() {
+    ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
+  }
 
   @ParameterizedTest
   @ValueSource(ints = {10, 100})
@@ -67,12 +74,10 @@ class RollOperationsBenchmark {
             .atMost(Duration.ofMinutes(2))
             .until(() -> roll.isDone() || Files.exists(dir.resolve("restarted")));
         timeRunningRoll(timer, browser, "http://127.0.0.1:" + port, brokers);
-      } finally {
-        // The roller must not outlive the stub.
-        var result = roll.get();
-        assertThat(result.executedBatches()).hasSize(brokers);
-        timer.print("sluice roll run, for each broker", result.seconds() / brokers);
       }
+      var result = roll.get();
+      assertThat(result.executedBatches()).hasSize(brokers);
+      timer.print("sluice roll run, for each broker", result.seconds() / brokers);
       timer.time("sluice roll status", () -> timer.command("roll", "status", config));
     }
   }
