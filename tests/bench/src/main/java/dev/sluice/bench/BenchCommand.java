@@ -48,7 +48,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Measure the proxy, and print the tables of the performance page. Takes about fourteen minutes.",
+      "Measure the proxy, and print the tables of the performance page. Takes about ten minutes.",
       "Requires Linux, two CPUs and 10 GB of memory. Some figures also need HAProxy, or perf and root. Exits with status 0 only if every target is met or level."
     })
 final class BenchCommand implements Callable<Integer> {
