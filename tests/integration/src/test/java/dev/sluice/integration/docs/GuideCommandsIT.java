@@ -52,7 +52,6 @@ class GuideCommandsIT {
           "./sluice up",
           "./sluice reload",
           "./sluice drain payments",
-          "./sluice status",
           "./sluice demo",
           "mvn verify");
 
