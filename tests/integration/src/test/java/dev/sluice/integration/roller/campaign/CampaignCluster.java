@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.localcluster.LocalCluster;
 import dev.sluice.localcluster.LocalNode;
-import dev.sluice.localcluster.config.KafkaClasspath;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
 import java.nio.file.Path;
@@ -72,10 +71,6 @@ final class CampaignCluster implements AutoCloseable {
               .withNodeProperty(id, "inter.broker.listener.name", "INTERNAL")
               .withNodeProperty(id, "listeners", listeners + port)
               .withNodeProperty(id, "advertised.listeners", listeners + links.relay(id, port));
-    }
-    String jarDirectory = System.getProperty("kafka.libs");
-    if (jarDirectory != null) {
-      config = config.withClasspath(KafkaClasspath.of(Path.of(jarDirectory)));
     }
     kafka = LocalCluster.start(config);
     admin =
