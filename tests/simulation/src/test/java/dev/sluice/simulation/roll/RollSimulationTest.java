@@ -43,7 +43,8 @@ class RollSimulationTest {
   /**
    * States and reasons that need options which this simulation lacks. Failed rechecks are counted
    * as dropped decisions instead. The reasons about shared hosts are left to {@link
-   * HostSimulationTest} and the planner's unit tests.
+   * HostSimulationTest} and the planner's unit tests. Only {@link EvictionSimulation} has pods, and
+   * its mutation {@code ROLL_IGNORES_CORDONS} fails without the wait for Kubernetes.
    */
   private static final Set<Class<?>> EXCLUDED_FROM_COVERAGE =
       Set.of(
@@ -52,7 +53,8 @@ class RollSimulationTest {
           BlockReason.SharedHost.class,
           BlockReason.Skipped.class,
           BlockReason.StaleDecision.class,
-          BlockReason.UnsafeBatch.class);
+          BlockReason.UnsafeBatch.class,
+          BlockReason.WaitsForKubernetes.class);
 
   private static SeedRunner<RollSimulation> runner(Command command) {
     return new SeedRunner<>(seed -> new RollSimulation(seed, command, PlannerUnderTest.REAL));
