@@ -375,6 +375,53 @@ class SharedHostIT {
   }
 
   @Test
+  void shouldStopBrokerOnlyTogetherWithControllerThatStopsWhenUnneeded() throws Exception {
+    HostShell host = cluster.host(1);
+    host.write(
+        "/etc/systemd/system/kafka.service.d/unneeded.conf",
+        "[Unit]\nWants=kafka-controller.service shared.target\n");
+    // The roll starts both units at once. If the controller won, systemd would stop it again.
+    host.write(
+        "/etc/systemd/system/kafka-controller.service.d/unneeded.conf",
+        """
+        [Unit]
+        StopWhenUnneeded=yes
+        [Service]
+        ExecStartPre=+/bin/sh -c 'until systemctl is-active kafka; do sleep 0.2; done'
+        """);
+    // The agent keeps the target needed, so the broker's stop does not reach it.
+    host.write("/etc/systemd/system/shared.target", "[Unit]\nStopWhenUnneeded=yes\n");
+    host.write(
+        "/etc/systemd/system/agent.service",
+        "[Unit]\nRequires=shared.target\n[Service]\nExecStart=/bin/tail -f /dev/null\n");
+    host.run("systemctl disable kafka-controller; systemctl start agent");
+    String command = RUN + " --node 1";
+    var starts = cluster.startCounts();
+    try {
+      assertThat(operator.run(command.replace("roll run", "roll plan")))
+          .doesNotContain("agent.service");
+
+      cluster.host(2).run("systemctl stop kafka-controller");
+      operator.write("roll.yaml", RollTestHarness.policyWith("blockedTimeout: 5s"));
+      String output = operator.run(command, HALTED);
+      assertThat(cluster.startsSince(starts)).as(output).isEmpty();
+      assertThat(output).contains("node 1 shares its host with node 101");
+
+      cluster.host(2).run("systemctl start kafka-controller");
+      operator.write("roll.yaml", RollTestHarness.POLICY);
+      assertThat(operator.run(command)).containsPattern("node 101 +OK");
+      assertThat(cluster.startsSince(starts)).isEqualTo(Map.of(1, 1, 101, 1, 102, 1));
+    } finally {
+      cluster.host(2).run("systemctl start kafka-controller");
+      host.run(
+          """
+          rm /etc/systemd/system/kafka*.service.d/unneeded.conf
+          systemctl enable --now kafka kafka-controller; systemctl stop agent
+          """);
+    }
+  }
+
+  @Test
   void shouldHaltAtFirstHostIfHookDamagesAndRestartsBroker() throws Exception {
     String restart = "\nsystemctl restart kafka";
     String hook = installHook("sed -i 's|,REPORTS://.*||' " + BROKER_FILE + restart);

@@ -15,13 +15,17 @@ as_root() {
 
 # The properties that list the units to which systemd passes on a stop (UNIT_ATOM_PROPAGATE_STOP).
 stops_with='RequiredBy|RequisiteOf|BoundBy|ConsistsOf|PropagatesStopTo'
-stops_with_list=$(echo "$stops_with" | tr '|' ,)
+# The properties that list the units which a stop can leave unneeded (UNIT_ATOM_ADD_STOP_WHEN_UNNEEDED_QUEUE).
+pulls_in='Requires|Requisite|Wants|BindsTo|Upholds'
+dependencies=$(echo "$stops_with|$pulls_in" | tr '|' ,)
+# A unit is unneeded only after the units that require it have stopped (unit_is_unneeded), so its stop cannot affect those.
+dependencies_of_unneeded=$(echo "ConsistsOf|PropagatesStopTo|$pulls_in" | tr '|' ,)
 
 status() {
   properties=$(systemctl show "$unit" -p Id,LoadState,ActiveState,SubState,Result,MainPID,ControlGroup \
     -p ExecMainStartTimestamp,ExecMainStartTimestampMonotonic \
     -p ExecMainExitTimestamp,ExecMainExitTimestampMonotonic,ExecMainCode,ExecMainStatus \
-    -p InactiveEnterTimestampMonotonic,TimeoutStopUSec,NRestarts,NeedDaemonReload -p "$stops_with_list") || return
+    -p InactiveEnterTimestampMonotonic,TimeoutStopUSec,NRestarts,NeedDaemonReload -p "$dependencies") || return
   printf '%s\n' "$properties"
   # Newer versions of systemd set NeedDaemonReload for every unit once any unit has been enabled.
   # init.scope has no file, so it needs a reload only in that case.
@@ -47,29 +51,58 @@ property() {
   printf '%s\n' "$properties" | sed -n "s/^$1=//p"
 }
 
-# Prints the running services that a stop of the unit would stop too, directly or through other units.
+# Prints the running services that a stop of the unit can stop too, directly or through other units.
 dependents() (
   set -f
-  shown=$properties self=$(property Id) found=
+  shown=$properties self=$(property Id) stopped= unneeded=
   while :; do
-    new=
-    for name in $(printf '%s\n' "$shown" | sed -n -E "s/^($stops_with)=//p"); do
-      # systemctl quotes a name that has a backslash.
-      case $name in '"'*) name=$(printf '%s\n' "$name" | sed 's/"//g; s/\\\\/\\/g') ;; esac
-      case " $self $found $new " in *" $name "*) ;; *) new="$new $name" ;; esac
-    done
-    [ -n "$new" ] || break
-    found="$found $new"
-    shown=$(systemctl show -p "$stops_with_list" -- $new) || exit
+    new_stopped=$(except "$self $stopped" $(unit_names "$stops_with" "$shown"))
+    candidates=$(stopping_when_unneeded $(unit_names "$pulls_in" "$shown")) || exit
+    new_unneeded=$(except "$self $unneeded" $candidates)
+    [ -n "$new_stopped$new_unneeded" ] || break
+    stopped="$stopped $new_stopped" unneeded="$unneeded $new_unneeded"
+    shown=$(show "$dependencies" $new_stopped && show "$dependencies_of_unneeded" $new_unneeded) || exit
   done
 
   running=
-  for name in $found; do
+  for name in $(except '' $stopped $unneeded); do
     case $name in *.service) ;; *) continue ;; esac
     case $(systemctl is-active -- "$name") in inactive | failed) ;; *) running="$running $name" ;; esac
   done
   printf '%s\n' "dependents=$running"
 )
+
+# Takes a pattern of properties and the output of `systemctl show`, and prints the units that those properties list.
+# systemctl quotes a name that has a backslash.
+unit_names() {
+  printf '%s\n' "$2" | sed -n -E "s/^($1)=//p" | sed 's/"//g; s/\\\\/\\/g'
+}
+
+# Takes a list of known units and more units, and prints each unit that is not known, once.
+except() (
+  known=$1
+  shift
+  for name; do
+    case " $known " in *" $name "*) continue ;; esac
+    known="$known $name"
+    printf '%s ' "$name"
+  done
+)
+
+# Takes a list of properties and units. Without a unit, systemctl would show the manager's properties.
+show() (
+  keys=$1
+  shift
+  [ $# -eq 0 ] || systemctl show -p "$keys" -- "$@"
+)
+
+# Takes units, and prints those with StopWhenUnneeded=yes. It does not ask whether another unit still
+# needs them, because Sluice may stop that unit at the same time.
+stopping_when_unneeded() {
+  settings=$(show Id,StopWhenUnneeded "$@") || return
+  # An empty line separates the units.
+  printf '%s\n' "$settings" | awk -v RS= '/StopWhenUnneeded=yes/' | sed -n 's/^Id=//p'
+}
 
 # The main process may be a shell that has started Kafka.
 unit_processes() {
