@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -112,6 +113,7 @@ public final class KafkaRollLock implements AutoCloseable {
   private final Sleeper sleeper;
   private final Consumer<String> notices;
   private final CountDownLatch acquisitionEnded = new CountDownLatch(1);
+  private final ReentrantLock writing = new ReentrantLock();
   private volatile Optional<LockHeldException> refusal = Optional.empty();
   private volatile OptionalLong heldUntilNanos = OptionalLong.empty();
 
@@ -280,7 +282,7 @@ public final class KafkaRollLock implements AutoCloseable {
     }
     if (!lastSeen.containsKey(marker)) {
       hasWrittenEntries = true;
-      entries.write(marker, OptionalLong.of(now - MARKER_AGE.toMillis()));
+      write(marker, OptionalLong.of(now - MARKER_AGE.toMillis()));
     }
 
     long writeNanos = nanoTime.getAsLong();
@@ -326,7 +328,7 @@ public final class KafkaRollLock implements AutoCloseable {
     for (var entry : expiries.entrySet()) {
       boolean expiredLongAgo = entry.getValue() <= now - RETENTION.toMillis();
       if (expiredLongAgo && !isOwn(entry.getKey())) {
-        entries.write(entry.getKey(), OptionalLong.empty());
+        write(entry.getKey(), OptionalLong.empty());
       }
     }
   }
@@ -420,7 +422,7 @@ public final class KafkaRollLock implements AutoCloseable {
 
   private void withdrawAndBackOff(String rival) throws IOException, InterruptedException {
     lastSeen.remove(owner);
-    entries.write(owner, OptionalLong.empty());
+    write(owner, OptionalLong.empty());
     ties++;
     if (ties > MAX_TIES) {
       throw heldBy(rival);
@@ -459,7 +461,7 @@ public final class KafkaRollLock implements AutoCloseable {
   /** Writes this roller's entry, and returns all entries once a broker reports that write. */
   private Map<String, Long> writeAndAwait(long expiry) throws IOException, InterruptedException {
     hasWrittenEntries = true;
-    entries.write(owner, OptionalLong.of(expiry));
+    write(owner, OptionalLong.of(expiry));
     for (int i = 0; i < MAX_READS; i++) {
       Map<String, Long> expiries = entries.read();
       if (expiries.getOrDefault(owner, 0L) == expiry) {
@@ -468,6 +470,29 @@ public final class KafkaRollLock implements AutoCloseable {
       sleeper.sleep(READ_INTERVAL);
     }
     throw new IOException("the brokers do not report the entry that was written");
+  }
+
+  private void write(String name, OptionalLong expiry) throws IOException, InterruptedException {
+    writing.lockInterruptibly();
+    try {
+      entries.write(name, expiry);
+    } finally {
+      writing.unlock();
+    }
+  }
+
+  /**
+   * Ends the renewer between its writes. An interrupt does not recall a request, so Kafka could
+   * apply an interrupted renewal after the release, and keep other rollers out for a whole lease.
+   */
+  private void stopRenewer(Thread thread) throws InterruptedException {
+    writing.lock();
+    try {
+      thread.interrupt();
+    } finally {
+      writing.unlock();
+    }
+    thread.join();
   }
 
   /** Makes {@link #close} leave the entry to expire, because a command outlives this roller. */
@@ -480,8 +505,7 @@ public final class KafkaRollLock implements AutoCloseable {
   public void close() {
     try {
       if (renewer.isPresent()) {
-        renewer.get().interrupt();
-        renewer.get().join();
+        stopRenewer(renewer.get());
       }
       heldUntilNanos = OptionalLong.empty();
       if (hasWrittenEntries) {

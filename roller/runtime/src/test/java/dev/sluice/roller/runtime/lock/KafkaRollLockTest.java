@@ -48,6 +48,54 @@ class KafkaRollLockTest {
     assertThat(acquire("bob").whyNotHeld()).isEmpty();
   }
 
+  /** An interrupt does not recall a request, so Kafka could apply the renewal after the removal. */
+  @Test
+  void shouldAwaitRenewalInFlightBeforeReleasingLock() throws Exception {
+    var sent = new Semaphore(0);
+    var answered = new Semaphore(0);
+    var isSlow = new AtomicBoolean();
+    List<Runnable> lateWrites = new CopyOnWriteArrayList<>();
+    var entries =
+        new KafkaRollLock.Entries() {
+          @Override
+          public long now() throws IOException {
+            return cluster.now();
+          }
+
+          @Override
+          public Map<String, Long> read() {
+            return cluster.read();
+          }
+
+          @Override
+          public void write(String owner, OptionalLong expiry) throws InterruptedException {
+            if (isSlow.getAndSet(false)) {
+              lateWrites.add(() -> cluster.write(owner, expiry));
+              sent.release();
+              answered.acquire();
+              lateWrites.clear();
+            }
+            cluster.write(owner, expiry);
+          }
+        };
+    var renewals = new Semaphore(0);
+    var lock = new KafkaRollLock(entries, "alice", () -> 0, _ -> renewals.acquire(), notices::add);
+    lock.start(notices::add);
+    isSlow.set(true);
+    renewals.release();
+    sent.acquire();
+
+    var closer = Thread.ofPlatform().start(lock::close);
+    while (closer.isAlive() && closer.getState() != Thread.State.WAITING) {
+      Thread.onSpinWait();
+    }
+    answered.release();
+    closer.join();
+    lateWrites.forEach(Runnable::run);
+
+    assertThat(cluster.read()).isEmpty();
+  }
+
   @Test
   void shouldLeaveLockToExpireWhileCommandOutlivesRoller() throws Exception {
     var first = acquire("alice");
