@@ -485,10 +485,14 @@ class SharedHostIT {
               () ->
                   Integer.parseInt(operator.run("wc -l < failures")) >= 5
                       || roll.exitsWithin(Duration.ZERO));
+      // If the roll ended before it started the broker, the write would wait for a reader forever.
+      assertThat(roll.exitsWithin(Duration.ZERO)).as(roll::output).isFalse();
       host.run("echo > /slow-start");
       assertThat(roll.awaitExit(HostCluster.TIMEOUT)).as(roll::output).isZero();
     } finally {
       host.run("rm /etc/systemd/system/kafka.service.d/slow.conf; systemctl daemon-reload");
+      // Releases a broker that still waits. On Linux, a read-write open never blocks: see fifo(7).
+      host.run(": <> /slow-start");
     }
   }
 
