@@ -26,8 +26,9 @@ import java.util.concurrent.ExecutionException;
  */
 public final class OperationTimer {
 
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
+
   private static final int ROUNDS = 3;
-  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -56,7 +57,7 @@ public final class OperationTimer {
               .findFirst()
               .orElseThrow();
     }
-    execute(List.of(sluice.resolveSibling("warm-up").toString()));
+    execute(List.of(sluice.resolveSibling("warm-up").toString()), "");
   }
 
   /** Returns the path of {@code bin/sluice}. */
@@ -88,14 +89,23 @@ public final class OperationTimer {
 
   /** Runs a command of Sluice, which must succeed. */
   public void command(String... arguments) throws IOException, InterruptedException {
-    var command = new ArrayList<>(List.of(sluice.toString()));
-    command.addAll(List.of(arguments));
-    execute(command);
+    commandWithInput("", arguments);
   }
 
-  private static void execute(List<String> command) throws IOException, InterruptedException {
+  /** Runs a command of Sluice that reads its standard input, and must succeed. */
+  public void commandWithInput(String input, String... arguments)
+      throws IOException, InterruptedException {
+    var command = new ArrayList<>(List.of(sluice.toString()));
+    command.addAll(List.of(arguments));
+    execute(command, input);
+  }
+
+  private static void execute(List<String> command, String input)
+      throws IOException, InterruptedException {
     var process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    process.getOutputStream().close();
+    try (var writer = process.outputWriter(StandardCharsets.UTF_8)) {
+      writer.write(input);
+    }
     var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as("%s printed %s", command, output).isZero();
   }

@@ -92,6 +92,8 @@ class ProxyOperationsBenchmark {
     try (var browser = HeadlessBrowser.start(dir)) {
       timeDashboard(browser);
     }
+    startAndReconnect();
+    timer.time("sluice proxy --take-over", this::reconnect, this::takeOver);
   }
 
   private void timeCommands() throws Exception {
@@ -158,6 +160,17 @@ class ProxyOperationsBenchmark {
           browser.click("#prompt-confirm");
           awaitPage(browser, isVisible("#cluster-header [data-action=start]"));
         });
+  }
+
+  /** Waits until the old process has closed every connection, and then stops that process. */
+  private void takeOver() throws IOException, InterruptedException {
+    try (var old = proxy) {
+      proxy = old.startSuccessor();
+      for (var socket : sockets) {
+        socket.setSoTimeout((int) OperationTimer.TIMEOUT.toMillis());
+        assertThat(socket.getInputStream().read()).isEqualTo(-1);
+      }
+    }
   }
 
   private void reopenCluster(HeadlessBrowser browser) throws Exception {

@@ -13,6 +13,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 
 /** A proxy process, and what can be measured from outside it. Requires Linux. */
@@ -23,12 +24,15 @@ public final class RunningProxy implements AutoCloseable {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
+  private final List<String> command;
   private final OwnedProcess process;
   private final Path config;
   private final int port;
   private final int managementPort;
 
-  private RunningProxy(OwnedProcess process, Path config, int port, int managementPort) {
+  private RunningProxy(
+      List<String> command, OwnedProcess process, Path config, int port, int managementPort) {
+    this.command = command;
     this.process = process;
     this.config = config;
     this.port = port;
@@ -43,7 +47,7 @@ public final class RunningProxy implements AutoCloseable {
   static RunningProxy start(List<String> command, Path config, int port, int managementPort)
       throws IOException, InterruptedException {
     var process = OwnedProcess.start(command, Path.of(config + ".log"));
-    var proxy = new RunningProxy(process, config, port, managementPort);
+    var proxy = new RunningProxy(command, process, config, port, managementPort);
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!proxy.isReady()) {
       if (!process.isAlive() || System.nanoTime() - deadline > 0) {
@@ -53,6 +57,14 @@ public final class RunningProxy implements AutoCloseable {
       Thread.sleep(POLL_INTERVAL);
     }
     return proxy;
+  }
+
+  /** Starts another Sluice with {@code --take-over}, and does not wait for the take-over. */
+  public RunningProxy startSuccessor() throws IOException {
+    var takeOver = new ArrayList<>(command);
+    takeOver.add("--take-over");
+    var successor = OwnedProcess.start(takeOver, Path.of(config + ".after-" + pid() + ".log"));
+    return new RunningProxy(command, successor, config, port, managementPort);
   }
 
   private boolean isReady() throws InterruptedException {

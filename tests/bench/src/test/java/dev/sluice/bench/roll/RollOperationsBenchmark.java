@@ -33,6 +33,9 @@ class RollOperationsBenchmark {
   private static final int TOPICS_PER_BROKER = 25;
   private static final int PARTITIONS_PER_TOPIC = 12;
 
+  /** Restarts a stub, by writing a new start time to the file in {@code $0}. */
+  private static final String RESTART = "date -u +since=%FT%T.%NZ > \"$0\"";
+
   @TempDir private Path dir;
 
   /** A failure can leave the roller running. */
@@ -79,6 +82,12 @@ class RollOperationsBenchmark {
       assertThat(result.executedBatches()).hasSize(brokers);
       timer.print("sluice roll run, for each broker", result.seconds() / brokers);
       timer.time("sluice roll status", () -> timer.command("roll", "status", config));
+      String stateFile = dir.resolve("{id}").toString();
+      timer.time(
+          "sluice roll exec",
+          () ->
+              timer.command(
+                  "roll", "exec", config, firstNode, "--", "sh", "-c", RESTART, stateFile));
     }
   }
 
@@ -102,10 +111,10 @@ class RollOperationsBenchmark {
         platform:
           command:
             status: [sh, -c, 'echo state=running; cat "$0" 2>/dev/null || echo since=1', '%2$s/{id}']
-            restart: [sh, -c, 'date -u +since=%%FT%%T.%%NZ > "$0"; touch "$1"', '%2$s/{id}', '%2$s/restarted']
+            restart: [sh, -c, '%3$s; touch "$1"', '%2$s/{id}', '%2$s/restarted']
         policy: { minReadyTime: 0s, blockedTimeout: 1m }
         stateDir: state
         """
-            .formatted(cluster.bootstrapServer(), dir));
+            .formatted(cluster.bootstrapServer(), dir, RESTART));
   }
 }
