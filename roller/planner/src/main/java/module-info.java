@@ -9,6 +9,7 @@ module dev.sluice.roller.planner {
   exports dev.sluice.roller.planner.config;
   exports dev.sluice.roller.planner.journal;
   exports dev.sluice.roller.planner.model;
+  exports dev.sluice.roller.planner.pod;
   exports dev.sluice.roller.planner.snapshot;
   exports dev.sluice.roller.planner.policy;
   exports dev.sluice.roller.planner.safety;

@@ -38,7 +38,7 @@ class PackageStructureTest {
 
       proxy.protocol: rewrite > scan > .
 
-      roller.planner: . > steps > plan > health > classify > verify host > safety journal > policy > model > change > batching snapshot > config
+      roller.planner: . > steps > plan > health pod > classify > verify host > safety journal > policy > model > change > batching snapshot > config
 
       roller.runtime: session > act > observe journal status > observe.check observe.partition observe.recovery lock > platform client > . > model
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner;
 
-import dev.sluice.roller.planner.journal.EvictionApprovals;
+import dev.sluice.roller.planner.pod.EvictionApprovals;
+import dev.sluice.roller.planner.pod.EvictionPlanner;
+import dev.sluice.roller.planner.pod.PodReplacementRules;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.NodeStatus;

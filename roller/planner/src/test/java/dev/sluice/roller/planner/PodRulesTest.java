@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.journal.NodeHistory;
-import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.pod.PodReplacementRules;
+import dev.sluice.roller.planner.pod.RevisionHistory;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Pause;

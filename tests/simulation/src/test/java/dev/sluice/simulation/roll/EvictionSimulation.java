@@ -3,18 +3,18 @@ package dev.sluice.simulation.roll;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.sluice.roller.planner.EvictionPlanner;
-import dev.sluice.roller.planner.EvictionPlanner.PodState;
 import dev.sluice.roller.planner.Planner;
-import dev.sluice.roller.planner.PodReplacementRules;
-import dev.sluice.roller.planner.journal.EvictionApprovals;
-import dev.sluice.roller.planner.journal.EvictionApprovals.Approval;
-import dev.sluice.roller.planner.journal.EvictionApprovals.Approver;
-import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.pod.EvictionApprovals;
+import dev.sluice.roller.planner.pod.EvictionApprovals.Approval;
+import dev.sluice.roller.planner.pod.EvictionApprovals.Approver;
+import dev.sluice.roller.planner.pod.EvictionPlanner;
+import dev.sluice.roller.planner.pod.EvictionPlanner.PodState;
+import dev.sluice.roller.planner.pod.PodReplacementRules;
+import dev.sluice.roller.planner.pod.RevisionHistory;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.NodeStatus;

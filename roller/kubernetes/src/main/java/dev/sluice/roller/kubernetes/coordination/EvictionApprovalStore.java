@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.sluice.roller.kubernetes.client.KubernetesApiException;
 import dev.sluice.roller.kubernetes.client.NamespacedApi;
 import dev.sluice.roller.kubernetes.model.ResourceNames;
-import dev.sluice.roller.planner.journal.EvictionApprovals;
+import dev.sluice.roller.planner.pod.EvictionApprovals;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import java.io.IOException;

@@ -4,7 +4,7 @@ package dev.sluice.roller.kubernetes.coordination;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import dev.sluice.roller.planner.journal.RevisionHistory;
+import dev.sluice.roller.planner.pod.RevisionHistory;
 import java.io.IOException;
 import java.util.List;
 import java.util.SortedMap;

@@ -5,11 +5,14 @@ import dev.sluice.roller.planner.host.HostGroups;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.safety.QuorumSafety;
+import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Hosts;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -41,6 +44,13 @@ public record ClusterAssessment(
     var groups = new HostGroups(snapshot, history, policy, hosts, nodes);
     List<NodeAssessment> withHosts = nodes.stream().map(groups::withDueHostRestart).toList();
     return new ClusterAssessment(snapshot, history, policy, withHosts, hosts, groups);
+  }
+
+  /** Returns the rules for stopping these nodes. */
+  public SafetyChecks safetyChecks() {
+    SortedMap<Integer, NodeAssessment> byId = nodesById();
+    return new SafetyChecks(
+        snapshot, byId, new QuorumSafety(snapshot.quorum(), byId), policy, Set.of());
   }
 
   public SortedMap<Integer, NodeAssessment> nodesById() {

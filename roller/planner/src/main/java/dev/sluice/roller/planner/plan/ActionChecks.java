@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.RollStage;
+import dev.sluice.roller.planner.pod.PodChecks;
 import dev.sluice.roller.planner.safety.QuorumSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.snapshot.Observed;

@@ -17,6 +17,7 @@ import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RequiredAction;
+import dev.sluice.roller.planner.pod.PodChecks;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import java.util.ArrayList;
 import java.util.List;

@@ -20,6 +20,7 @@ import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.model.WaitReason;
+import dev.sluice.roller.planner.pod.PodChecks;
 import dev.sluice.roller.planner.policy.MaintenanceWindow;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;

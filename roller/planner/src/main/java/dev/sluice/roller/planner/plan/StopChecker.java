@@ -19,7 +19,7 @@ import java.util.Set;
 public record StopChecker(ClusterAssessment cluster, SafetyChecks safety) {
 
   public static StopChecker of(ClusterAssessment cluster) {
-    return new StopChecker(cluster, BatchFinder.of(cluster).safety());
+    return new StopChecker(cluster, cluster.safetyChecks());
   }
 
   /** Decides whether the nodes can be stopped together now, by someone other than the roller. */

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.sluice.roller.planner;
+package dev.sluice.roller.planner.pod;
 
-import dev.sluice.roller.planner.journal.EvictionApprovals;
-import dev.sluice.roller.planner.journal.EvictionApprovals.Approval;
+import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
-import dev.sluice.roller.planner.model.StopCheckResult;
 import dev.sluice.roller.planner.model.WaitReason;
+import dev.sluice.roller.planner.pod.EvictionApprovals.Approval;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ public final class EvictionPlanner {
       ClusterSnapshot snapshot,
       RollPolicy policy) {
     Set<Integer> unreadyIds =
-        Planner.assess(snapshot, RollHistory.EMPTY, policy).stream()
+        ClusterAssessment.of(snapshot, RollHistory.EMPTY, policy).nodes().stream()
             .filter(node -> !node.isReady())
             .map(NodeAssessment::nodeId)
             .collect(Collectors.toSet());
@@ -79,9 +79,9 @@ public final class EvictionPlanner {
   }
 
   /**
-   * Applies the {@link PodReplacementRules} and {@link Planner#checkStop} to a node, counting every
-   * node with an approval as down. While another roller may be acting, only a node that is down may
-   * be evicted.
+   * Applies the {@link PodReplacementRules} and {@link SafetyChecks#checkStop} to a node, counting
+   * every node with an approval as down. While another roller may be acting, only a node that is
+   * down may be evicted.
    *
    * @return why the node must not be evicted now, or empty if it may be
    */
@@ -91,7 +91,8 @@ public final class EvictionPlanner {
       ClusterSnapshot snapshot,
       PodReplacementRules replacement,
       RollPolicy policy) {
-    List<NodeAssessment> nodes = Planner.assess(snapshot, RollHistory.EMPTY, policy);
+    var cluster = ClusterAssessment.of(snapshot, RollHistory.EMPTY, policy);
+    List<NodeAssessment> nodes = cluster.nodes();
     Optional<NodeAssessment> node =
         nodes.stream().filter(known -> known.nodeId() == nodeId).findFirst();
     if (node.isEmpty()) {
@@ -99,31 +100,33 @@ public final class EvictionPlanner {
     }
     return replacement
         .findReasonToDeny(node.get(), snapshot.node(nodeId).configDiff(), nodes, approvals)
-        .or(() -> checkStop(nodeId, approvals, snapshot, policy))
+        .or(() -> checkStop(node.get(), approvals, cluster))
         .map(replacement::withPodsThatAreAway);
   }
 
   private static Optional<String> checkStop(
-      int nodeId, EvictionApprovals approvals, ClusterSnapshot snapshot, RollPolicy policy) {
+      NodeAssessment node, EvictionApprovals approvals, ClusterAssessment cluster) {
+    Optional<String> concurrentRoll = cluster.snapshot().obstacles().concurrentRoll();
+    if (concurrentRoll.isPresent() && !node.isConfirmedDown()) {
+      return Optional.of(new WaitReason.ConcurrentRoll(concurrentRoll.get()).message());
+    }
+
+    int nodeId = node.nodeId();
     Set<Integer> stoppingIds = new HashSet<>(Set.of(nodeId));
     List<String> inProgress = new ArrayList<>();
     for (Approval approval : approvals.approvals()) {
-      if (approval.nodeId() != nodeId && snapshot.nodes().containsKey(approval.nodeId())) {
+      if (approval.nodeId() != nodeId
+          && cluster.snapshot().nodes().containsKey(approval.nodeId())) {
         stoppingIds.add(approval.nodeId());
         inProgress.add(approval.message());
       }
     }
-    StopCheckResult result = Planner.checkStop(stoppingIds, snapshot, policy);
-
-    Optional<String> concurrentRoll = snapshot.obstacles().concurrentRoll();
-    boolean down =
-        result.nodes().stream().anyMatch(node -> node.nodeId() == nodeId && node.isConfirmedDown());
-    if (concurrentRoll.isPresent() && !down) {
-      return Optional.of(new WaitReason.ConcurrentRoll(concurrentRoll.get()).message());
-    }
+    List<NodeAssessment> stopping =
+        cluster.nodes().stream().filter(other -> stoppingIds.contains(other.nodeId())).toList();
+    List<BlockedNode> violations = cluster.safetyChecks().checkStop(List.of(stopping));
 
     List<String> reasons = new ArrayList<>();
-    for (BlockedNode blocked : result.blocked()) {
+    for (BlockedNode blocked : cluster.policy().withoutExempt(violations)) {
       if (blocked.nodeId() == nodeId) {
         reasons.add(new BlockedNode(nodeId, withOneExample(blocked.reason())).message());
       }

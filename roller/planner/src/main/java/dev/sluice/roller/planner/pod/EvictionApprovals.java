@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.sluice.roller.planner.journal;
+package dev.sluice.roller.planner.pod;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.sluice.roller.planner;
+package dev.sluice.roller.planner.pod;
 
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.config.ConfigDiff;
-import dev.sluice.roller.planner.journal.EvictionApprovals;
 import dev.sluice.roller.planner.journal.NodeHistory;
-import dev.sluice.roller.planner.journal.RevisionHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.snapshot.Observed;

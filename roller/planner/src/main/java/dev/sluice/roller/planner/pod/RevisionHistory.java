@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.sluice.roller.planner.journal;
+package dev.sluice.roller.planner.pod;
 
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.RestartReason;
+import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.Incident;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RollDecision;

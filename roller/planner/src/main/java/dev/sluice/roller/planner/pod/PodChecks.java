@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.sluice.roller.planner.plan;
+package dev.sluice.roller.planner.pod;
 
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
@@ -16,11 +16,11 @@ import java.util.StringJoiner;
  * Applies the rules that hold only for pods: a running pod stops only if Kubernetes would bring it
  * back, and a roll waits for a pod that a drain or a node failure has taken away.
  */
-final class PodChecks {
+public final class PodChecks {
   private PodChecks() {}
 
   /** Returns why Kubernetes would not replace the node's pod now, if it would not. */
-  static Optional<BlockReason> checkRestart(NodeAssessment node) {
+  public static Optional<BlockReason> checkRestart(NodeAssessment node) {
     if (node.pod().isEmpty() || node.needsPendingPodReplaced()) {
       return Optional.empty();
     }
@@ -41,7 +41,7 @@ final class PodChecks {
    * Returns whether the node's pod is <em>away</em>: it does not serve for a reason that the roll
    * has no part in, and Kubernetes is expected to bring it back. Such a pod causes no halt.
    */
-  static boolean isAway(NodeAssessment node) {
+  public static boolean isAway(NodeAssessment node) {
     if (node.pod().isEmpty() || !node.selected() || node.needsPendingPodReplaced()) {
       return false;
     }
@@ -63,7 +63,7 @@ final class PodChecks {
   }
 
   /** Says which pods are away, what brings them back, and what blocks the other nodes. */
-  static WaitReason describeWait(List<NodeAssessment> away, List<BlockedNode> blocked) {
+  public static WaitReason describeWait(List<NodeAssessment> away, List<BlockedNode> blocked) {
     var clauses = new StringJoiner("; ");
     for (NodeAssessment node : away) {
       PodStatus pod = node.pod().orElseThrow();
