@@ -7,6 +7,8 @@ import dev.sluice.roller.kubernetes.EvictionReviewer;
 import dev.sluice.roller.kubernetes.EvictionReviewer.Decision;
 import dev.sluice.roller.kubernetes.KubernetesRollContext;
 import dev.sluice.roller.kubernetes.RollControllerHealth;
+import dev.sluice.roller.runtime.session.ManagedCluster;
+import dev.sluice.roller.runtime.session.OutsideStops;
 import dev.sluice.roller.runtime.session.RollSession;
 import java.io.IOException;
 import java.time.Duration;
@@ -96,13 +98,14 @@ public final class EvictionWebhook implements AutoCloseable {
       boolean rolls,
       RollControllerHealth health) {
     try (var session = connector.connect()) {
-      var runner = session.runner();
+      ManagedCluster cluster = session.cluster();
+      var stops = new OutsideStops(cluster);
       reviewer.onConnected(
-          runner.clusterId(),
-          () -> runner.observe(kubernetes.kafkaLockOwnerPrefix()),
+          cluster.clusterId(),
+          () -> stops.observe(kubernetes.kafkaLockOwnerPrefix()),
           config.policy(),
           rolls);
-      LOG.atInfo().log("Checking pod evictions for Kafka cluster {}", runner.clusterId());
+      LOG.atInfo().log("Checking pod evictions for Kafka cluster {}", cluster.clusterId());
       while (true) {
         poll(session, health);
         Thread.sleep(POLL_INTERVAL);

@@ -27,6 +27,7 @@ import dev.sluice.roller.runtime.platform.ReadOnlyPlatform;
 import dev.sluice.roller.runtime.platform.SharedSshLogins;
 import dev.sluice.roller.runtime.platform.SystemdPlatform;
 import dev.sluice.roller.runtime.session.FileDesiredConfigSource;
+import dev.sluice.roller.runtime.session.ManagedCluster;
 import dev.sluice.roller.runtime.session.RollEnvironment;
 import dev.sluice.roller.runtime.session.RollNodeResolver;
 import dev.sluice.roller.runtime.session.RollRunner;
@@ -79,12 +80,9 @@ final class RollComponentsFactory implements RollEnvironment.Components {
   public RollRunner createRunner(AdminClients adminClients)
       throws IOException, InterruptedException {
     var platformListeners = kubernetes.map(KubernetesRollContext::eventPublisher).stream().toList();
-    return new RollRunner(
-        () -> createContext(adminClients),
-        createStore(),
-        platformListeners,
-        config.policy(),
-        RollLoopConfig.DEFAULT);
+    var cluster =
+        new ManagedCluster(() -> createContext(adminClients), createStore(), config.policy());
+    return new RollRunner(cluster, platformListeners, RollLoopConfig.DEFAULT);
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.StopCheckJson;
 import dev.sluice.roller.planner.model.StopCheckResult;
+import dev.sluice.roller.runtime.session.OutsideStops;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +68,8 @@ final class RollCheckCommand implements Callable<Integer> {
     try (var session =
         ConfiguredRollEnvironment.openSession(
             forbidOutages.applyTo(clusterOptions.loadConfig(terminal)))) {
-      var result = session.runner().checkStop(nodeIds, maxWait, this::printWaiting);
+      var result =
+          new OutsideStops(session.cluster()).checkStop(nodeIds, maxWait, this::printWaiting);
       if (output.format() == OutputOption.Format.table) {
         RollTable.format(result).forEach(terminal.out()::println);
       } else {

@@ -105,7 +105,7 @@ final class RollExecCommand implements Callable<Integer> {
     var restart = new StepCommand(new CommandTemplate(command), timeout);
     var environment = new ConfiguredRollEnvironment(config.withRestartCommand(restart));
     try (var session = RollSession.openForRoll(environment)) {
-      session.runner().verifyPlatform(options);
+      session.runner().preview().verifyPlatform(options);
       boolean hasPlatform = !(config.platform() instanceof RollConfig.PlatformConfig.None);
       Instant lockDeadline = Instant.now().plus(config.policy().timeouts().blockedTimeout());
       return runWhenLocked(session.runner(), hasPlatform, lockDeadline);
@@ -158,7 +158,7 @@ final class RollExecCommand implements Callable<Integer> {
   }
 
   private int run(RollRunner runner, boolean hasPlatform) throws IOException, InterruptedException {
-    Optional<UnfinishedRoll> unfinished = runner.unfinishedRoll();
+    Optional<UnfinishedRoll> unfinished = runner.cluster().unfinishedRoll();
     RollOptions options = toOptions(unfinished);
     Optional<UnfinishedRoll> resumed = unfinished.filter(roll -> options.resumes(roll.request()));
 

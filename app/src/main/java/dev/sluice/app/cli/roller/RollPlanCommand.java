@@ -75,27 +75,33 @@ final class RollPlanCommand implements Callable<Integer> {
   static void printMetadataVersionNotice(RollRunner runner, OutputOption output, Terminal terminal)
       throws InterruptedException {
     var writer = output.format() == OutputOption.Format.table ? terminal.out() : terminal.err();
-    runner.metadataVersionNotice().ifPresent(writer::println);
+    runner.cluster().metadataVersionNotice().ifPresent(writer::println);
   }
 
   private static int printPlan(
       RollRunner runner, RollOptions options, OutputOption output, Terminal terminal)
       throws IOException, InterruptedException {
-    var plan = runner.plan(options);
-    var earlier = runner.unfinishedRoll();
-    var refusal = earlier.flatMap(roll -> runner.findRefusal(roll, options));
+    var plan = runner.preview().plan(options);
+    var earlier = runner.cluster().unfinishedRoll();
+    var refusal = earlier.flatMap(roll -> runner.preview().findRefusal(roll, options));
     if (refusal.isPresent()) {
       RollTable.format(plan.nextDecision().nodes()).forEach(terminal.err()::println);
       throw new CommandFailedException(refusal.get());
     }
     var unfinished = earlier.map(UnfinishedRoll::request);
     if (output.format() == OutputOption.Format.table) {
-      terminal.out().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
+      terminal
+          .out()
+          .println(
+              "Kafka cluster "
+                  + runner.cluster().clusterId()
+                  + ", "
+                  + runner.cluster().platformName());
       unfinished
           .map(request -> RollTable.formatUnfinished(request, options))
           .ifPresent(terminal.out()::println);
-      RollTable.format(plan, runner.nodes()).forEach(terminal.out()::println);
-      runner.fetchBackoffAdvice(plan).ifPresent(terminal.out()::println);
+      RollTable.format(plan, runner.cluster().nodes()).forEach(terminal.out()::println);
+      runner.preview().fetchBackoffAdvice(plan).ifPresent(terminal.out()::println);
       if (plan.nextDecision() instanceof RollDecision.Done && options.reason().isEmpty()) {
         terminal.out().println("To restart nodes that have no detected changes, pass --reason.");
       }
@@ -104,10 +110,10 @@ final class RollPlanCommand implements Callable<Integer> {
           RollPlanJson.of(
               plan,
               unfinished.map(request -> RollPlanJson.Unfinished.of(request, options)),
-              runner.nodes());
+              runner.cluster().nodes());
       terminal.out().println(output.serialize(Json.toTree(json)));
     }
-    int exitStatus = exitStatus(plan, () -> runner.verifyPlatform(options), terminal);
+    int exitStatus = exitStatus(plan, () -> runner.preview().verifyPlatform(options), terminal);
     printMetadataVersionNotice(runner, output, terminal);
     return exitStatus;
   }

@@ -132,10 +132,15 @@ final class RollRunCommand implements Callable<Integer> {
 
   private int run(RollRunner runner, RollOptions options) throws IOException, InterruptedException {
     String reason = options.reason().map(" (%s)"::formatted).orElse("");
-    String heading = "Kafka cluster " + runner.clusterId() + ", " + runner.platformName() + reason;
+    String heading =
+        "Kafka cluster "
+            + runner.cluster().clusterId()
+            + ", "
+            + runner.cluster().platformName()
+            + reason;
     terminal.err().println(heading);
-    runner.verifyPlatform(options);
-    var earlier = runner.unfinishedRoll();
+    runner.preview().verifyPlatform(options);
+    var earlier = runner.cluster().unfinishedRoll();
     var resumed = earlier.filter(roll -> options.resumes(roll.request()));
     if (options.noResume()) {
       earlier.flatMap(RollNotices::abandoning).ifPresent(terminal.err()::println);
@@ -179,11 +184,16 @@ final class RollRunCommand implements Callable<Integer> {
 
   private void confirm(RollRunner runner, RollOptions options)
       throws IOException, InterruptedException {
-    var refusal = runner.unfinishedRoll().flatMap(roll -> runner.findRefusal(roll, options));
+    var refusal =
+        runner
+            .cluster()
+            .unfinishedRoll()
+            .flatMap(roll -> runner.preview().findRefusal(roll, options));
     if (refusal.isPresent()) {
       throw new CommandFailedException(refusal.get());
     }
-    RollTable.format(runner.plan(options), runner.nodes()).forEach(terminal.err()::println);
+    RollTable.format(runner.preview().plan(options), runner.cluster().nodes())
+        .forEach(terminal.err()::println);
     if (!ConfirmationPrompt.ask("Start the roll?", System.in, terminal.err())) {
       throw new CommandFailedException("The roll was not confirmed. Nothing was changed.");
     }

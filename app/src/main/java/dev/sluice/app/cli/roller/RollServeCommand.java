@@ -233,7 +233,13 @@ final class RollServeCommand implements Callable<Integer> {
     var connector = new RetryingClusterConnector(config, health, terminal.err()::println);
     try (var session = connector.connect()) {
       var runner = session.runner();
-      terminal.err().println("Kafka cluster " + runner.clusterId() + ", " + runner.platformName());
+      terminal
+          .err()
+          .println(
+              "Kafka cluster "
+                  + runner.cluster().clusterId()
+                  + ", "
+                  + runner.cluster().platformName());
       var pollInterval = Duration.ofSeconds(Math.max(1, pollIntervalSeconds));
       var controller =
           new RollController(

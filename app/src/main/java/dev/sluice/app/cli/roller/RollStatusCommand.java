@@ -220,7 +220,7 @@ final class RollStatusCommand implements Callable<Integer> {
       if (!watch) {
         readLocks(session);
       }
-      return session.runner().clusterId();
+      return session.cluster().clusterId();
     } catch (IOException e) {
       terminal.err().println(e.getMessage());
       List<String> ids =

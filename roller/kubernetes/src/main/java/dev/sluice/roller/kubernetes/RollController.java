@@ -82,7 +82,7 @@ public final class RollController {
     try (var _ = kubernetes.watch(wakeups::release)) {
       while (!stopped) {
         try (var lease = acquireLease()) {
-          kubernetes.setLease(runner.clusterId(), lease);
+          kubernetes.setLease(runner.cluster().clusterId(), lease);
           runAsLeader(lease);
         } catch (IOException e) {
           if (stopped) {
@@ -102,7 +102,8 @@ public final class RollController {
   /** Blocks until the lease is acquired, without preempting a live holder. */
   private RollLease acquireLease() throws IOException, InterruptedException {
     var acquirer =
-        kubernetes.leaseAcquirer(runner.clusterId(), KubernetesRollStore.newHolderIdentity());
+        kubernetes.leaseAcquirer(
+            runner.cluster().clusterId(), KubernetesRollStore.newHolderIdentity());
     while (!stopped) {
       try {
         var newCancellation = new RollCancellation();
@@ -137,7 +138,7 @@ public final class RollController {
       Map<String, PodOwnerInfo> owners = Map.of();
       try {
         owners = kubernetes.readOwners();
-        runner.refreshNodes();
+        runner.cluster().refreshNodes();
         reconcile();
       } catch (LockHeldException | ForeignMarkException e) {
         LOG.info(e.getMessage());
@@ -157,7 +158,7 @@ public final class RollController {
       health.reportLeading("waiting: " + blockedReason.get());
       return;
     }
-    ConfigMapJournal journal = kubernetes.openJournal(runner.clusterId());
+    ConfigMapJournal journal = kubernetes.openJournal(runner.cluster().clusterId());
     reconciler.reconcile(journal, new LeaseHoldingRoller(journal));
   }
 
@@ -172,12 +173,12 @@ public final class RollController {
     @Override
     public RollDecision nextDecision(RollOptions options, RollListener observer)
         throws IOException, InterruptedException {
-      return runner.nextDecision(options, journal, observer);
+      return runner.preview().nextDecision(options, journal, observer);
     }
 
     @Override
     public RollOutcome run(RollOptions options) throws IOException, InterruptedException {
-      RemedyFormat remedies = kubernetes.remedies(runner.clusterId());
+      RemedyFormat remedies = kubernetes.remedies(runner.cluster().clusterId());
       RollRunner.StartCallback onStart = (_, _, _) -> {};
       return runner.runLocked(
           options.withNoLock(noLock),

@@ -45,8 +45,8 @@ import dev.sluice.roller.runtime.RollLoopConfig;
 import dev.sluice.roller.runtime.StepExecutor;
 import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollOutcome;
+import dev.sluice.roller.runtime.session.ResumeRules;
 import dev.sluice.roller.runtime.session.RollOptions;
-import dev.sluice.roller.runtime.session.RollRunner;
 import dev.sluice.roller.runtime.status.RollStatusTracker;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -416,7 +416,7 @@ class RollControllerHaltTest {
       var decision =
           Planner.decide(
               observation.snapshot(),
-              RollRunner.initialHistory(journal.replay(), options, POLICY),
+              ResumeRules.initialHistory(journal.replay(), options, POLICY),
               POLICY);
       observer.onDecision(observation, decision);
       return decision;
@@ -425,7 +425,7 @@ class RollControllerHaltTest {
     @Override
     public RollOutcome run(RollOptions options) throws InterruptedException {
       var unfinished = journal.unfinishedRoll();
-      var history = RollRunner.initialHistory(journal.replay(), options, POLICY);
+      var history = ResumeRules.initialHistory(journal.replay(), options, POLICY);
       runs++;
       if (unfinished.isEmpty()) {
         journal.append(

@@ -12,6 +12,7 @@ import dev.sluice.roller.runtime.observe.ClusterObserver;
 import dev.sluice.roller.runtime.observe.DesiredConfigSource;
 import dev.sluice.roller.runtime.observe.check.VerifySettings;
 import dev.sluice.roller.runtime.observe.recovery.LogRecoveryProbe;
+import dev.sluice.roller.runtime.session.ManagedCluster;
 import dev.sluice.roller.runtime.session.RollRunner;
 import java.io.IOException;
 import java.time.Duration;
@@ -120,25 +121,26 @@ class RollControllerTest {
   private RollRunner createRunner(KubernetesRollContext cluster, AdminClients adminClients)
       throws Exception {
     return new RollRunner(
-        () -> {
-          if (nodeLoads.incrementAndGet() > 1) {
-            throw new IOException("no nodes");
-          }
-          return new ClusterObserver.Context(
-              CLUSTER_ID,
-              adminClients,
-              cluster.platform(),
-              LogRecoveryProbe.NONE,
-              DesiredConfigSource.NONE,
-              List.of(),
-              Optional.empty(),
-              TIMEOUT,
-              Map.of(),
-              new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
-        },
-        new KubernetesRollStore(cluster, CLUSTER_ID),
+        new ManagedCluster(
+            () -> {
+              if (nodeLoads.incrementAndGet() > 1) {
+                throw new IOException("no nodes");
+              }
+              return new ClusterObserver.Context(
+                  CLUSTER_ID,
+                  adminClients,
+                  cluster.platform(),
+                  LogRecoveryProbe.NONE,
+                  DesiredConfigSource.NONE,
+                  List.of(),
+                  Optional.empty(),
+                  TIMEOUT,
+                  Map.of(),
+                  new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
+            },
+            new KubernetesRollStore(cluster, CLUSTER_ID),
+            RollPolicy.DEFAULT),
         List.of(),
-        RollPolicy.DEFAULT,
         RollLoopConfig.DEFAULT);
   }
 }

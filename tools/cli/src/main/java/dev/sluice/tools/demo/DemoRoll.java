@@ -41,7 +41,7 @@ final class DemoRoll {
   static DemoStep.Result plan(DemoEnvironment env) throws InterruptedException {
     int killedId = killedNodeId(env);
     try (var session = openSession(env, "plan")) {
-      var plan = session.runner().plan(OPTIONS);
+      var plan = session.runner().preview().plan(OPTIONS);
       var lines = new ArrayList<String>();
       lines.add("Next: " + plan.nextDecision().message());
       for (BlockedNode node : plan.blocked()) {

@@ -119,7 +119,7 @@ public final class RollSession implements AutoCloseable {
       // The controllers may respond although all brokers are stopped. A roll cannot repair that:
       // it waits for each broker that it starts, and the first broker may need the others.
       if (!session.adminClients.brokersRespond(CLUSTER_ID_TIMEOUT)) {
-        var report = OutageReport.read(environment, Optional.of(session.runner.clusterId()));
+        var report = OutageReport.read(environment, Optional.of(session.cluster().clusterId()));
         if (report.brokersStoppedOutsideRoll()) {
           throw new IOException(report.explain("No broker responds."));
         }
@@ -232,6 +232,10 @@ public final class RollSession implements AutoCloseable {
   public List<RollMark> readMarks() throws IOException, InterruptedException {
     return List.copyOf(
         RollMark.readAll(QuotaLockEntries.ofMarks(adminClients, LOCK_REQUEST_TIMEOUT)).values());
+  }
+
+  public ManagedCluster cluster() {
+    return runner.cluster();
   }
 
   public RollRunner runner() {

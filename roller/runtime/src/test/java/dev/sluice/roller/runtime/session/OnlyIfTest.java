@@ -120,10 +120,9 @@ class OnlyIfTest {
               new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
       var runner =
           new RollRunner(
-              () -> context,
-              new FileRollStore(dir, "cluster"),
+              new ManagedCluster(
+                  () -> context, new FileRollStore(dir, "cluster"), RollPolicy.DEFAULT),
               List.of(),
-              RollPolicy.DEFAULT,
               RollLoopConfig.DEFAULT);
       var options =
           RollOptions.of(Optional.of("patch"), Set.of()).withNoLock(true).withOnlyIf(onlyIf);

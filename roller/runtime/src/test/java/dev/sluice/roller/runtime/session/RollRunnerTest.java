@@ -105,7 +105,9 @@ class RollRunnerTest {
               new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
       var runner =
           new RollRunner(
-              () -> context, store, List.of(), RollPolicy.DEFAULT, RollLoopConfig.DEFAULT);
+              new ManagedCluster(() -> context, store, RollPolicy.DEFAULT),
+              List.of(),
+              RollLoopConfig.DEFAULT);
 
       assertThatThrownBy(
               () ->
