@@ -187,6 +187,32 @@ class DrainsAndRollsIT {
     }
   }
 
+  /** Sluice is told to ignore the broken key, so only the roll's verdict shows the change. */
+  @Test
+  void shouldKeepBadFileOnOnePodWhileRollIsHalted() throws Exception {
+    String broken = KafkaStatefulSets.BROKEN_CLIENT_LISTENER;
+    kafka.addProperty(broken);
+    kubernetes.kubectl("annotate", "pod", "combined-2", "sluice.dev/restart=test");
+    String halt = roller.awaitHalt("listener CLIENT");
+
+    try {
+      for (String pod : List.of("combined-0", "combined-1")) {
+        String worker = kubernetes.workerOf(pod);
+        try (var drain = Drain.ofWorker(kubernetes, worker)) {
+          drain.awaitDenial(pod, ".*pod combined-2 .*has failed.*halted");
+        }
+        kubernetes.kubectl("uncordon", worker);
+      }
+      assertThat(replacements()).containsExactly(0, 0, 1);
+    } finally {
+      kafka.addProperty(broken.replace("CLIENT:SASL_PLAINTEXT", "CLIENT:PLAINTEXT"));
+      roller.runCommandIn(halt, "annotate configmap [^']*retry=");
+    }
+    awaitIdle();
+    drainAndUncordon("node-1");
+    awaitIdle();
+  }
+
   @Test
   void shouldNameWorkerThatDiesWhileIdleAndItsRemedy() throws Exception {
     long earlierRolls = countEndedRolls();

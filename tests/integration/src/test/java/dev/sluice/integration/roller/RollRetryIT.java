@@ -2,6 +2,7 @@
 package dev.sluice.integration.roller;
 
 import static dev.sluice.integration.fixture.JavaClients.getResult;
+import static dev.sluice.integration.fixture.RollTestHarness.ROLL_TIMEOUT;
 import static dev.sluice.integration.fixture.RollTestHarness.result;
 import static dev.sluice.integration.roller.WatchedCluster.NODE_IDS;
 import static dev.sluice.integration.roller.WatchedCluster.eventually;
@@ -13,9 +14,11 @@ import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterAll;
@@ -69,33 +72,118 @@ class RollRetryIT {
     for (int id : NODE_IDS) {
       Files.createFile(dir.resolve("bad" + id));
     }
+    var roller = rollerWithLateFault(dir);
+    assertRollsBackLast(roller, followers.subList(0, 1));
+    String markId = assertRollsBackLast(roller, followers);
+
+    var freshRunner = rollerWithLateFault(dir.resolve("fresh"));
+    var nodeIds = List.of(followers.getFirst(), last);
+    try (var roll = startSoakingRoll(freshRunner, nodeIds)) {
+      cluster.assertExit(roll, 1, 2);
+      assertThat(roll.output()).contains("rolled back nodes", "--waive " + markId);
+    }
+    markId = assertRollsBackLast(freshRunner, nodeIds, "--waive=" + markId);
+
+    assertThat(check(roller, followers.getFirst(), 3)).contains("rolled back node " + last);
+    try (var giveUp = freshRunner.start("run", "--waive=" + markId)) {
+      cluster.assertExit(giveUp, 0, 3);
+    }
+    check(roller, followers.getFirst(), 0, "--wait=5m");
+  }
+
+  private WatchedCluster.Roller rollerWithLateFault(Path stateDir) throws IOException {
+    return cluster
+        .roller(stateDir)
+        .withPolicy("observationTimeout", "5s")
+        .withRestartScript(
+            "node restart; cd '%s'; rm -f loaded$id; test ! -e bad$id || touch loaded$id"
+                .formatted(dir));
+  }
+
+  /** Returns the ID of the mark that the rollback names, or an empty string. */
+  private String assertRollsBackLast(
+      WatchedCluster.Roller roller, List<Integer> nodeIds, String... options) throws Exception {
+    try (var roll = startSoakingRoll(roller, nodeIds, options)) {
+      cluster.assertExit(roll, 3, 3);
+      assertThat(message(roll)).contains("Rolled back node " + nodeIds.getLast());
+      var id = Pattern.compile("--waive (mark-[\\w-]+)").matcher(roll.stdout());
+      return id.find() ? id.group(1) : "";
+    }
+  }
+
+  private SluiceProcess startSoakingRoll(
+      WatchedCluster.Roller roller, List<Integer> nodeIds, String... options) throws IOException {
+    var arguments = new ArrayList<>(List.of(options));
+    arguments.addAll(
+        List.of(
+            "--reason=a test",
+            "--node=" + nodeIds.stream().map(String::valueOf).collect(Collectors.joining(",")),
+            "--soak=15s",
+            "--verify-command=cd '%s'; test ! -e loaded{id} || { echo >>loaded{id}; test $(wc -l <loaded{id}) -lt 3; }"
+                .formatted(dir),
+            "--rollback-command=rm '%s/bad{id}'".formatted(dir)));
+    return roller.start("run", arguments.toArray(String[]::new));
+  }
+
+  @Test
+  void shouldNotApproveAnotherStopDuringRollOrItsHalt() throws Exception {
+    cluster.createBusyTopic();
     var roller =
         cluster
             .roller(dir)
-            .withPolicy("observationTimeout", "5s")
-            .withRestartScript(
-                "node restart; rm -f loaded$id; test ! -e bad$id || touch loaded$id");
-    var verify =
-        "cd '%s'; test ! -e loaded{id} || { echo >>loaded{id}; test $(wc -l <loaded{id}) -lt 3; }"
-            .formatted(dir);
+            .withLock()
+            .withRestartScript("pause; mkdir failed && exit 1; node restart");
+    var script = cluster.roller(dir.resolve("script"));
 
-    for (var nodeIds :
-        List.of(
-            followers.subList(0, 1),
-            followers.subList(1, 2),
-            List.of(followers.getFirst(), last))) {
-      try (var roll =
-          roller.start(
-              "run",
-              "--reason=a test",
-              "--node=" + nodeIds.stream().map(String::valueOf).collect(Collectors.joining(",")),
-              "--soak=15s",
-              "--verify-command=" + verify,
-              "--rollback-command=rm '%s/bad{id}'".formatted(dir))) {
-        cluster.assertExit(roll, 3, 3);
-        assertThat(message(roll)).contains("Rolled back node " + nodeIds.getLast());
-      }
+    try (var roll = roller.start("run", "--reason=OS patch", "--node=1")) {
+      roller.awaitPause(roll);
+      assertThat(check(script, 2, 3)).contains("OS patch", "holds the lock");
+      assertThat(check(script, 1, 3)).contains("holds the lock");
+      roller.release();
+      cluster.assertExit(roll, 3, 0);
     }
+    assertThat(check(script, 2, 3)).contains("OS patch", "node 1", "--waive mark-");
+    check(script, 1, 0, "--wait=5m");
+
+    try (var roll = roller.start("run", "--reason=OS patch", "--node=1")) {
+      cluster.assertExit(roll, 0, 1);
+    }
+    check(script, 2, 0, "--wait=5m");
+  }
+
+  private static String check(
+      WatchedCluster.Roller script, int nodeId, int status, String... options) throws Exception {
+    var arguments = new ArrayList<>(List.of(options));
+    arguments.add("--node=" + nodeId);
+    try (var check = script.start("check", arguments.toArray(String[]::new))) {
+      assertThat(check.awaitExit(ROLL_TIMEOUT)).as(check.output()).isEqualTo(status);
+      return check.stdout();
+    }
+  }
+
+  @Test
+  void shouldNotResumeSilentlyWithHookThatRestartedNodeHasMissed() throws Exception {
+    var roller = cluster.roller(dir).withRestartScript("pause; node restart");
+    try (var roll = roller.start("run", "--reason=OS patch", "--node=1,2")) {
+      roller.awaitPause(roll);
+      roll.signal("TERM");
+      roll.awaitOutput("The roll will stop");
+      roller.release();
+      cluster.assertExit(roll, 1, 1);
+    }
+    int first = cluster.starts().keySet().iterator().next();
+
+    roller.withWhileStoppedHook("echo {id} >>%s".formatted(dir.resolve("patched")));
+    try (var roll = roller.start("run", "--reason=OS patch", "--node=1,2")) {
+      cluster.assertExit(roll, 1, 2);
+      assertThat(roll.output()).contains("node " + first, "whileStopped hook", "--no-resume");
+    }
+    try (var roll = roller.start("run", "--reason=OS patch", "--node=1,2", "--resume")) {
+      cluster.assertExit(roll, 0, 2);
+      assertThat(roll.output())
+          .containsPattern("Not verified: .*whileStopped hook.* node " + first);
+    }
+    assertThat(dir.resolve("patched")).hasContent("" + (3 - first));
   }
 
   @Test

@@ -454,6 +454,18 @@ final class WatchedCluster implements AutoCloseable {
       return this;
     }
 
+    /** Adds a shell command as a hook. The restart script then only has to start the node. */
+    Roller withWhileStoppedHook(String command) {
+      String steps =
+          """
+          stop: [bash, '%s', '%s', stop, '{id}']
+              hooks: { whileStopped: { command: [sh, -c, '%s'] } }
+              start: ["""
+              .formatted(dir.resolve("server.sh"), kafka.dir(), command);
+      platform = platform.replace("restart: [", steps);
+      return this;
+    }
+
     Roller withoutPlatform() {
       platform = "";
       return this;
