@@ -8,11 +8,9 @@ import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
 import dev.sluice.roller.kubernetes.model.ResourceNames;
 import dev.sluice.roller.kubernetes.observe.PodStateMapper;
-import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.pod.PodReplacementRules;
-import dev.sluice.roller.planner.pod.PodReplacementRules.Journal;
-import dev.sluice.roller.planner.pod.RevisionHistory;
+import dev.sluice.roller.planner.pod.PodRollJournal;
 import dev.sluice.roller.planner.snapshot.Pause;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.io.IOException;
@@ -46,19 +44,15 @@ final class ReplacementRulesReader {
     return new PodReplacementRules(statuses, readJournal());
   }
 
-  private Optional<Journal> readJournal() {
+  private PodRollJournal readJournal() {
     try (var journal = ConfigMapJournal.open(api, clusterId)) {
       if (!rolls && !journal.exists()) {
-        return Optional.empty();
+        return new PodRollJournal.Absent();
       }
-      RollHistory history =
-          journal.unfinishedRoll().map(UnfinishedRoll::history).orElse(RollHistory.EMPTY);
-      return Optional.of(new Journal(journal.revisions(), history, findStandstill(journal)));
+      return new PodRollJournal.Read(
+          journal.revisions(), journal.unfinishedRoll(), findStandstill(journal));
     } catch (IOException e) {
-      // An eviction that changes nothing needs no journal, and must not fail because of it.
-      String problem = "the journal cannot be read: " + e.getMessage();
-      return Optional.of(
-          new Journal(RevisionHistory.NONE, RollHistory.EMPTY, Optional.of(problem)));
+      return new PodRollJournal.Unreadable(String.valueOf(e.getMessage()));
     }
   }
 
@@ -74,6 +68,9 @@ final class ReplacementRulesReader {
     }
     if (!rolls && roll.isEmpty()) {
       return Optional.of("no roll is running; start one with 'sluice roll run'");
+    }
+    if (!rolls) {
+      return Optional.of("the roll goes on only while its 'sluice roll run' is running");
     }
     return Optional.empty();
   }

@@ -4,6 +4,7 @@ package dev.sluice.roller.planner;
 import dev.sluice.roller.planner.pod.EvictionApprovals;
 import dev.sluice.roller.planner.pod.EvictionPlanner;
 import dev.sluice.roller.planner.pod.PodReplacementRules;
+import dev.sluice.roller.planner.pod.PodRollJournal;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
@@ -60,7 +61,7 @@ final class MockPods {
   }
 
   static Optional<String> findReasonToDeny(
-      int nodeId, ClusterSnapshot cluster, Optional<PodReplacementRules.Journal> journal) {
+      int nodeId, ClusterSnapshot cluster, PodRollJournal journal) {
     ClusterSnapshot snapshot = asPods(cluster, false);
     Map<Integer, PlatformStatus> pods = new TreeMap<>();
     snapshot

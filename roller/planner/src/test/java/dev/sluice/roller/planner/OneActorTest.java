@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.pod.PodRollJournal;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import java.time.Duration;
 import java.util.List;
@@ -58,6 +59,6 @@ class OneActorTest {
   }
 
   private Optional<String> checkEviction(int nodeId) {
-    return MockPods.findReasonToDeny(nodeId, cluster.snapshot(), Optional.empty());
+    return MockPods.findReasonToDeny(nodeId, cluster.snapshot(), new PodRollJournal.Absent());
   }
 }

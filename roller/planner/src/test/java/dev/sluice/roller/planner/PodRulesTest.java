@@ -4,11 +4,20 @@ package dev.sluice.roller.planner;
 import static dev.sluice.roller.planner.MockPods.asPods;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.roller.planner.change.Baseline;
+import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.Check;
+import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.change.Progress;
+import dev.sluice.roller.planner.journal.HealthHistory;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.journal.RollRequest;
+import dev.sluice.roller.planner.journal.UnfinishedRoll;
+import dev.sluice.roller.planner.model.Incident;
 import dev.sluice.roller.planner.model.RollDecision;
-import dev.sluice.roller.planner.pod.PodReplacementRules;
+import dev.sluice.roller.planner.pod.PodRollJournal;
 import dev.sluice.roller.planner.pod.RevisionHistory;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
@@ -16,10 +25,12 @@ import dev.sluice.roller.planner.snapshot.Pause;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.StorageReport;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -28,6 +39,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the rules for pods that the eviction simulation cannot reach. */
 class PodRulesTest {
   private static final RollPolicy POLICY = RollPolicy.DEFAULT;
+  private static final Change UPDATE = Change.of(Optional.empty(), Instant.EPOCH, Baseline.NONE);
 
   @Test
   void shouldDenyEvictionThatWouldLoadConfigNoRollHasProved() {
@@ -46,6 +58,62 @@ class PodRulesTest {
         .as("node 0 passed with an earlier edit")
         .isPresent();
     assertThat(deny(cluster, Optional.empty()).orElseThrow()).contains("no other pod serves with");
+  }
+
+  @Test
+  void shouldDenyEvictionOfUnchangedPodWhileAnotherIsUnverifiedUnlessItIsDown() {
+    var cluster = MockCluster.create().brokers(0, 1, 2);
+    var verifying = historyOfNode0(new NodeChange.Verifying(UPDATE, Progress.NONE));
+
+    assertThat(deny(cluster, Optional.of(verifying)).orElseThrow())
+        .contains("pod kafka-0 (node 0) has not passed its checks yet");
+    assertThat(deny(cluster.notRunning("crashed", 1).unresponsive(1), Optional.of(verifying)))
+        .isEmpty();
+  }
+
+  @Test
+  void shouldAllowEvictionOfFailedPodAlthoughAnotherHasFailedToo() {
+    var cluster = MockCluster.create().brokers(0, 1, 2);
+    var failure =
+        new Failure(
+            Failure.Type.DEFECT,
+            Check.LISTENERS,
+            "failed",
+            Instant.EPOCH,
+            Optional.empty(),
+            List.of());
+    var failed = new NodeChange.Failed(UPDATE.withFailure(failure));
+    RollHistory history = historyOfNode0(failed);
+
+    assertThat(deny(cluster, Optional.of(history)).orElseThrow())
+        .contains("pod kafka-0 (node 0) has failed its checks");
+    history = history.withNodes(Map.of(1, NodeHistory.EMPTY.with(failed)), Optional.empty());
+    assertThat(deny(cluster, Optional.of(history))).isEmpty();
+  }
+
+  @Test
+  void shouldDenyEvictionAfterAnyIncidentButKill() {
+    var cluster = MockCluster.create().brokers(0, 1, 2);
+
+    for (Incident.Type type : Incident.Type.values()) {
+      var incident = new Incident(type, List.of(0), "harm", Instant.EPOCH);
+      var health = new HealthHistory(Optional.empty(), Optional.empty(), List.of(incident));
+      Optional<String> denial = deny(cluster, Optional.of(RollHistory.EMPTY.withHealth(health)));
+
+      assertThat(denial.isEmpty())
+          .as("%s: %s", type, denial)
+          .isEqualTo(type == Incident.Type.UNCLEAN_SHUTDOWN);
+    }
+  }
+
+  @Test
+  void shouldDenyEvictionWhileJournalCannotBeRead() {
+    var snapshot = MockCluster.create().brokers(0, 1, 2).snapshot();
+
+    assertThat(
+            MockPods.findReasonToDeny(1, snapshot, new PodRollJournal.Unreadable("damaged"))
+                .orElseThrow())
+        .contains("its journal cannot be read: damaged");
   }
 
   @Test
@@ -169,10 +237,13 @@ class PodRulesTest {
 
   /** Reviews the eviction of node 1. */
   private static Optional<String> deny(MockCluster cluster, Optional<RollHistory> roll) {
-    var journal =
-        roll.map(
-            history ->
-                new PodReplacementRules.Journal(RevisionHistory.NONE, history, Optional.empty()));
+    PodRollJournal journal = new PodRollJournal.Absent();
+    if (roll.isPresent()) {
+      var request = new RollRequest(MockCluster.START, Optional.empty(), Set.of());
+      var unfinished = new UnfinishedRoll(request, roll.get(), MockCluster.START, Optional.empty());
+      journal =
+          new PodRollJournal.Read(RevisionHistory.NONE, Optional.of(unfinished), Optional.empty());
+    }
     return MockPods.findReasonToDeny(1, cluster.snapshot(), journal);
   }
 }

@@ -14,6 +14,8 @@ import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.model.StopCheckResult;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.planner.snapshot.QuorumStatus.Replica;
 import java.util.Arrays;
@@ -297,5 +299,29 @@ class StopCheckTest {
 
   private List<SafetyRule> blockingRules(Integer... ids) {
     return check(ids).blocked().stream().map(node -> node.reason().rule()).toList();
+  }
+
+  @Test
+  void shouldBlockEveryNodeWhileRollMayBeRunning() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).notRunning("stopped", 0).unresponsive(0);
+
+    assertThat(stoppableIds(cluster, new OtherRoll.MayBeRunning("a roll is running"))).isEmpty();
+  }
+
+  @Test
+  void shouldSpareOnlyFailedAndStoppedNodesAfterHalt() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).notRunning("stopped", 0).unresponsive(0);
+
+    assertThat(stoppableIds(cluster, new OtherRoll.MayBeUnresolved("a roll has halted", Set.of(2))))
+        .containsExactly(0, 2);
+  }
+
+  private static List<Integer> stoppableIds(MockCluster cluster, OtherRoll roll) {
+    ClusterSnapshot observed = cluster.snapshot();
+    ClusterSnapshot snapshot =
+        observed.withObstacles(observed.obstacles().withOtherRolls(List.of(roll)));
+    return Stream.of(0, 1, 2)
+        .filter(id -> Planner.checkStop(Set.of(id), snapshot, RollPolicy.DEFAULT).isSafe())
+        .toList();
   }
 }

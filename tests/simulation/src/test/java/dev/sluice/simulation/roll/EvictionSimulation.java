@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.sluice.roller.planner.Planner;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.journal.RollRequest;
+import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RollDecision;
@@ -14,6 +16,7 @@ import dev.sluice.roller.planner.pod.EvictionApprovals.Approver;
 import dev.sluice.roller.planner.pod.EvictionPlanner;
 import dev.sluice.roller.planner.pod.EvictionPlanner.PodState;
 import dev.sluice.roller.planner.pod.PodReplacementRules;
+import dev.sluice.roller.planner.pod.PodRollJournal;
 import dev.sluice.roller.planner.pod.RevisionHistory;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
@@ -65,6 +68,7 @@ final class EvictionSimulation implements Simulation {
     ROLL_IGNORES_EVICTIONS,
     ROLL_IGNORES_RELEASED_EVICTIONS,
     WEBHOOK_TAKES_SERVING_FOR_PROOF,
+    WEBHOOK_FORGETS_ROLL,
     WEBHOOK_IGNORES_BUDGETS,
     WEBHOOK_IGNORES_ORDER,
     ROLL_IGNORES_CORDONS
@@ -96,6 +100,9 @@ final class EvictionSimulation implements Simulation {
 
   /** The revisions that the checker has seen a pod pass with. */
   private final Set<String> passedRevisions = new HashSet<>();
+
+  /** The nodes whose pods the roll has terminated, and which the checker has not seen pass. */
+  private final Set<Integer> unverifiedIds = new TreeSet<>();
 
   private final Set<Integer> badRevisionIds = new TreeSet<>();
   private RevisionHistory revisions = RevisionHistory.NONE;
@@ -377,6 +384,9 @@ final class EvictionSimulation implements Simulation {
             checkRevision(pod, approver);
           }
           pod.hasBaseline &= roller.history.forNode(pod.node.id).hasPendingRestart();
+          if (approver == Approver.ROLL) {
+            unverifiedIds.add(pod.node.id);
+          }
           kubernetes.delete(pod);
         });
   }
@@ -479,6 +489,14 @@ final class EvictionSimulation implements Simulation {
             }
             denials.remove(podUid);
             checkComesBack(pod, Approver.WEBHOOK);
+            // The roll may be trying a change that has no revision, such as an edited file.
+            boolean servedThroughout =
+                pod.node.isServing()
+                    && pod.node.stateChangedAt.isBefore(observedAt.minusSeconds(30));
+            require(
+                "DRAIN_WAITS_FOR_VERDICT",
+                !servedThroughout || unverifiedIds.isEmpty() || unverifiedIds.contains(pod.node.id),
+                () -> "evicted " + pod.node + " before " + unverifiedIds + " had passed");
             afterDelay(
                 120_000,
                 () -> {
@@ -494,15 +512,18 @@ final class EvictionSimulation implements Simulation {
     private PodReplacementRules readRules() {
       var pods = readPods(Mutation.WEBHOOK_IGNORES_BUDGETS, Mutation.WEBHOOK_IGNORES_ORDER);
       if (mutation == Mutation.WEBHOOK_TAKES_SERVING_FOR_PROOF) {
-        return new PodReplacementRules(pods, Optional.empty());
+        return new PodReplacementRules(pods, new PodRollJournal.Absent());
       }
       Optional<String> standstill =
           roller.status.startsWith("halted")
               ? Optional.of("the roll has halted")
               : Optional.empty();
+      var request = new RollRequest(Instant.EPOCH, Optional.empty(), Set.of());
+      RollHistory history =
+          mutation == Mutation.WEBHOOK_FORGETS_ROLL ? RollHistory.EMPTY : roller.history;
+      var roll = new UnfinishedRoll(request, history, time.now(), Optional.empty());
       return new PodReplacementRules(
-          pods,
-          Optional.of(new PodReplacementRules.Journal(revisions, roller.history, standstill)));
+          pods, new PodRollJournal.Read(revisions, Optional.of(roll), standstill));
     }
 
     /** Reads the approvals, the pods, the probes and Kafka, with a delay before each. */
@@ -570,6 +591,9 @@ final class EvictionSimulation implements Simulation {
       var decision = Planner.decide(snapshot, history, policy);
       revisions = revisions.after(decision, history);
       for (NodeAssessment node : decision.nodes()) {
+        if (node.hasPassed()) {
+          unverifiedIds.remove(node.nodeId());
+        }
         if (node.hasPassed() && history.forNode(node.nodeId()).hasPendingRestart()) {
           passedRevisions.add(node.platform().orElseThrow().runningRevision());
         }

@@ -48,7 +48,9 @@ class EvictionSimulationTest {
     assertThatThrownBy(() -> runner(mutation).runAll(LongStream.range(0, MUTATION_SEED_COUNT)))
         .hasMessageFindingMatch(
             switch (mutation) {
-              case WEBHOOK_TAKES_SERVING_FOR_PROOF -> "UNPROVED_REVISION_REACHES_ONLY_FIRST_BATCH";
+              case WEBHOOK_TAKES_SERVING_FOR_PROOF ->
+                  "UNPROVED_REVISION_REACHES_ONLY_FIRST_BATCH|DRAIN_WAITS_FOR_VERDICT";
+              case WEBHOOK_FORGETS_ROLL -> "DRAIN_WAITS_FOR_VERDICT";
               case WEBHOOK_IGNORES_BUDGETS -> "A_WAIT_NAMES_A_WAY_OUT|DRAINS_AND_ROLL_FINISH";
               case WEBHOOK_IGNORES_ORDER, ROLL_IGNORES_CORDONS -> "SERVING_POD_COMES_BACK";
               default -> "(MIN_ISR|LAST_IN_SYNC_REPLICA|QUORUM_MAJORITY)_IS_PRESERVED";

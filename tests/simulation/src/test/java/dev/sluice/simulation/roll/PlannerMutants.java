@@ -1077,7 +1077,8 @@ final class PlannerMutants {
         obstacles.missingAcls(),
         List.of(),
         obstacles.unmanagedNodes(),
-        obstacles.pause());
+        obstacles.pause(),
+        obstacles.otherRolls());
   }
 
   private static Obstacles withoutLockFailure(Obstacles obstacles) {
@@ -1087,6 +1088,7 @@ final class PlannerMutants {
         obstacles.missingAcls(),
         obstacles.permanentErrors(),
         obstacles.unmanagedNodes(),
-        obstacles.pause());
+        obstacles.pause(),
+        obstacles.otherRolls());
   }
 }

@@ -220,7 +220,8 @@ final class SimObserver {
               cluster.hasUnmanagedNode
                   ? Map.of(cluster.nodes.size(), "its host is unknown")
                   : Map.of(),
-              Pause.NONE));
+              Pause.NONE,
+              List.of()));
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.journal;
 
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Optional;
@@ -42,6 +43,12 @@ public record RollRequest(
 
   public boolean includesAll() {
     return nodeIds.isEmpty() && selection.isEmpty();
+  }
+
+  /** Names the roll, in words that can follow "the". */
+  public String describe() {
+    String roll = reason.isPresent() ? "roll (" + reason.get() + ")" : "roll";
+    return roll + " of " + PlannerMessageFormat.time(requestedAt);
   }
 
   /** Returns the options that repeat this request, quoted for a shell. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.model;
 
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.util.List;
 import java.util.Optional;
@@ -134,6 +135,19 @@ public sealed interface BlockReason {
     @Override
     public String message() {
       return "is blocked until this roller holds the lock: " + reason;
+    }
+  }
+
+  /** A roll keeps a script or a drain from stopping the node. */
+  record HeldByRoll(OtherRoll roll) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.PLATFORM;
+    }
+
+    @Override
+    public String message() {
+      return "must wait, because " + roll.description();
     }
   }
 

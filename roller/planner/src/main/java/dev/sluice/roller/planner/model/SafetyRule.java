@@ -29,7 +29,10 @@ public enum SafetyRule {
   LOG_DIRECTORY,
   /** A restarted broker does not lead the partitions that prefer it. */
   LEADERSHIP,
-  /** The platform would reject the restart, or the roller lacks the lock. No exemption applies. */
+  /**
+   * The platform would reject the restart, the roller lacks the lock, or a roll is unfinished. No
+   * exemption applies.
+   */
   PLATFORM,
   /** The operator excluded the node from the roll. */
   SKIPPED

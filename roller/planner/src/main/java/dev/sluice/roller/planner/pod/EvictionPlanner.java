@@ -11,6 +11,7 @@ import dev.sluice.roller.planner.pod.EvictionApprovals.Approval;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
 
 /**
@@ -91,54 +93,74 @@ public final class EvictionPlanner {
       ClusterSnapshot snapshot,
       PodReplacementRules replacement,
       RollPolicy policy) {
-    var cluster = ClusterAssessment.of(snapshot, RollHistory.EMPTY, policy);
+    List<OtherRoll> rolls = replacement.findUnresolvedRoll(nodeId).stream().toList();
+    ClusterSnapshot withRolls = snapshot.withObstacles(snapshot.obstacles().withOtherRolls(rolls));
+    var cluster = ClusterAssessment.of(withRolls, RollHistory.EMPTY, policy);
     List<NodeAssessment> nodes = cluster.nodes();
     Optional<NodeAssessment> node =
         nodes.stream().filter(known -> known.nodeId() == nodeId).findFirst();
     if (node.isEmpty()) {
       return Optional.of("node " + nodeId + " has not been observed yet");
     }
-    return replacement
-        .findReasonToDeny(node.get(), snapshot.node(nodeId).configDiff(), nodes, approvals)
-        .or(() -> checkStop(node.get(), approvals, cluster))
-        .map(replacement::withPodsThatAreAway);
+
+    List<Approval> others = new ArrayList<>(approvals.approvals());
+    others.removeIf(
+        approval ->
+            approval.nodeId() == nodeId || !snapshot.nodes().containsKey(approval.nodeId()));
+    List<BlockedNode> blocked = checkStop(nodeId, others, cluster);
+    Optional<String> reason =
+        replacement.findReasonToDeny(
+            node.get(), snapshot.node(nodeId).configDiff(), nodes, approvals);
+    if (reason.isEmpty()) {
+      reason = findConcurrentRoll(node.get(), snapshot).or(() -> describe(blocked, others));
+    } else {
+      // Only the roll's reason names the pod that the operator has to look at.
+      for (BlockedNode held : blocked) {
+        if (held.reason() instanceof BlockReason.HeldByRoll) {
+          reason = Optional.of(reason.get() + ". Also, " + held.message());
+        }
+      }
+    }
+    return reason.map(replacement::withPodsThatAreAway);
   }
 
-  private static Optional<String> checkStop(
-      NodeAssessment node, EvictionApprovals approvals, ClusterAssessment cluster) {
-    Optional<String> concurrentRoll = cluster.snapshot().obstacles().concurrentRoll();
-    if (concurrentRoll.isPresent() && !node.isConfirmedDown()) {
-      return Optional.of(new WaitReason.ConcurrentRoll(concurrentRoll.get()).message());
-    }
-
-    int nodeId = node.nodeId();
+  /** Returns the rules that the node would violate by stopping along with the approved nodes. */
+  private static List<BlockedNode> checkStop(
+      int nodeId, List<Approval> others, ClusterAssessment cluster) {
     Set<Integer> stoppingIds = new HashSet<>(Set.of(nodeId));
-    List<String> inProgress = new ArrayList<>();
-    for (Approval approval : approvals.approvals()) {
-      if (approval.nodeId() != nodeId
-          && cluster.snapshot().nodes().containsKey(approval.nodeId())) {
-        stoppingIds.add(approval.nodeId());
-        inProgress.add(approval.message());
-      }
-    }
+    others.forEach(approval -> stoppingIds.add(approval.nodeId()));
     List<NodeAssessment> stopping =
-        cluster.nodes().stream().filter(other -> stoppingIds.contains(other.nodeId())).toList();
+        cluster.nodes().stream().filter(node -> stoppingIds.contains(node.nodeId())).toList();
     List<BlockedNode> violations = cluster.safetyChecks().checkStop(List.of(stopping));
+    return cluster.policy().withoutExempt(violations).stream()
+        .filter(blocked -> blocked.nodeId() == nodeId)
+        .toList();
+  }
 
-    List<String> reasons = new ArrayList<>();
-    for (BlockedNode blocked : cluster.policy().withoutExempt(violations)) {
-      if (blocked.nodeId() == nodeId) {
-        reasons.add(new BlockedNode(nodeId, withOneExample(blocked.reason())).message());
-      }
-    }
-    if (reasons.isEmpty()) {
+  private static Optional<String> findConcurrentRoll(
+      NodeAssessment node, ClusterSnapshot snapshot) {
+    if (node.isConfirmedDown()) {
       return Optional.empty();
     }
-    String message = String.join("; ", reasons);
-    if (!inProgress.isEmpty()) {
-      message += ". Still in progress: " + String.join(", ", inProgress);
+    return snapshot
+        .obstacles()
+        .concurrentRoll()
+        .map(owner -> new WaitReason.ConcurrentRoll(owner).message());
+  }
+
+  private static Optional<String> describe(List<BlockedNode> blocked, List<Approval> inProgress) {
+    if (blocked.isEmpty()) {
+      return Optional.empty();
     }
-    return Optional.of(message);
+    var reasons = new StringJoiner("; ");
+    for (BlockedNode node : blocked) {
+      reasons.add(new BlockedNode(node.nodeId(), withOneExample(node.reason())).message());
+    }
+    if (inProgress.isEmpty()) {
+      return Optional.of(reasons.toString());
+    }
+    List<String> approvals = inProgress.stream().map(Approval::message).toList();
+    return Optional.of(reasons + ". Still in progress: " + String.join(", ", approvals));
   }
 
   /** Keeps the reason short, because {@code kubectl drain} prints it at every attempt. */

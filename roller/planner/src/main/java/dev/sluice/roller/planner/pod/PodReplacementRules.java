@@ -7,8 +7,10 @@ import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.snapshot.Observed;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.PodStatus;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,18 +20,15 @@ import java.util.Optional;
  * decides whether Kafka can spare the pod meanwhile.
  *
  * @param pods the pods by node ID, read after Kafka was observed
- * @param journal empty if Sluice runs only as a webhook, and no roll has left a journal
  */
-public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Journal> journal) {
+public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJournal journal) {
 
-  /**
-   * What the rolls have recorded.
-   *
-   * @param history the history of the unfinished roll; empty if there is none
-   * @param standstill why the roll does not go on, as a clause such as "the roll is paused"
-   */
-  public record Journal(
-      RevisionHistory revisions, RollHistory history, Optional<String> standstill) {}
+  /** Returns the roll that keeps the node's pod from being evicted, if there is one. */
+  Optional<OtherRoll> findUnresolvedRoll(int nodeId) {
+    Map<Integer, String> podNames = new HashMap<>();
+    pods.forEach((id, status) -> status.pod().ifPresent(pod -> podNames.put(id, pod.name())));
+    return journal.findUnresolvedRoll(nodeId, podNames);
+  }
 
   /** Returns why the node's pod must not be evicted now, or empty if these rules allow it. */
   Optional<String> findReasonToDeny(
@@ -76,8 +75,9 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Jo
   }
 
   private boolean isProved(String revision, List<NodeAssessment> nodes) {
-    if (journal.isPresent()) {
-      return journal.get().revisions().proved().contains(revision);
+    if (!(journal instanceof PodRollJournal.Absent)) {
+      return journal instanceof PodRollJournal.Read read
+          && read.revisions().proved().contains(revision);
     }
     return nodes.stream()
         .anyMatch(
@@ -101,10 +101,10 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Jo
     if (!other.roles().equals(node.roles()) || !other.isReady() || !hasConfig) {
       return false;
     }
-    if (journal.isEmpty()) {
+    if (journal instanceof PodRollJournal.Absent) {
       return true;
     }
-    RollHistory history = journal.get().history();
+    RollHistory history = journal.history();
     boolean hasFailure =
         !history.blockingIncidents().isEmpty()
             || history.nodes().values().stream().anyMatch(NodeHistory::hasFailed);
@@ -112,7 +112,7 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Jo
   }
 
   private String describeUnproved(String change, PodStatus pod) {
-    if (journal.isEmpty()) {
+    if (journal instanceof PodRollJournal.Absent) {
       return "it would come back with %s, which no other pod serves with. Delete one pod and check its replacement, or undo the change"
           .formatted(change);
     }
@@ -120,7 +120,9 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, Optional<Jo
         new StringBuilder(
             "it would come back with %s, which has not proved itself. The wait ends when a pod passes a roll's checks with it, or when you undo the change"
                 .formatted(change));
-    journal.get().standstill().ifPresent(reason -> text.append(". For now, ").append(reason));
+    if (journal instanceof PodRollJournal.Read read) {
+      read.standstill().ifPresent(reason -> text.append(". For now, ").append(reason));
+    }
     // Every denial already begins with the nodes that are not ready.
     if (pod.noAvailableNode().isPresent() && pod.unreadyNode().isEmpty()) {
       text.append(". The roll can try it only on other pods, because ")

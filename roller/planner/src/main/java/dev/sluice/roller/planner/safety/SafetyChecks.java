@@ -11,6 +11,7 @@ import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.Observed.Missing;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PartitionVisibility;
 import dev.sluice.roller.planner.snapshot.Reassignments;
@@ -70,6 +71,8 @@ public final class SafetyChecks {
     List<BlockedNode> violations = new ArrayList<>();
     for (List<NodeAssessment> batch : batches) {
       for (NodeAssessment node : batch) {
+        checkOtherRolls(node)
+            .forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
         if (mayBeRunning(node)) {
           checkNode(node, batch, partitionReasons.getOrDefault(node.nodeId(), List.of()))
               .forEach(reason -> violations.add(new BlockedNode(node.nodeId(), reason)));
@@ -92,6 +95,28 @@ public final class SafetyChecks {
     }
     partitions.ifPresent(safety -> outages.addAll(safety.outages(runningBrokers(batch))));
     return outages;
+  }
+
+  /**
+   * Keeps a script or a drain from racing a roll, and from spreading a change that it has tried.
+   */
+  private List<BlockReason> checkOtherRolls(NodeAssessment node) {
+    List<OtherRoll> rolls = snapshot.obstacles().otherRolls();
+    // A node that only fails its readiness check still has clients to lose.
+    boolean needsRepair = node.isConfirmedDown() && !node.servesRequests();
+    for (OtherRoll roll : rolls) {
+      if (roll instanceof OtherRoll.MayBeUnresolved(_, Set<Integer> failedIds)) {
+        needsRepair |= failedIds.contains(node.nodeId());
+      }
+    }
+
+    List<BlockReason> reasons = new ArrayList<>();
+    for (OtherRoll roll : rolls) {
+      if (roll instanceof OtherRoll.MayBeRunning || !needsRepair) {
+        reasons.add(new BlockReason.HeldByRoll(roll));
+      }
+    }
+    return reasons;
   }
 
   /** Returns the rules that stopping one node, as part of the batch, would violate. */

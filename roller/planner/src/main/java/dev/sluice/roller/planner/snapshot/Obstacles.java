@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param permanentErrors authentication, authorization and version errors that have persisted
  * @param unmanagedNodes by node ID, why a member of the cluster is not among the nodes
  * @param pause whether the operator has paused the roll
+ * @param otherRolls empty for a roll, which has taken the lock and has read the marks itself
  */
 public record Obstacles(
     Optional<String> concurrentRoll,
@@ -24,9 +25,18 @@ public record Obstacles(
     List<String> missingAcls,
     List<String> permanentErrors,
     Map<Integer, String> unmanagedNodes,
-    Pause pause) {
+    Pause pause,
+    List<OtherRoll> otherRolls) {
+
   public static final Obstacles NONE =
-      new Obstacles(Optional.empty(), Optional.empty(), List.of(), List.of(), Map.of(), Pause.NONE);
+      new Obstacles(
+          Optional.empty(),
+          Optional.empty(),
+          List.of(),
+          List.of(),
+          Map.of(),
+          Pause.NONE,
+          List.of());
 
   public Obstacles {
     missingAcls = List.copyOf(missingAcls);
@@ -36,21 +46,39 @@ public record Obstacles(
 
   public Obstacles withConcurrentRoll(Optional<String> description) {
     return new Obstacles(
-        description, lockFailure, missingAcls, permanentErrors, unmanagedNodes, pause);
+        description, lockFailure, missingAcls, permanentErrors, unmanagedNodes, pause, otherRolls);
   }
 
   public Obstacles withLockFailure(String reason) {
     return new Obstacles(
-        concurrentRoll, Optional.of(reason), missingAcls, permanentErrors, unmanagedNodes, pause);
+        concurrentRoll,
+        Optional.of(reason),
+        missingAcls,
+        permanentErrors,
+        unmanagedNodes,
+        pause,
+        otherRolls);
   }
 
   public Obstacles withUnmanagedNodes(Map<Integer, String> reasons) {
-    return new Obstacles(concurrentRoll, lockFailure, missingAcls, permanentErrors, reasons, pause);
+    return new Obstacles(
+        concurrentRoll, lockFailure, missingAcls, permanentErrors, reasons, pause, otherRolls);
   }
 
   public Obstacles withPause(Pause newPause) {
     return new Obstacles(
-        concurrentRoll, lockFailure, missingAcls, permanentErrors, unmanagedNodes, newPause);
+        concurrentRoll,
+        lockFailure,
+        missingAcls,
+        permanentErrors,
+        unmanagedNodes,
+        newPause,
+        otherRolls);
+  }
+
+  public Obstacles withOtherRolls(List<OtherRoll> rolls) {
+    return new Obstacles(
+        concurrentRoll, lockFailure, missingAcls, permanentErrors, unmanagedNodes, pause, rolls);
   }
 
   /** Returns a copy that also has the given missing ACLs and permanent errors. */
@@ -61,6 +89,7 @@ public record Obstacles(
         Stream.concat(missingAcls.stream(), acls.stream()).toList(),
         Stream.concat(permanentErrors.stream(), errors.stream()).toList(),
         unmanagedNodes,
-        pause);
+        pause,
+        otherRolls);
   }
 }
