@@ -125,6 +125,7 @@ final class RollExecutionOptions {
     lines.addAll(
         RollTable.formatUnverified(
             UnverifiedChecks.skippedCheckWarnings(status.decision().nodes())));
+    lines.addAll(RollTable.formatUnverified(status.decision().otherHooks()));
     lines.addAll(CertificateSummary.format(status.certificates()));
     notice.ifPresent(lines::add);
     List<String> result;

@@ -288,7 +288,8 @@ final class RollStatusCommand implements Callable<Integer> {
         lines.add(mark.path("message").asText() + " Its mark in Kafka is " + id + ".");
       } else if (status.path("runEnded").asBoolean()) {
         lines.add(
-            "This roll has left %s in Kafka, so a run with another journal refuses.".formatted(id));
+            "This roll has left %s in Kafka, so 'roll check' and a run with another journal refuse."
+                .formatted(id));
       }
     }
     return lines;

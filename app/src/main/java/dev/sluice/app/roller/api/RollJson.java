@@ -20,13 +20,15 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The status of a roll in the API and in {@code -o json} output.
  *
  * @param result absent while the roll is in progress
- * @param unverified the checks that could not be made of the accepted nodes
+ * @param unverified the checks that could not be made of the accepted nodes, and the hooks that
+ *     they have missed
  * @param toleratedFailures the checks that accepted nodes failed under a waiver or an exemption
  * @param currentBatch the position in {@code report.batches} of the running batch, starting at 1
  * @param waitingFor why no batch can start now; absent if the roll is not waiting
@@ -174,7 +176,10 @@ public record RollJson(
         decision.time().toString(),
         decision.message(),
         status.outcome().map(Result::of).orElse(null),
-        UnverifiedChecks.describe(UnverifiedChecks.accepted(decision.nodes())),
+        Stream.concat(
+                UnverifiedChecks.describe(UnverifiedChecks.accepted(decision.nodes())).stream(),
+                decision.otherHooks().stream())
+            .toList(),
         NodeAssessment.describeToleratedFailures(decision.nodes()),
         blocked.stream().map(NodeJson.Blocked::of).toList(),
         decision.nodes().stream().map(node -> NodeJson.of(node, status.nodes())).toList(),

@@ -38,7 +38,7 @@ record KubectlRemedies(String namespace, String journal, IntFunction<String> pod
                   ids.stream().map(podNames::apply).collect(Collectors.joining(" ")),
                   namespace,
                   Annotations.RESTART);
-      case Remedy.NewRoll _ -> ""; // Only a roll on hosts has a rollback.
+      case Remedy.NewRoll _, Remedy.GiveUpChange _ -> ""; // Only a roll on hosts has a rollback.
       case Remedy.RepairLeaders(List<Integer> ids) ->
           "If followers cannot fetch from %s because of the change, undo the change, and run 'kubectl delete pod -n %s POD' for %s. %s"
               .formatted(

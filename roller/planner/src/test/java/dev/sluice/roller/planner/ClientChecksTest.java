@@ -53,7 +53,8 @@ class ClientChecksTest {
           Optional.empty(),
           true,
           List.of(),
-          HostMaintenance.NONE);
+          HostMaintenance.NONE,
+          Map.of());
 
   private final MockCluster cluster =
       MockCluster.create()

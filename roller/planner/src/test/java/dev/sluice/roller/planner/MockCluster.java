@@ -695,7 +695,8 @@ public final class MockCluster {
             Optional.of(restart),
             false,
             List.of(),
-            HostMaintenance.NONE);
+            HostMaintenance.NONE,
+            Map.of());
     return RollHistory.EMPTY.withNodes(Map.of(FIRST_BROKER_ID, passed), Optional.empty());
   }
 

@@ -9,14 +9,17 @@ import static dev.sluice.roller.planner.change.MaintenanceStep.WHILE_STOPPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.planner.change.Baseline;
+import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.HookCommands;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.NodeEvent;
+import dev.sluice.roller.planner.change.Progress;
 import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.journal.HostMaintenance;
+import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.RollRequest;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
@@ -33,6 +36,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Three hosts each run a broker and a dedicated controller, which reach their host by different
@@ -270,17 +275,37 @@ class SharedHostTest {
     assertThat(history.forNode(3).host()).isEqualTo(HostMaintenance.POSTPONED);
   }
 
-  @Test
-  void shouldStopWholeHostBeforeRepeatingHookForWhichOnlyItsNodeWasStopped() {
+  /** The journal's migration gives this state to a restart from before hosts stopped as a whole. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void shouldStopWholeHostBeforeRepeatingHookForWhichOnlyItsNodeWasStopped(boolean hookStillRuns) {
     var restart =
         new Restart(cluster.now, Optional.empty(), List.of(), true, false, HOOK, Optional.empty());
-    history =
-        historyWith(HOOK)
-            .after(101, new NodeEvent.RestartBegan(restart, Baseline.NONE))
-            .after(101, new NodeEvent.StepEnded(cluster.now, new StepResult.Succeeded()))
-            .after(101, new NodeEvent.StepEnded(cluster.now, new StepResult.Failed("failed")))
-            .afterRetry();
+    Change change = Change.of(Optional.of(restart), cluster.now, Baseline.NONE);
+    NodeChange state =
+        new NodeChange.Preparing(
+            new Steps(HOOK, Steps.Status.PENDING, cluster.now, ""), Optional.of(change));
+    if (hookStillRuns) {
+      var steps = Steps.running(List.of(WHILE_STOPPED, STOP, WHILE_STOPPED, START), cluster.now);
+      state = new NodeChange.Applying(change, steps, Progress.NONE);
+    }
+    var host = hookStillRuns ? HostMaintenance.NONE : HostMaintenance.HOOK_FAILED;
+    var node =
+        new NodeHistory(
+            state,
+            NodeHistory.Attempts.NONE,
+            Progress.NONE,
+            Optional.empty(),
+            false,
+            List.of(),
+            host,
+            Map.of());
+    history = historyWith(HOOK).withNodes(Map.of(101, node), Optional.empty());
     cluster.notRunning("stopped", 101).unresponsive(101).isr("orders", 1, 2);
+    if (hookStillRuns) {
+      end(101, new StepResult.Failed("failed"));
+      history = history.afterRetry();
+    }
 
     assertThat(decide().message())
         .startsWith("waiting")

@@ -80,7 +80,8 @@ record SyntheticCluster(int brokers, int partitions, long seed) {
             Optional.of(restart),
             false,
             List.of(),
-            HostMaintenance.NONE);
+            HostMaintenance.NONE,
+            Map.of());
     return RollHistory.EMPTY.withNodes(Map.of(0, passed), Optional.empty());
   }
 

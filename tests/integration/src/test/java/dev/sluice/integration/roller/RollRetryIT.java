@@ -80,11 +80,11 @@ class RollRetryIT {
     var nodeIds = List.of(followers.getFirst(), last);
     try (var roll = startSoakingRoll(freshRunner, nodeIds)) {
       cluster.assertExit(roll, 1, 2);
-      assertThat(roll.output()).contains("rolled back nodes", "--waive " + markId);
+      assertThat(roll.output()).contains("rollback of nodes", "--waive " + markId);
     }
     markId = assertRollsBackLast(freshRunner, nodeIds, "--waive=" + markId);
 
-    assertThat(check(roller, followers.getFirst(), 3)).contains("rolled back node " + last);
+    assertThat(check(roller, followers.getFirst(), 3)).contains("--waive " + markId);
     try (var giveUp = freshRunner.start("run", "--waive=" + markId)) {
       cluster.assertExit(giveUp, 0, 3);
     }

@@ -23,6 +23,11 @@ enum HostInvariant {
   NO_SECOND_REBOOT,
   /** A roll that completes has restarted every node after the hooks and the reboot of its host. */
   SUCCESS_MEANS_MAINTAINED,
+  /**
+   * A roll that completes has run the hooks of its last run for every node. It names any other
+   * node, which only {@code --resume} or the correction of a failed hook can leave.
+   */
+  SUCCESS_MEANS_HOOKS_RAN,
   /** Without faults, a roll never halts, and never takes its own hook for another tool's roll. */
   HEALTHY_ROLL_RUNS_THROUGH,
   /** Once faults stop and the hosts are repaired, repeating the command completes the roll. */

@@ -11,6 +11,7 @@ import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.Resolution;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.RollRequest;
+import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.RollDecision;
@@ -42,7 +43,8 @@ import java.util.function.Consumer;
 /**
  * Simulates one {@code roll run} on hosts that have several nodes, with or without a whileStopped
  * hook and {@code --reboot}. Other nodes crash, pause and lag meanwhile, and the roller is killed.
- * After a halt, the operator repairs the hosts, waives any outage, and repeats the command.
+ * After a halt, the operator repairs the hosts, waives any outage, and repeats the command, at
+ * times with other hooks.
  */
 final class HostSimulation implements Simulation {
   private static final Duration FAULT_PHASE = Duration.ofMinutes(30);
@@ -73,7 +75,7 @@ final class HostSimulation implements Simulation {
     policy = topology.policy();
     calm = random.oneIn(5);
     injectsFaults = !calm;
-    hosts = new SimHosts(cluster, calm);
+    hosts = new SimHosts(cluster, calm, new SeededRandom(~seed));
     requests = List.of(new RestartRequest(RestartTrigger.ROLL, "OS patch", time.now()));
     trace.append(hosts.steps + " " + cluster.partitions);
   }
@@ -135,7 +137,19 @@ final class HostSimulation implements Simulation {
     }
   }
 
+  /** Returns the unfinished roll as a run with the current hooks sees it. */
+  private UnfinishedRoll rollWithHooks() {
+    UnfinishedRoll roll = journal.unfinishedRoll().orElseThrow();
+    RollHistory history =
+        planner.recover(
+            roll.history().withSteps(hosts.steps).withHookCommands(hosts.hookCommands()));
+    return new UnfinishedRoll(roll.request(), history, roll.updatedAt(), roll.halt());
+  }
+
   private void startRun(Resolution resolution) {
+    if (injectsFaults && journaled().direction().isForward()) {
+      hosts.hookEdits.maybeEdit(this::rollWithHooks, hosts.layout());
+    }
     RollHistory history = journal.historyFor(/* resumes= */ true, resolution, Set.of());
     new Run(planner.recover(history.withSteps(hosts.steps).withHookCommands(hosts.hookCommands())))
         .poll();
@@ -249,6 +263,10 @@ final class HostSimulation implements Simulation {
         onHalt(halt);
       } else if (decision instanceof RollDecision.Done) {
         hosts.checkComplete();
+        hosts.hookEdits.checkComplete(decision);
+        if (!decision.otherHooks().isEmpty()) {
+          outcomes.add("OtherHooks");
+        }
         done = true;
       } else {
         time.schedule(random.durationMs(1_500, 9_000), this::poll);

@@ -63,6 +63,7 @@ class HostSimulationTest {
             "WHILE_STOPPED Shared",
             "StartedDuringHook",
             "RolledBack",
+            "OtherHooks",
             BlockReason.SharedHost.class.getSimpleName());
   }
 
@@ -109,6 +110,10 @@ class HostSimulationTest {
             HostInvariant.SUCCESS_MEANS_MAINTAINED,
             acceptsEarlyProcess()),
         new Mutant<>(
+            "forgets the hooks of earlier runs",
+            HostInvariant.SUCCESS_MEANS_HOOKS_RAN,
+            forgetsDigests()),
+        new Mutant<>(
             "forgets a reboot on resuming",
             HostInvariant.NO_SECOND_REBOOT,
             forgetsOnResume(HostMaintenance.REBOOTED)),
@@ -116,6 +121,20 @@ class HostSimulationTest {
             "forgets a postponed hook on resuming",
             HostInvariant.SUCCESS_MEANS_MAINTAINED,
             forgetsOnResume(HostMaintenance.POSTPONED)));
+  }
+
+  private static PlannerUnderTest forgetsDigests() {
+    return new PlannerUnderTest() {
+      @Override
+      public Input mutate(Input input) {
+        return input;
+      }
+
+      @Override
+      public RollHistory recover(RollHistory journaled) {
+        return journaled.withHookCommands(journaled.hookCommands().withDigests(Map.of()));
+      }
+    };
   }
 
   private static PlannerUnderTest acceptsEarlyProcess() {
@@ -207,7 +226,8 @@ class HostSimulationTest {
                     node.lastRestart(),
                     node.reverted(),
                     node.originalConfigs(),
-                    HostMaintenance.NONE));
+                    HostMaintenance.NONE,
+                    node.hookDigests()));
         return journaled.withNodes(nodes, journaled.lastActionAt());
       }
     };

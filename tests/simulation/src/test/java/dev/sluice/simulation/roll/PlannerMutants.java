@@ -34,6 +34,7 @@ import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.Obstacles;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PartitionVisibility;
@@ -431,6 +432,18 @@ final class PlannerMutants {
                             ? withRollbackHookPending(history, id)
                             : history)),
         new Mutant<>(
+            "approves a script's stop during a roll",
+            RollInvariant.CHECK_KNOWS_ROLL,
+            () -> ignores(OtherRoll.MayBeRunning.class)),
+        new Mutant<>(
+            "approves a script's stop after a halt",
+            RollInvariant.CHECK_KNOWS_ROLL,
+            () -> ignores(OtherRoll.MayBeUnresolved.class)),
+        new Mutant<>(
+            "forgets the rolled-back nodes of a waived mark",
+            RollInvariant.BAD_CHANGE_IS_SOAKED,
+            PlannerMutants::forgetsForeignMark),
+        new Mutant<>(
             "forgets a rollback",
             Set.of(RollInvariant.ROLLBACK_ONLY_RESTORES),
             () ->
@@ -447,7 +460,8 @@ final class PlannerMutants {
                             history.actionFailures(),
                             history.health(),
                             List.of(),
-                            history.markId()))),
+                            history.markId(),
+                            history.rolledBackIds()))),
         new Mutant<>(
             "forgets the original configs",
             Set.of(RollInvariant.ROLLBACK_RESTORES_CONFIGS),
@@ -461,7 +475,8 @@ final class PlannerMutants {
                             node.lastRestart(),
                             node.reverted(),
                             List.of(),
-                            HostMaintenance.NONE))),
+                            HostMaintenance.NONE,
+                            node.hookDigests()))),
         new Mutant<>(
             "notices no correction for a node that is down",
             Set.of(RollInvariant.CORRECTION_IS_ENOUGH),
@@ -487,7 +502,8 @@ final class PlannerMutants {
                             node.lastRestart(),
                             false,
                             node.originalConfigs(),
-                            HostMaintenance.NONE))),
+                            HostMaintenance.NONE,
+                            node.hookDigests()))),
         new Mutant<>(
             "accepts a loss when the command is repeated",
             Set.of(RollInvariant.SUCCESS_MEANS_NO_LOST_RECORDS),
@@ -578,6 +594,34 @@ final class PlannerMutants {
         .after(nodeId, new NodeEvent.StepEnded(Instant.EPOCH, new StepResult.Lost()));
   }
 
+  private static PlannerUnderTest ignores(Class<? extends OtherRoll> ignored) {
+    return new PlannerUnderTest() {
+      @Override
+      public Input mutate(Input input) {
+        return input;
+      }
+
+      @Override
+      public List<OtherRoll> otherRolls(List<OtherRoll> actual) {
+        return actual.stream().filter(roll -> !ignored.isInstance(roll)).toList();
+      }
+    };
+  }
+
+  private static PlannerUnderTest forgetsForeignMark() {
+    return new PlannerUnderTest() {
+      @Override
+      public Input mutate(Input input) {
+        return input;
+      }
+
+      @Override
+      public RollHistory afterForeignMark(RollHistory withMark) {
+        return RollHistory.EMPTY.withMarkId(withMark.markId());
+      }
+    };
+  }
+
   private static PlannerUnderTest recover(UnaryOperator<RollHistory> mutation) {
     return new PlannerUnderTest() {
       @Override
@@ -657,7 +701,8 @@ final class PlannerMutants {
             Optional.of(restart),
             false,
             List.of(),
-            HostMaintenance.NONE);
+            HostMaintenance.NONE,
+            Map.of());
     RollHistory history = input.history();
     SortedMap<Integer, NodeHistory> nodes = new TreeMap<>(history.nodes());
     input.snapshot().nodes().keySet().forEach(id -> nodes.putIfAbsent(id, passed));

@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.StepDecision;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import java.util.List;
 import java.util.Optional;
 
@@ -46,6 +47,16 @@ public interface PlannerUnderTest {
   /** Returns the history that a run continues with. */
   default RollHistory recover(RollHistory journaled) {
     return journaled;
+  }
+
+  /** Returns what {@code roll check} makes of the lock and the marks. */
+  default List<OtherRoll> otherRolls(List<OtherRoll> actual) {
+    return actual;
+  }
+
+  /** Returns the history with which a run goes on once it has waived another journal's mark. */
+  default RollHistory afterForeignMark(RollHistory withMark) {
+    return withMark;
   }
 
   /** Returns whether the batch is still safe. */

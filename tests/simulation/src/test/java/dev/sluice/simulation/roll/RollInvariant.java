@@ -27,6 +27,11 @@ public enum RollInvariant {
   DESIRED_VOTERS_KEEP_MAJORITY,
   /** No action changes a serving node while the roller lacks the lock. */
   LOCK_IS_HELD,
+  /**
+   * A script gets no yes for a serving node while a roller runs, nor for an untouched node while a
+   * changed node is unverified. A run with another journal is refused for as long.
+   */
+  CHECK_KNOWS_ROLL,
   /** While the operator has paused the roll, only a repair begins. */
   PAUSE_ALLOWS_ONLY_REPAIRS,
   /** If outages are forbidden, only an exempt action stops a partition without a spare replica. */

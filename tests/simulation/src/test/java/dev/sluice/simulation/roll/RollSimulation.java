@@ -44,6 +44,9 @@ public final class RollSimulation implements Simulation {
   /** The last digit of the seeds whose change holds back the followers of every broker. */
   private static final int BAD_LEADERS = 8;
 
+  /** The last digit of the seeds in which a script restarts nodes too. */
+  private static final int WITH_SCRIPT = 4;
+
   /** One in this many seeds may have a late fault in every file, and no other. */
   private static final int LATENT_FAULT_SEED_INTERVAL = 2 * CALM_SEED_INTERVAL;
 
@@ -60,6 +63,7 @@ public final class RollSimulation implements Simulation {
   private final SimRoller roller;
   private final FaultInjector faultInjector;
   private final Optional<BackgroundTrouble> trouble;
+  private final Optional<SimScript> script;
   private final RollInvariantChecker checker;
   private final Duration faultPhaseDuration;
   private final boolean serves;
@@ -106,6 +110,9 @@ public final class RollSimulation implements Simulation {
       cluster.nodes.forEach(node -> node.hasBadFile = node.broker);
       roller.soakFor(SimClients.LATENT_FAULT_DELAY.multipliedBy(2));
       roller.repeatOnly();
+      if (seed % (2 * LATENT_FAULT_SEED_INTERVAL) != 3) {
+        roller.loseJournalAfterRollbacks();
+      }
     }
     if (serves && seed % PAUSE_SEED_INTERVAL == 1) {
       // With a generator of their own, pauses do not change the faults that a seed selects.
@@ -142,6 +149,10 @@ public final class RollSimulation implements Simulation {
     } else {
       trouble = Optional.empty();
     }
+    script =
+        lastDigit == WITH_SCRIPT
+            ? Optional.of(new SimScript(cluster, roller, outcomeChecker, planner))
+            : Optional.empty();
     faultInjector = new FaultInjector(cluster);
     faultPhaseDuration =
         cluster.hasLatentFault
@@ -161,10 +172,12 @@ public final class RollSimulation implements Simulation {
     faultInjector.start(serves);
     trouble.ifPresent(BackgroundTrouble::start);
     roller.start();
+    script.ifPresent(SimScript::start);
     Instant end = time.now().plus(faultPhaseDuration);
     runUntil(end);
     trace.append(time.now() + " faults removed");
     trouble.ifPresent(BackgroundTrouble::end);
+    script.ifPresent(SimScript::end);
     faultInjector.heal();
     commands.heal();
     roller.startFinalRoll();

@@ -44,10 +44,12 @@ class RollSimulationTest {
    * States and reasons that need options which this simulation lacks. Failed rechecks are counted
    * as dropped decisions instead. The reasons about shared hosts are left to {@link
    * HostSimulationTest} and the planner's unit tests. Only {@link EvictionSimulation} has pods, and
-   * its mutation {@code ROLL_IGNORES_CORDONS} fails without the wait for Kubernetes.
+   * its mutation {@code ROLL_IGNORES_CORDONS} fails without the wait for Kubernetes. Only scripts
+   * and drains are held by a roll, and their mutants fail without that.
    */
   private static final Set<Class<?>> EXCLUDED_FROM_COVERAGE =
       Set.of(
+          BlockReason.HeldByRoll.class,
           BlockReason.HostUnknown.class,
           BlockReason.OnlyCopy.class,
           BlockReason.SharedHost.class,

@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Restart;
 import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.change.Steps;
+import dev.sluice.roller.planner.snapshot.Hosts;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.roll.SimNode.State;
@@ -21,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Hosts with several nodes, and the commands that a roll runs on them. A command can fail, a hook
@@ -37,6 +40,7 @@ final class SimHosts {
       Set.of(MaintenanceStep.WHILE_STOPPED, MaintenanceStep.ROLLBACK);
 
   final List<MaintenanceStep> steps = new ArrayList<>();
+  final SimHookEdits hookEdits;
   private final SimKafkaCluster cluster;
   private final SeededRandom random;
   private final VirtualTime time;
@@ -83,7 +87,8 @@ final class SimHosts {
   }
 
   /** Spreads the cluster's nodes over hosts, and chooses the steps of the roll. */
-  SimHosts(SimKafkaCluster cluster, boolean calm) {
+  SimHosts(SimKafkaCluster cluster, boolean calm, SeededRandom editRandom) {
+    this.hookEdits = new SimHookEdits(cluster, steps, editRandom);
     this.cluster = cluster;
     this.random = cluster.random;
     this.time = cluster.time;
@@ -142,7 +147,16 @@ final class SimHosts {
     Map<Integer, Integer> commandIds = new HashMap<>();
     cluster.nodes.forEach(node -> commandIds.put(node.id, commandIdOf(node)));
     return new HookCommands(
-        Map.of(MaintenanceStep.WHILE_STOPPED, commandIds, MaintenanceStep.ROLLBACK, commandIds));
+        Map.of(MaintenanceStep.WHILE_STOPPED, commandIds, MaintenanceStep.ROLLBACK, commandIds),
+        hookEdits.digests());
+  }
+
+  /** Returns which nodes share a host. */
+  Hosts layout() {
+    SortedMap<Integer, Hosts.Location> locations = new TreeMap<>();
+    cluster.nodes.forEach(
+        node -> locations.put(node.id, new Hosts.Location(node.hostName, Optional.empty())));
+    return new Hosts(locations);
   }
 
   private int commandIdOf(SimNode node) {
@@ -232,6 +246,13 @@ final class SimHosts {
     }
     boolean fails = host.rebooting || (mayFail && random.oneIn(12));
     Duration duration = random.durationMs(5_000, 12_000);
+    if (step.isHook()) {
+      boolean isShared = sameCommands && HOST_HOOKS.contains(step);
+      hookEdits.onHookBegan(step, isShared ? host.nodes : List.of(node));
+      if (fails) {
+        hookEdits.onHookFailed();
+      }
+    }
     if (HOST_HOOKS.contains(step)) {
       duration = runHook(step, node, fails);
     } else if (!host.rebooting && (!fails || random.oneIn(2))) {
@@ -406,6 +427,7 @@ final class SimHosts {
       HostInvariant.SUCCESS_MEANS_MAINTAINED.require(
           (host.rebootsByRoll == 1 || !steps.contains(MaintenanceStep.REBOOT))
               && (hasRun(MaintenanceStep.WHILE_STOPPED, node)
+                  || hookEdits.wasEdited(MaintenanceStep.WHILE_STOPPED)
                   || !steps.contains(MaintenanceStep.WHILE_STOPPED))
               && node.processStartedAt.isAfter(rollBeganAt)
               && !node.processStartedAt.isBefore(host.succeededAt),

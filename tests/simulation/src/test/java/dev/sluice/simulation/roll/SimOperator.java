@@ -58,7 +58,11 @@ final class SimOperator {
         }
         yield NO_ANSWER;
       }
-      case Remedy.EndCause _, Remedy.NewRoll _, Remedy.SelectNode _, Remedy.RequestRestart _ ->
+      case Remedy.EndCause _,
+          Remedy.NewRoll _,
+          Remedy.GiveUpChange _,
+          Remedy.SelectNode _,
+          Remedy.RequestRestart _ ->
           NO_ANSWER;
     };
   }

@@ -33,6 +33,7 @@ import dev.sluice.roller.planner.snapshot.Obstacles;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartRequest;
 import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartTrigger;
+import dev.sluice.roller.runtime.lock.RollMark;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.roll.PlannerUnderTest.Input;
@@ -46,6 +47,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Simulates {@code RollRunner} and {@code RollLoop} with the real journal replay, as {@code roll
@@ -66,7 +68,14 @@ final class SimRoller {
   private RollPolicy policy;
   private List<RestartRequest> requests = List.of();
 
-  private final JournalReplay journal = new JournalReplay();
+  private JournalReplay journal = new JournalReplay();
+  private final SimMarks marks = new SimMarks();
+  private boolean running;
+
+  /** Whether the job runs on a fresh machine after each rollback. */
+  private boolean losesJournal;
+
+  private Set<String> waivedMarks = Set.of();
   private ManagedConfigs managedConfigs = ManagedConfigs.NONE;
 
   /** Incremented to invalidate the steps that were scheduled for a previous run. */
@@ -129,6 +138,19 @@ final class SimRoller {
 
   void repeatOnly() {
     onlyRepeats = true;
+  }
+
+  void loseJournalAfterRollbacks() {
+    losesJournal = true;
+  }
+
+  SimMarks marks() {
+    return marks;
+  }
+
+  /** Returns whether a roller process is at work. */
+  boolean isRunning() {
+    return running;
   }
 
   /** Keeps the simulated operator from answering any halt. */
@@ -227,7 +249,34 @@ final class SimRoller {
       operator.restartForeignDefects(journaled());
     }
     outcomeChecker.onRunStarted();
+    running = true;
+    RollHistory history =
+        marks.beginRun(journaled().withManagedConfigs(managedConfigs), waivedMarks);
+    save(waivedMarks.isEmpty() ? history : planner.afterForeignMark(history));
+    marks.removeWaived();
+    waivedMarks = Set.of();
     new Run().poll();
+  }
+
+  private void endRun(String result) {
+    journal.accept(new JournalEntry.Outcome(time.now(), result, ""));
+    marks.endRun(journal.latestHistory());
+    running = false;
+    boolean isUnverified =
+        cluster.nodes.stream().anyMatch(node -> outcomeChecker.hasUnverifiedChange(node.id));
+    RollInvariant.CHECK_KNOWS_ROLL.require(
+        !isUnverified || marks.refusesOtherJournal(), () -> "the run has left no mark");
+  }
+
+  /**
+   * The next run has an empty journal. It waives the mark, if a rollback is all that it stands for.
+   */
+  private void loseJournal() {
+    if (marks.marks().stream().allMatch(RollMark::rolledBack)) {
+      cluster.trace.append(time.now() + " the journal is lost");
+      journal = new JournalReplay();
+      waivedMarks = marks.marks().stream().map(RollMark::id).collect(Collectors.toSet());
+    }
   }
 
   private void resolve(Resolution resolution) {
@@ -269,6 +318,8 @@ final class SimRoller {
     }
     cluster.trace.append(time.now() + " roller crashed");
     commands.onRollerCrashed();
+    running = false;
+    marks.expireLock();
     schedule(2_000, 40_000, this::startRun);
     return true;
   }
@@ -404,6 +455,7 @@ final class SimRoller {
         history = history.afterObservation(decision.nodes(), decision.time());
         save(history);
         outcomeChecker.afterObservationJournaled(decision.nodes());
+        marks.beforeBatch(batch, history);
         observe(1_000, fresh -> recheck(batch, fresh));
       } else {
         apply(decision);
@@ -455,22 +507,21 @@ final class SimRoller {
         case RollDecision.Execute batch -> schedule(20, 1_000, () -> execute(batch));
         case RollDecision.Wait _ -> schedule(1_500, 9_000, this::poll);
         case RollDecision.Done _ -> {
-          journal.accept(new JournalEntry.Outcome(time.now(), JournalEntry.Outcome.FINISHED, ""));
+          endRun(JournalEntry.Outcome.FINISHED);
           schedule(5_000, 30_000, SimRoller.this::startNextRoll);
         }
         case RollDecision.Halt halt -> {
           boolean rolledBack = halt.reason() instanceof HaltReason.RolledBack;
-          journal.accept(
-              new JournalEntry.Outcome(
-                  time.now(),
-                  rolledBack ? JournalEntry.Outcome.ROLLED_BACK : JournalEntry.Outcome.HALTED,
-                  ""));
+          endRun(rolledBack ? JournalEntry.Outcome.ROLLED_BACK : JournalEntry.Outcome.HALTED);
 
           if (rolledBack) {
             cluster.configs.ifPresent(SimConfigs::checkRestored);
             outcomeChecker.onRolledBack();
             cluster.clients.ifPresent(SimClients::forgetRepairedVictims);
 
+            if (losesJournal) {
+              loseJournal();
+            }
             newRequest(!requests.isEmpty());
           }
           schedule(5_000, serves ? 25_000 : 120_000, () -> continueAfterHalt(halt));

@@ -237,7 +237,8 @@ public final class ConfigMapJournal implements RollJournal {
             change.direction(),
             change.actionFailures(),
             change.waivers(),
-            change.markId()));
+            change.markId(),
+            change.rolledBackIds()));
   }
 
   @Override

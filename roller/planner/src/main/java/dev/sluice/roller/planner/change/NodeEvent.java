@@ -41,9 +41,6 @@ public sealed interface NodeEvent {
   /** The hooks of the host have succeeded, but the node runs a process that started meanwhile. */
   record StartedDuringHook(Instant time, Instant processStartedAt) implements NodeEvent {}
 
-  /** The stopped node is at its hook, but needs a batch that stops the rest of its host first. */
-  record HostNotStopped(Instant time) implements NodeEvent {}
-
   /** The reboot command starts, on a host that has the given boot ID. */
   record RebootBegan(Instant time, String bootId) implements NodeEvent {}
 

@@ -14,7 +14,6 @@ import dev.sluice.roller.planner.change.NodeEvent.CheckFailed;
 import dev.sluice.roller.planner.change.NodeEvent.FoundRunning;
 import dev.sluice.roller.planner.change.NodeEvent.HookBegan;
 import dev.sluice.roller.planner.change.NodeEvent.HostHooksEnded;
-import dev.sluice.roller.planner.change.NodeEvent.HostNotStopped;
 import dev.sluice.roller.planner.change.NodeEvent.HostRebooted;
 import dev.sluice.roller.planner.change.NodeEvent.NeverBegan;
 import dev.sluice.roller.planner.change.NodeEvent.Passed;
@@ -57,7 +56,6 @@ import java.util.function.UnaryOperator;
  * Applying        HostRebooted       Applying, with only its start left
  * Applying        StepEnded          Preparing or AwaitingRepair, if the stop command did not succeed
  * Applying        FoundRunning       Preparing or AwaitingRepair
- * Applying        HostNotStopped     Preparing or AwaitingRepair
  * Applying        StartedDuringHook  Preparing or AwaitingRepair, without the hook
  * Finishing       StepEnded          Accepted if the hook succeeded, Verifying if it was interrupted
  * any             StepStarted, StepEnded: the same state, with its steps moved on
@@ -94,7 +92,6 @@ public final class NodeStateMachine {
       case RebootBegan(var time, var bootId) -> onRebootBegan(state, time, bootId);
       case HostHooksEnded(var time) -> withSteps(state, state.steps().withoutCurrent(time));
       case StartedDuringHook(var time, var process) -> onStartedDuringHook(state, time, process);
-      case HostNotStopped(var time) -> awaitAnotherStop(state.pending().orElseThrow(), time);
       case HostRebooted(var time) -> withSteps(state, state.steps().withoutCurrent(time));
       case StepEnded(var time, var result) -> onStepEnded(state, time, result);
       case FoundRunning(var time, var result) -> onFoundRunning(state, time, result);
@@ -162,11 +159,8 @@ public final class NodeStateMachine {
   private static NodeChange onStartedDuringHook(NodeChange state, Instant time, Instant process) {
     Change change = state.pending().orElseThrow();
     Restart rest = change.restart().orElseThrow().ofProcessStartedDuringHook(process);
-    return awaitAnotherStop(change.withRestart(Optional.of(rest)), time);
-  }
-
-  private static NodeChange awaitAnotherStop(Change change, Instant time) {
-    return continueRestart(change, Steps.pending(change.steps(), time));
+    return continueRestart(
+        change.withRestart(Optional.of(rest)), Steps.pending(rest.steps(), time));
   }
 
   private static NodeChange onStepStarted(NodeChange state, Instant time) {

@@ -146,10 +146,6 @@ public final class HostRestartInProgress {
     if (isAtHook(node) && owingHook.isEmpty() && !hasPostponedHook()) {
       return leaveHook(node);
     }
-    if (isAtHook(node) && !host.hasHook()) {
-      // A journal before version 3 can have a hook for which only its own node was stopped.
-      return Optional.of(new NodeEvent.HostNotStopped(now));
-    }
 
     Optional<String> obstacle = findDropout().or(this::findStartedNode);
     if (obstacle.isPresent()) {

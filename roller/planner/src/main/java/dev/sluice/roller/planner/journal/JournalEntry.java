@@ -117,7 +117,8 @@ public sealed interface JournalEntry {
       RollDirection direction,
       Map<Integer, String> actionFailures,
       List<String> waivers,
-      Optional<String> markId)
+      Optional<String> markId,
+      Set<Integer> rolledBackIds)
       implements JournalEntry {
     /** Returns the checkpoint that turns one history into the other, or empty if none is needed. */
     public static Optional<Checkpoint> between(
@@ -142,7 +143,8 @@ public sealed interface JournalEntry {
               after.direction(),
               after.actionFailures(),
               after.waivers(),
-              after.markId()));
+              after.markId(),
+              after.rolledBackIds()));
     }
 
     private static Map<Integer, NodeHistory> changedNodes(RollHistory before, RollHistory after) {
@@ -163,6 +165,7 @@ public sealed interface JournalEntry {
       return after.lastActionAt().equals(before.lastActionAt())
           && after.waivers().equals(before.waivers())
           && after.markId().equals(before.markId())
+          && after.rolledBackIds().equals(before.rolledBackIds())
           && after.direction().equals(before.direction())
           && after.actionFailures().equals(before.actionFailures())
           && after.health().incidents().equals(before.health().incidents());
@@ -182,7 +185,8 @@ public sealed interface JournalEntry {
               actionFailures,
               health,
               waivers,
-              markId)
+              markId,
+              rolledBackIds)
           .withNodes(nodes, lastActionAt);
     }
   }

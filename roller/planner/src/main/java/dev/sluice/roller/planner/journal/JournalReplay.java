@@ -101,16 +101,21 @@ public final class JournalReplay implements Consumer<JournalEntry> {
     Map<Integer, NodeHistory> inherited = new TreeMap<>();
     for (var entry : ended.history().nodes().entrySet()) {
       NodeHistory node = entry.getValue();
-      NodeHistory next = node.forNextRoll();
+      NodeHistory kept = node.forNextRoll();
       if (rolledAllNodes && node.lastRestart().isPresent()) {
         // A roll of all nodes has succeeded, so no node's files still hold the change that was
         // rolled back. Forget that this node was rolled back.
-        next = next.withReverted(false);
+        kept = kept.withReverted(false);
       }
-      inherited.put(entry.getKey(), next);
+      inherited.put(entry.getKey(), kept);
     }
-    return RollHistory.EMPTY
-        .withNodes(inherited, Optional.empty())
-        .withMarkId(ended.history().markId());
+    RollHistory next =
+        RollHistory.EMPTY
+            .withNodes(inherited, Optional.empty())
+            .withMarkId(ended.history().markId());
+    if (next.revertedIds().isEmpty()) {
+      return next;
+    }
+    return next.withRolledBackIds(ended.history().rolledBackIds());
   }
 }

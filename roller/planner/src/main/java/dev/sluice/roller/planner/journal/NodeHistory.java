@@ -18,6 +18,7 @@ import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -32,6 +33,7 @@ import java.util.stream.Stream;
  *     in their files, so a successful restart of this node does not show that they can restart
  *     safely. A finished roll of all nodes clears the flag.
  * @param originalConfigs the earlier values of the dynamic configs that this roll changed
+ * @param hookDigests the hooks with which this roll has restarted the node; see {@link HookDigests}
  */
 public record NodeHistory(
     NodeChange change,
@@ -40,7 +42,9 @@ public record NodeHistory(
     Optional<Restart> lastRestart,
     boolean reverted,
     List<OriginalConfig> originalConfigs,
-    HostMaintenance host) {
+    HostMaintenance host,
+    Map<MaintenanceStep, String> hookDigests) {
+
   public static final NodeHistory EMPTY =
       new NodeHistory(
           new NodeChange.Untouched(),
@@ -49,10 +53,12 @@ public record NodeHistory(
           Optional.empty(),
           false,
           List.of(),
-          HostMaintenance.NONE);
+          HostMaintenance.NONE,
+          Map.of());
 
   public NodeHistory {
     originalConfigs = List.copyOf(originalConfigs);
+    hookDigests = Collections.unmodifiableMap(new TreeMap<>(hookDigests));
   }
 
   /**
@@ -150,26 +156,33 @@ public record NodeHistory(
         lastRestart,
         reverted,
         originalConfigs,
-        host);
+        host,
+        hookDigests);
   }
 
   public NodeHistory with(NodeChange newChange) {
     return new NodeHistory(
-        newChange, attempts, startup, lastRestart, reverted, originalConfigs, host);
+        newChange, attempts, startup, lastRestart, reverted, originalConfigs, host, hookDigests);
   }
 
   public NodeHistory with(Attempts newAttempts) {
     return new NodeHistory(
-        change, newAttempts, startup, lastRestart, reverted, originalConfigs, host);
+        change, newAttempts, startup, lastRestart, reverted, originalConfigs, host, hookDigests);
   }
 
   NodeHistory withReverted(boolean value) {
-    return new NodeHistory(change, attempts, startup, lastRestart, value, originalConfigs, host);
+    return new NodeHistory(
+        change, attempts, startup, lastRestart, value, originalConfigs, host, hookDigests);
   }
 
   NodeHistory withHost(HostMaintenance value) {
     return new NodeHistory(
-        change, attempts, startup, lastRestart, reverted, originalConfigs, value);
+        change, attempts, startup, lastRestart, reverted, originalConfigs, value, hookDigests);
+  }
+
+  NodeHistory withHookDigests(Map<MaintenanceStep, String> digests) {
+    return new NodeHistory(
+        change, attempts, startup, lastRestart, reverted, originalConfigs, host, digests);
   }
 
   NodeHistory withUpdates(int updates, Optional<Instant> updatedAt) {
@@ -184,7 +197,14 @@ public record NodeHistory(
   NodeHistory after(NodeEvent event) {
     NodeChange next = NodeStateMachine.next(change, event);
     return new NodeHistory(
-        next, attempts, startup, lastRestart, reverted, originalConfigs, hostAfter(event));
+        next,
+        attempts,
+        startup,
+        lastRestart,
+        reverted,
+        originalConfigs,
+        hostAfter(event),
+        hookDigests);
   }
 
   private HostMaintenance hostAfter(NodeEvent event) {
@@ -227,7 +247,8 @@ public record NodeHistory(
         lastPassedRestart(node),
         reverted,
         originalConfigs,
-        host);
+        host,
+        hookDigests);
   }
 
   /** Tracks a node that starts without the roll's doing. A pending change has its own progress. */
@@ -279,7 +300,8 @@ public record NodeHistory(
    */
   NodeHistory afterUpdate(Instant time, Baseline current, List<OriginalConfig> originals) {
     var allOriginals = Stream.concat(originalConfigs.stream(), originals.stream()).toList();
-    return new NodeHistory(change, attempts, startup, lastRestart, reverted, allOriginals, host)
+    return new NodeHistory(
+            change, attempts, startup, lastRestart, reverted, allOriginals, host, hookDigests)
         .after(new NodeEvent.UpdateBegan(time, current))
         .withUpdates(attempts.updates() + 1, Optional.of(time));
   }

@@ -24,6 +24,7 @@ import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -48,6 +49,7 @@ import java.util.TreeSet;
  * @param waivers describes what the operator has accepted, for the summary
  * @param actionFailures the last error of each node that is not up to date yet, by node ID
  * @param markId the ID of the mark that this journal's runs may have left in Kafka
+ * @param rolledBackIds the nodes of the latest rollback, unless the operator has waived its mark
  */
 public record RollHistory(
     SortedMap<Integer, NodeHistory> nodes,
@@ -60,7 +62,9 @@ public record RollHistory(
     Map<Integer, String> actionFailures,
     HealthHistory health,
     List<String> waivers,
-    Optional<String> markId) {
+    Optional<String> markId,
+    Set<Integer> rolledBackIds) {
+
   public static final RollHistory EMPTY =
       new RollHistory(
           new TreeMap<>(),
@@ -73,10 +77,12 @@ public record RollHistory(
           Map.of(),
           HealthHistory.NONE,
           List.of(),
-          Optional.empty());
+          Optional.empty(),
+          Set.of());
 
   public RollHistory {
     actionFailures = Map.copyOf(actionFailures);
+    rolledBackIds = Collections.unmodifiableSet(new TreeSet<>(rolledBackIds));
     nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
   }
 
@@ -118,6 +124,27 @@ public record RollHistory(
     var next = new Builder(this);
     next.markId = id;
     return next.build();
+  }
+
+  RollHistory withRolledBackIds(Set<Integer> nodeIds) {
+    var next = new Builder(this);
+    next.rolledBackIds = nodeIds;
+    return next.build();
+  }
+
+  /**
+   * Lets the mark of a rollback go, unless the rollback is unfinished. Its nodes stay {@linkplain
+   * NodeHistory#reverted reverted}.
+   */
+  public RollHistory afterMarkWaived() {
+    return withRolledBackIds(direction.rollbackCauses().keySet());
+  }
+
+  /** Notes the nodes that a roll with another journal has rolled back. */
+  public RollHistory withReverted(Collection<Integer> nodeIds) {
+    Map<Integer, NodeHistory> reverted = new TreeMap<>();
+    nodeIds.forEach(nodeId -> reverted.put(nodeId, forNode(nodeId).withReverted(true)));
+    return withNodes(reverted, lastActionAt);
   }
 
   public RollHistory withActionFailure(int nodeId, String message) {
@@ -185,6 +212,7 @@ public record RollHistory(
     next.health = new HealthHistory(Optional.empty(), Optional.empty(), health.incidents());
     next.waivers.addAll(waivers);
     next.markId = markId;
+    next.rolledBackIds = rolledBackIds;
     return next.build();
   }
 
@@ -211,7 +239,9 @@ public record RollHistory(
       return afterRollbackBegan(nodeId, rollback);
     }
     var next = new Builder(this);
-    next.nodes.put(nodeId, forNode(nodeId).after(event));
+    next.nodes.put(
+        nodeId,
+        forNode(nodeId).after(event).withHookDigests(HookDigests.after(this, nodeId, event)));
     return next.build();
   }
 
@@ -222,6 +252,7 @@ public record RollHistory(
     var next = new Builder(before);
     next.nodes.put(nodeId, before.forNode(nodeId).after(rollback).withReverted(true));
     next.direction = direction.rollingBack(nodeId, rollback.cause());
+    next.rolledBackIds = next.direction.rollbackCauses().keySet();
     return next.build();
   }
 
@@ -249,6 +280,16 @@ public record RollHistory(
     return !unresolvedNodeIds().isEmpty()
         || !health.incidents().isEmpty()
         || !direction.isForward();
+  }
+
+  /** Returns the nodes whose files may lack a bad change that the other nodes' files still have. */
+  public List<Integer> revertedIds() {
+    return nodes.keySet().stream().filter(nodeId -> forNode(nodeId).reverted()).toList();
+  }
+
+  /** Returns whether a run without this history could take a rolled-back node for a trial. */
+  public boolean hasUnwaivedRollback() {
+    return !rolledBackIds.isEmpty() && !revertedIds().isEmpty();
   }
 
   /** Returns the state of each node for which a command or hook must still run, by node ID. */
@@ -436,7 +477,10 @@ public record RollHistory(
               causesOutage,
               restartSteps().of(node, action),
               Optional.empty());
-      NodeHistory restarting = before.afterRestart(restart, baseline);
+      NodeHistory restarting =
+          before
+              .afterRestart(restart, baseline)
+              .withHookDigests(HookDigests.afterRestartBegan(this, node.nodeId()));
       if (restartSteps().postponesHook(node, action) && before.host() == HostMaintenance.NONE) {
         restarting = restarting.withHost(HostMaintenance.POSTPONED);
       }
@@ -524,6 +568,7 @@ public record RollHistory(
     RollDirection direction;
     HealthHistory health;
     Optional<String> markId;
+    Set<Integer> rolledBackIds;
 
     Builder(RollHistory history) {
       nodes = new TreeMap<>(history.nodes);
@@ -537,6 +582,7 @@ public record RollHistory(
       direction = history.direction;
       health = history.health;
       markId = history.markId;
+      rolledBackIds = history.rolledBackIds;
     }
 
     RollHistory build() {
@@ -551,7 +597,8 @@ public record RollHistory(
           actionFailures,
           health,
           List.copyOf(waivers),
-          markId);
+          markId,
+          rolledBackIds);
     }
   }
 }

@@ -180,7 +180,7 @@ public sealed interface HaltReason {
       }
       String rolledBack = PlannerMessageFormat.nodes(causes.keySet());
       String configs = restoredConfigs ? ", restored the dynamic configs" : "";
-      return "%s. Rolled back %s%s, and the cluster is as healthy as before the roll. %s Revert the change wherever else it is waiting for a restart."
+      return "%s. Rolled back %s%s, and the cluster is as healthy as before the roll. %s The change may still be waiting for a restart elsewhere."
           .formatted(String.join("; ", causes.values()), rolledBack, configs, otherNodes);
     }
   }

@@ -30,6 +30,9 @@ public sealed interface Remedy {
   /** A rollback that cannot finish can be given up for a roll toward the desired state. */
   record NewRoll() implements Remedy {}
 
+  /** After a rollback, the operator can give the change up, and remove the mark with this ID. */
+  record GiveUpChange(String markId) implements Remedy {}
+
   /** The change may keep followers from fetching from these leaders, which the roll cannot tell. */
   record RepairLeaders(List<Integer> nodeIds) implements Remedy {}
 

@@ -32,21 +32,36 @@ public sealed interface RollDecision {
         nodes.stream().flatMap(node -> node.platform().stream()).toList());
   }
 
+  /** Returns {@link Done#otherHooks}, which only a complete roll can tell. */
+  default List<String> otherHooks() {
+    return List.of();
+  }
+
   /**
    * The roll is complete.
    *
    * @param skippedNodes nodes that require an action but are excluded by the policy
    * @param waivers what the operator has accepted during the roll
+   * @param otherHooks describes the nodes that an earlier run has restarted with other hooks
    */
   record Done(
       Instant time,
       List<NodeAssessment> nodes,
       List<BlockedNode> skippedNodes,
-      List<String> waivers)
+      List<String> waivers,
+      List<String> otherHooks)
       implements RollDecision {
     public Done {
       nodes = List.copyOf(nodes);
       skippedNodes = List.copyOf(skippedNodes);
+    }
+
+    public Done(
+        Instant time,
+        List<NodeAssessment> nodes,
+        List<BlockedNode> skippedNodes,
+        List<String> waivers) {
+      this(time, nodes, skippedNodes, waivers, List.of());
     }
 
     @Override

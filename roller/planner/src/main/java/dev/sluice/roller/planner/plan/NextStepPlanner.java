@@ -10,12 +10,14 @@ import dev.sluice.roller.planner.health.RegressionDetector;
 import dev.sluice.roller.planner.host.HostChecks;
 import dev.sluice.roller.planner.host.HostGroups;
 import dev.sluice.roller.planner.host.HostRestartInProgress;
+import dev.sluice.roller.planner.journal.HookDigests;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollStage;
@@ -451,7 +453,8 @@ public final class NextStepPlanner {
     for (int nodeId : obstacles.unmanagedNodes().keySet()) {
       skipped.add(new BlockedNode(nodeId, new BlockReason.Skipped()));
     }
-    return new RollDecision.Done(snapshot.now(), nodes, skipped, history.waivers());
+    List<String> otherHooks = HookDigests.describe(HookDigests.findDifferences(history), history);
+    return new RollDecision.Done(snapshot.now(), nodes, skipped, history.waivers(), otherHooks);
   }
 
   /** Ends a completed rollback with a halt, which names the nodes that keep the change. */
@@ -469,7 +472,9 @@ public final class NextStepPlanner {
     boolean restoredConfigs =
         history.nodes().values().stream().anyMatch(node -> !node.originalConfigs().isEmpty());
     var reason = new HaltReason.RolledBack(causes, restoredConfigs, stillChangedIds);
-    return new RollDecision.Halt(snapshot.now(), nodes, reason);
+    List<Remedy> remedies =
+        history.markId().stream().<Remedy>map(Remedy.GiveUpChange::new).toList();
+    return new RollDecision.Halt(snapshot.now(), nodes, reason, remedies);
   }
 
   private RollDecision waitFor(WaitReason reason) {

@@ -50,6 +50,64 @@ final class JournalMigration {
     if (version < 3) {
       entry.findValues("reasons").forEach(JournalMigration::migrateHostReasons);
     }
+    if (version < 4 && checkpointOf(entry) instanceof ObjectNode checkpoint) {
+      toVersion4(checkpoint);
+    }
+  }
+
+  /** Returns the entry itself, the checkpoint that it inherits, or a missing node. */
+  private static JsonNode checkpointOf(ObjectNode entry) {
+    return entry.path("type").asText().equals("checkpoint") ? entry : entry.path("inherited");
+  }
+
+  /** Until version 4, restarts had no digests, and a rollback's mark ended with the rollback. */
+  private static void toVersion4(ObjectNode checkpoint) {
+    ArrayNode rolledBackIds = checkpoint.putArray("rolledBackIds");
+    checkpoint.at("/direction/rollbackCauses").forEachEntry((id, _) -> rolledBackIds.add(id));
+    for (JsonNode node : checkpoint.path("nodes")) {
+      if (node instanceof ObjectNode history) {
+        history.putObject("hookDigests");
+      }
+      if (node.path("change") instanceof ObjectNode state && owesHookWithoutHost(state)) {
+        awaitStopOfHost(state);
+      }
+    }
+  }
+
+  /**
+   * Until version 3, a whileStopped hook ran once its own node had stopped, whatever else ran on
+   * the host. Version 3 kept such a restart as it was.
+   */
+  private static boolean owesHookWithoutHost(ObjectNode state) {
+    boolean owesHook =
+        state
+            .at("/steps/remaining")
+            .valueStream()
+            .anyMatch(step -> step.asText().equals("WHILE_STOPPED"));
+    boolean stopsHost =
+        state.at("/change/restart/reasons").findValuesAsText("type").contains("host_restart");
+    return state.path("state").asText().equals("applying") && owesHook && !stopsHost;
+  }
+
+  /** Sends a restart back to its stop, where it waits for a batch that takes the whole host. */
+  private static void awaitStopOfHost(ObjectNode state) {
+    ObjectNode steps = state.withObjectProperty("steps");
+    JsonNode current = steps.at("/remaining/0");
+    ArrayNode remaining = steps.putArray("remaining");
+    state.at("/change/restart/steps").forEach(remaining::add);
+    if (steps.path("status").asText().equals("RUNNING")) {
+      // The command may still run. Once it has ended, the stop that follows it waits for a batch.
+      remaining.insert(0, current);
+      return;
+    }
+
+    steps.put("status", "PENDING").put("error", "");
+    List<String> reasons = state.at("/change/restart/reasons").findValuesAsText("type");
+    if (reasons.contains("repair") || reasons.contains("rollback")) {
+      state.put("state", "awaiting_repair");
+    } else {
+      state.put("state", "preparing").set("attempt", state.remove("change"));
+    }
   }
 
   /** Until version 3, the nodes of a host went together only for a reboot. */
@@ -76,11 +134,7 @@ final class JournalMigration {
     if (exec.matches()) {
       entry.put("reason", exec.group(1));
     }
-    JsonNode checkpoint = entry.has("inherited") ? entry.path("inherited") : entry;
-    if (!checkpoint.path("type").asText().equals("checkpoint")) {
-      return;
-    }
-    for (var nodeById : checkpoint.path("nodes").properties()) {
+    for (var nodeById : checkpointOf(entry).path("nodes").properties()) {
       JsonNode node = nodeById.getValue();
       if (node instanceof ObjectNode history && !history.has("host")) {
         addHost(history);

@@ -97,7 +97,7 @@ public record QuotaLockEntries(AdminClients clients, Duration timeout, String us
     } catch (ExecutionException | TimeoutException e) {
       throw new IOException(
           AdminClients.isTimeout(e)
-              ? "Kafka does not respond (to roll without the lock, pass --no-lock)"
+              ? "Kafka does not respond (a roll can go without the lock, with --no-lock)"
               : ParallelProbeRunner.errorMessage(e),
           e.getCause());
     }

@@ -5,10 +5,13 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -16,20 +19,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A note in Kafka that a roll may have left nodes failed or unchecked, which only its journal
- * knows. It is stored like an entry of the lock: its name is JSON, and its value is the time.
+ * A note in Kafka that a roll has left something that only its journal knows: failed or unchecked
+ * nodes, or a rollback. It is stored like an entry of the lock: its name is JSON, and its value is
+ * the time.
  *
  * @param id also stored in that journal, and accepted by {@code --waive}
  * @param journal tells the operator where that journal is
  * @param reason the reason of the roll; empty if it has none
- * @param nodeIds the nodes that the roll was changing, or has left unresolved
+ * @param nodeIds the nodes that the roll was changing, has left unresolved or has rolled back last
+ * @param revertedIds see {@link RollHistory#revertedIds}
+ * @param rolledBack whether a completed rollback is all that the mark stands for
  * @param time when the mark was last written, by the roller's clock
  */
 public record RollMark(
-    String id, String journal, String reason, List<Integer> nodeIds, Instant time) {
+    String id,
+    String journal,
+    String reason,
+    List<Integer> nodeIds,
+    List<Integer> revertedIds,
+    boolean rolledBack,
+    Instant time) {
 
-  /** Every later version must keep the field "id". */
-  private static final int VERSION = 1;
+  /** Every later version must keep the field "id". Version 1 lacks the fields about rollbacks. */
+  private static final int VERSION = 2;
 
   /** A random part, and then the number of runs since that part was chosen. */
   private static final Pattern ID = Pattern.compile("(mark-\\w+-)(\\d{1,18})");
@@ -85,6 +97,8 @@ public record RollMark(
         printable(json.path("journal").asText("an unknown place")),
         printable(json.path("reason").asText()),
         json.path("nodeIds").valueStream().map(JsonNode::asInt).toList(),
+        json.path("revertedIds").valueStream().map(JsonNode::asInt).toList(),
+        json.path("rolledBack").asBoolean(),
         time);
   }
 
@@ -98,14 +112,37 @@ public record RollMark(
     int[] kept = reason.codePoints().limit(MAX_REASON_CHARS).toArray();
     json.put("reason", new String(kept, 0, kept.length));
     nodeIds.forEach(json.putArray("nodeIds")::add);
-    return json.toString();
+    revertedIds.forEach(json.putArray("revertedIds")::add);
+    return json.put("rolledBack", rolledBack).toString();
   }
 
   /** Says what the mark means to someone who has another journal, in whole sentences. */
   public String describe() {
     String roll = reason.isEmpty() ? "Another roll" : "Another roll (" + reason + ")";
+    if (rolledBack) {
+      return "%s has left a mark at %s, after the rollback of %s: the other nodes may still have the bad change in their files. Its journal is in %s."
+          .formatted(
+              roll,
+              PlannerMessageFormat.time(time),
+              PlannerMessageFormat.nodes(revertedIds),
+              journal);
+    }
     String subject = nodeIds.isEmpty() ? "the cluster" : PlannerMessageFormat.nodes(nodeIds);
     return "%s may have left %s failed or unchecked at %s: it has halted, was interrupted or is still running. Its journal is in %s."
         .formatted(roll, subject, PlannerMessageFormat.time(time), journal);
+  }
+
+  /** Returns what the mark means to a script that wants to stop a node. */
+  public OtherRoll toOtherRoll() {
+    String wayOut =
+        "Continue that roll with its own command and journal. If that journal is gone, check the nodes yourself, and run";
+    if (rolledBack) {
+      wayOut =
+          "Correct the change, and roll all nodes with that journal. To give the change up, restore the other nodes' files, and run";
+    }
+    String description =
+        "it could come back with a bad change. %s %s 'sluice roll run' with --waive %s"
+            .formatted(describe(), wayOut, id);
+    return new OtherRoll.MayBeUnresolved(description, Set.copyOf(nodeIds));
   }
 }

@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.lock;
 
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.runtime.RemedyFormat;
 import java.io.IOException;
 import java.time.Instant;
@@ -19,7 +20,8 @@ import org.apache.kafka.common.errors.ClusterAuthorizationException;
  * Keeps the {@link RollMark} of one run in Kafka, and refuses the run if another journal has one.
  *
  * <p>The mark is written before every batch, and removed when a run leaves nothing unresolved. A
- * halt or a crash therefore leaves it, and it never expires.
+ * halt or a crash therefore leaves it, and it never expires. After a rollback, the mark stays until
+ * it is waived, or until a roll of all nodes has restarted the rolled-back nodes.
  *
  * <p>The ID changes with each run. An older copy of the journal, as in the cache of a CI job, thus
  * has another ID than the copy that has failed.
@@ -40,8 +42,8 @@ public final class RollMarker {
   private String id;
   private String reason = "";
 
-  /** The nodes that the mark must name, or empty while this run needs no mark. */
-  private Optional<List<Integer>> nodeIds = Optional.empty();
+  /** The mark that Kafka must hold, or empty while this run needs no mark. */
+  private Optional<RollMark> wanted = Optional.empty();
 
   private Optional<IOException> failure = Optional.empty();
 
@@ -80,30 +82,73 @@ public final class RollMarker {
     return marks.stream()
         .filter(mark -> !mark.belongsTo(id) && !waivers.contains(mark.id()))
         .findFirst()
-        .map(mark -> new ForeignMarkException(mark, journal, remedies));
+        .map(mark -> ForeignMarkException.of(mark, journal, remedies));
   }
 
-  /** Looks for other marks, and returns the ID that the caller must journal before any batch. */
-  public String begin(Optional<String> rollReason)
+  /**
+   * Looks for other marks, and changes nothing in Kafka.
+   *
+   * @return the history with this run's ID and with what the waived marks know. The caller must
+   *     journal it before it calls another method.
+   */
+  public RollHistory begin(Optional<String> rollReason, RollHistory before)
       throws ForeignMarkException, InterruptedException {
     reason = rollReason.orElse("");
-    sync();
-    if (failure.isEmpty()) {
-      id = ownNames.isEmpty() ? RollMark.newId() : RollMark.nextId(id);
+    RollHistory history = before;
+    if (waivers.contains(id)) {
+      history = waiveOwn(id, history);
     }
-    return id;
+    try {
+      for (RollMark mark : readMarks().values()) {
+        if (!mark.belongsTo(id)) {
+          history = history.withReverted(mark.revertedIds());
+          waivedIds.add(mark.id());
+        } else if (waivers.contains(mark.id())) {
+          history = waiveOwn(mark.id(), history);
+        }
+      }
+      id = ownNames.isEmpty() ? RollMark.newId() : RollMark.nextId(id);
+    } catch (ForeignMarkException e) {
+      throw e;
+    } catch (IOException e) {
+      failure = Optional.of(e);
+    }
+    return history.withMarkId(Optional.of(id));
   }
 
-  /** Returns the IDs of the other journals' marks that a waiver has removed. */
+  /** A journal's own mark can be waived only for a rollback. Its failures have their own IDs. */
+  private RollHistory waiveOwn(String markId, RollHistory history) {
+    RollHistory waived = history.afterMarkWaived();
+    if (!waived.equals(history)) {
+      waivedIds.add(markId);
+      notices.accept(
+          "Waived %s, so other rolls, checks and scripts no longer wait for the rollback of %s."
+              .formatted(markId, PlannerMessageFormat.nodes(history.rolledBackIds())));
+    }
+    return waived;
+  }
+
+  /** Returns the IDs of the marks that a waiver has covered. */
   public Set<String> waivedIds() {
     return Set.copyOf(waivedIds);
   }
 
   /** Writes the mark for a batch. If that fails, {@link #failure} says why. */
-  public void mark(Collection<Integer> changedIds)
+  public void mark(Collection<Integer> changedIds, RollHistory history)
       throws ForeignMarkException, InterruptedException {
-    nodeIds = Optional.of(List.copyOf(changedIds));
+    wanted = Optional.of(newMark(changedIds, history, /* rolledBack= */ false));
     sync();
+  }
+
+  private RollMark newMark(Collection<Integer> nodeIds, RollHistory history, boolean rolledBack) {
+    return new RollMark(
+        id,
+        journal,
+        reason,
+        List.copyOf(nodeIds),
+        history.revertedIds(),
+        rolledBack,
+        Instant.now());
   }
 
   /** Returns why the last attempt to read or write the marks failed, if it did. */
@@ -111,12 +156,19 @@ public final class RollMarker {
     return failure;
   }
 
-  /** Looks for other marks, and writes this run's mark if it needs one. */
+  /**
+   * Looks for other marks, writes this run's mark if it needs one, and removes the waived marks.
+   */
   public void sync() throws ForeignMarkException, InterruptedException {
     try {
-      readMarks();
-      if (nodeIds.isPresent()) {
-        write(nodeIds.get());
+      SortedMap<String, RollMark> marks = readMarks();
+      if (wanted.isPresent()) {
+        write(wanted.get());
+      }
+      for (var entry : marks.entrySet()) {
+        if (!entry.getValue().belongsTo(id)) {
+          removeWaived(entry.getKey(), entry.getValue());
+        }
       }
       failure = Optional.empty();
     } catch (ForeignMarkException e) {
@@ -126,30 +178,42 @@ public final class RollMarker {
     }
   }
 
-  private void readMarks() throws IOException, InterruptedException {
+  /** Returns the marks by the names of their entries. Each is this journal's own, or is waived. */
+  private SortedMap<String, RollMark> readMarks() throws IOException, InterruptedException {
     SortedMap<String, RollMark> marks = RollMark.readAll(entries);
     Optional<ForeignMarkException> refusal = findRefusal(marks.values());
     if (refusal.isPresent()) {
       throw refusal.get();
     }
     for (var entry : marks.entrySet()) {
-      RollMark mark = entry.getValue();
-      if (mark.belongsTo(id)) {
+      if (entry.getValue().belongsTo(id)) {
         ownNames.add(entry.getKey());
-      } else {
-        entries.write(entry.getKey(), OptionalLong.empty());
-        if (waivedIds.add(mark.id())) {
-          notices.accept(
-              "Waived %s, so the failures in the journal in %s are forgotten."
-                  .formatted(mark.id(), mark.journal()));
-        }
       }
     }
+    return marks;
+  }
+
+  private void removeWaived(String name, RollMark mark) throws IOException, InterruptedException {
+    if (!mark.revertedIds().isEmpty() && !waivedIds.contains(mark.id())) {
+      throw new ForeignMarkException(
+          "Kafka could not show %s when this run began, so the run does not know which nodes were rolled back. Run the same command again."
+              .formatted(mark.id()));
+    }
+    entries.write(name, OptionalLong.empty());
+    waivedIds.add(mark.id());
+    String notice =
+        "Waived %s, so the failures in the journal in %s are forgotten."
+            .formatted(mark.id(), mark.journal());
+    if (!mark.revertedIds().isEmpty()) {
+      notice +=
+          " A restart of %s still counts as no trial, because of a rollback."
+              .formatted(PlannerMessageFormat.nodes(mark.revertedIds()));
+    }
+    notices.accept(notice);
   }
 
   /** Adds the new entry before it removes the old ones, so that there is always a mark. */
-  private void write(List<Integer> markedIds) throws IOException, InterruptedException {
-    var mark = new RollMark(id, journal, reason, markedIds, Instant.now());
+  private void write(RollMark mark) throws IOException, InterruptedException {
     String name = mark.entryName();
     ownNames.add(name); // A request that times out may still take effect.
     entries.write(name, OptionalLong.of(mark.time().toEpochMilli()));
@@ -166,14 +230,17 @@ public final class RollMarker {
   }
 
   /**
-   * Leaves the mark if the run has left something unresolved, and removes it otherwise.
+   * Leaves the mark if the journal holds something unresolved or a rollback, and removes it
+   * otherwise.
    *
    * @param history what the journal holds at the end of the run
    */
   public void end(RollHistory history) throws InterruptedException {
     try {
       if (history.hasUnresolved()) {
-        write(List.copyOf(history.unresolvedNodeIds()));
+        write(newMark(history.unresolvedNodeIds(), history, /* rolledBack= */ false));
+      } else if (history.hasUnwaivedRollback()) {
+        write(newMark(history.rolledBackIds(), history, /* rolledBack= */ true));
       } else {
         removeOwnEntries(Set.of());
       }
@@ -181,8 +248,8 @@ public final class RollMarker {
       // With --no-lock, the principal need not have the ACLs for a mark.
       if (!(e.getCause() instanceof ClusterAuthorizationException)) {
         String effect =
-            history.hasUnresolved()
-                ? "A run with another journal may not learn that this roll is unfinished."
+            history.hasUnresolved() || history.hasUnwaivedRollback()
+                ? "A run with another journal may not learn how this roll has ended."
                 : "A run with another journal refuses until this journal's next roll has ended.";
         notices.accept(
             "Warning: cannot update this roll's mark in Kafka: %s. %s"

@@ -18,13 +18,11 @@ import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.StartupConfig;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner;
 import dev.sluice.roller.runtime.model.RollNode;
+import dev.sluice.roller.runtime.model.SaltedDigest;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,8 +30,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
-import javax.crypto.SecretKeyFactory;
-import javax.crypto.spec.PBEKeySpec;
 
 /** Gathers the inputs for comparing a node with its desired config. Use only on the roll thread. */
 final class NodeConfigComparer {
@@ -41,7 +37,6 @@ final class NodeConfigComparer {
   /** OWASP's recommendation for PBKDF2 with SHA-512. Changing it invalidates saved fingerprints. */
   private static final int SECRET_ITERATIONS = 210_000;
 
-  private static final int DIGEST_BITS = 96;
   private static final int MAX_CACHED_DIGESTS = 10_000;
 
   /**
@@ -206,7 +201,7 @@ final class NodeConfigComparer {
    */
   private String digest(DesiredConfig desired) {
     Map<String, String> digests = digests(desired.values(), _ -> "all");
-    return pbkdf2(clusterId + String.join("", digests.values()), clusterId, 1);
+    return SaltedDigest.of(clusterId + String.join("", digests.values()), clusterId, 1);
   }
 
   /**
@@ -245,21 +240,7 @@ final class NodeConfigComparer {
     }
     String salt = clusterId + "/" + String.join(",", values.keySet());
     String text = String.join("\0", values.values());
-    return DIGESTS.computeIfAbsent(List.of(salt, text), _ -> pbkdf2(text, salt, iterations));
-  }
-
-  private static String pbkdf2(String value, String salt, int iterations) {
-    var spec =
-        new PBEKeySpec(
-            value.toCharArray(), salt.getBytes(StandardCharsets.UTF_8), iterations, DIGEST_BITS);
-    try {
-      return Base64.getEncoder()
-          .encodeToString(
-              SecretKeyFactory.getInstance("PBKDF2WithHmacSHA512")
-                  .generateSecret(spec)
-                  .getEncoded());
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("PBKDF2 is not available", e);
-    }
+    return DIGESTS.computeIfAbsent(
+        List.of(salt, text), _ -> SaltedDigest.of(text, salt, iterations));
   }
 }

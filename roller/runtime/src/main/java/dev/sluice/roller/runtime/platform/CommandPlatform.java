@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.ProcessState;
 import dev.sluice.roller.runtime.StepExecutor;
 import dev.sluice.roller.runtime.model.RollNode;
+import dev.sluice.roller.runtime.model.SaltedDigest;
 import dev.sluice.roller.runtime.platform.CommandPreflightCheck.StatusReader;
 import dev.sluice.roller.runtime.platform.Platform.ProcessExit;
 import java.io.IOException;
@@ -36,6 +37,11 @@ public final class CommandPlatform implements Platform {
   static final String BOOT_ID_FILE = "/proc/sys/kernel/random/boot_id";
 
   private static final String UNKNOWN_REVISION = "";
+
+  /**
+   * Far fewer than for a password, because every node can have hooks of its own. Must not change.
+   */
+  private static final int HOOK_DIGEST_ITERATIONS = 10_000;
 
   private final StateChangeTimes stateChangeTimes = new StateChangeTimes();
   private final ProcessExits exits = new ProcessExits();
@@ -334,6 +340,32 @@ public final class CommandPlatform implements Platform {
       commandIds.put(hook.getKey(), firstIdByNode);
     }
     return new HookCommands(commandIds);
+  }
+
+  @Override
+  public Map<Integer, Map<MaintenanceStep, String>> hookDigests(List<RollNode> nodes, String salt) {
+    Map<String, String> digestsByScript = new HashMap<>();
+    Map<Integer, Map<MaintenanceStep, String>> digestsByNode = new HashMap<>();
+    for (RollNode node : nodes) {
+      Map<MaintenanceStep, String> digests = new TreeMap<>();
+      for (MaintenanceStep step : HookCommands.DIGESTED_STEPS) {
+        StepCommand command = commands.optionalSteps().get(step);
+        if (command == null) {
+          digests.put(step, HookCommands.NO_COMMAND);
+        } else if (step == MaintenanceStep.REBOOT) {
+          digests.put(step, "reboot"); // A new boot ID has the same effect, whatever caused it.
+        } else {
+          String script =
+              command.template().identifyScript(node, variables.getOrDefault(node.id(), Map.of()));
+          digests.put(
+              step,
+              digestsByScript.computeIfAbsent(
+                  script, _ -> SaltedDigest.of(script, salt, HOOK_DIGEST_ITERATIONS)));
+        }
+      }
+      digestsByNode.put(node.id(), digests);
+    }
+    return digestsByNode;
   }
 
   /** Groups the nodes for which a template expands to the same command, if they share a host. */

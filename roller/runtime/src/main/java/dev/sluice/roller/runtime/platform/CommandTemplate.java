@@ -60,9 +60,24 @@ public record CommandTemplate(List<String> arguments, Map<NodeRole, List<String>
    * this is equal have the same command.
    */
   List<String> expandScript(RollNode node, Map<String, String> variables) {
+    return expandAll(script(node), node, variables);
+  }
+
+  /**
+   * Returns a text that changes if the operator edits the command, or a variable that it uses. The
+   * text leaves out what Sluice discovers, such as the host, which is unknown at times.
+   */
+  String identifyScript(RollNode node, Map<String, String> variables) {
+    List<String> words = new ArrayList<>(script(node));
+    script(node).stream()
+        .flatMap(Placeholders::names)
+        .forEach(name -> words.add(variables.getOrDefault(name, "")));
+    return String.join("\0", words);
+  }
+
+  private List<String> script(RollNode node) {
     // The operator's script is the last word of a remote hook (SystemdUnit.hook).
-    return expandAll(
-        isRemote() ? List.of(remoteCommand(node).getLast()) : arguments, node, variables);
+    return isRemote() ? List.of(remoteCommand(node).getLast()) : arguments;
   }
 
   private static List<String> expandAll(

@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.platform;
 
 import dev.sluice.roller.planner.change.HookCommands;
+import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.runtime.RemedyFormat;
 import dev.sluice.roller.runtime.StepExecutor;
@@ -111,6 +112,15 @@ public interface Platform {
   /** Returns which nodes have the same command for a hook. */
   default HookCommands hookCommands(List<RollNode> nodes) {
     return HookCommands.ALL_DIFFERENT;
+  }
+
+  /**
+   * Returns the {@link HookCommands#digests} of the nodes, which are equal for equal hooks and
+   * salts.
+   */
+  default Map<Integer, Map<MaintenanceStep, String>> hookDigests(
+      List<RollNode> nodes, String salt) {
+    return Map.of();
   }
 
   /**

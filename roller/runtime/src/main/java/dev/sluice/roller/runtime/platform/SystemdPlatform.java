@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.platform;
 
 import dev.sluice.roller.planner.change.HookCommands;
+import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.runtime.StepExecutor;
@@ -295,6 +296,11 @@ public final class SystemdPlatform implements Platform {
   @Override
   public HookCommands hookCommands(List<RollNode> nodes) {
     return commandPlatform.hookCommands(nodes);
+  }
+
+  @Override
+  public Map<Integer, Map<MaintenanceStep, String>> hookDigests(List<RollNode> nodes, String salt) {
+    return commandPlatform.hookDigests(nodes, salt);
   }
 
   @Override

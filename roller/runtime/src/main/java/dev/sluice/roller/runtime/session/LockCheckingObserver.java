@@ -37,7 +37,7 @@ record LockCheckingObserver(
     SortedSet<Integer> nodeIds = history.unresolvedNodeIds();
     nodeIds.addAll(batch.targets().keySet());
     try {
-      marker.mark(nodeIds);
+      marker.mark(nodeIds, history);
     } catch (ForeignMarkException e) {
       throw new UncheckedIOException(e);
     }

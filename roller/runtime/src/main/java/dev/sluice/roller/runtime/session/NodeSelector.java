@@ -99,7 +99,8 @@ record NodeSelector(ClusterObserver.Context context, RollPolicy policy, Clock cl
     return PlatformStatuses.read(context.platform(), context.nodes(), context.timeout());
   }
 
-  private Hosts hostsOf(Map<Integer, PlatformStatus> statuses) {
+  /** Groups the nodes by their boot IDs, and those without a status by the names of their hosts. */
+  Hosts hostsOf(Map<Integer, PlatformStatus> statuses) {
     SortedMap<Integer, Hosts.Location> locations = new TreeMap<>();
     for (RollNode node : context.nodes()) {
       Optional<String> bootId =

@@ -6,14 +6,19 @@ import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.StopCheckResult;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.Obstacles;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import dev.sluice.roller.runtime.RollLoopConfig;
+import dev.sluice.roller.runtime.lock.RollMark;
 import dev.sluice.roller.runtime.observe.ClusterObserver;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 /**
  * Observes the cluster for those who stop nodes outside a roll: {@code roll check} and the eviction
@@ -41,7 +46,8 @@ public final class OutsideStops {
     try (var observer = new ClusterObserver(cluster.context(), cluster.clock())) {
       while (true) {
         ClusterSnapshot snapshot = observer.observe(RollHistory.EMPTY, cluster.policy()).snapshot();
-        StopCheckResult result = Planner.checkStop(nodeIds, snapshot, cluster.policy());
+        StopCheckResult result =
+            Planner.checkStop(nodeIds, withOtherRolls(snapshot), cluster.policy());
         Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
         boolean waitingMayHelp = !result.isSafe() && result.permanentError().isEmpty();
         if (!waitingMayHelp || !remaining.isPositive()) {
@@ -51,6 +57,49 @@ public final class OutsideStops {
         Thread.sleep(Collections.min(List.of(remaining, RollLoopConfig.DEFAULT.pollInterval())));
       }
     }
+  }
+
+  /**
+   * Adds the rolls that Kafka knows of. Reads the lock before the marks, because a roller writes
+   * its last mark before it releases the lock. Reads both after the snapshot was taken, so that a
+   * roll that has begun meanwhile counts.
+   */
+  private ClusterSnapshot withOtherRolls(ClusterSnapshot snapshot) throws InterruptedException {
+    Obstacles obstacles = snapshot.obstacles();
+    try {
+      Set<String> owners = cluster.lockInspector().owners().keySet();
+      Collection<RollMark> marks = RollMark.readAll(cluster.markEntries()).values();
+      return snapshot.withObstacles(obstacles.withOtherRolls(describeRolls(owners, marks)));
+    } catch (IOException e) {
+
+      if (e.getCause() instanceof ClusterAuthorizationException) {
+        String acl = "DescribeConfigs on Cluster, to read the lock and the marks of rolls";
+        obstacles = obstacles.plusErrors(List.of(acl), List.of());
+      }
+      var unknown =
+          new OtherRoll.MayBeRunning(
+              "a roll may be running, and its lock or mark cannot be read: " + e.getMessage());
+      return snapshot.withObstacles(obstacles.withOtherRolls(List.of(unknown)));
+    }
+  }
+
+  /** Returns what the holders of the lock and the marks mean to a script. */
+  public static List<OtherRoll> describeRolls(Set<String> lockOwners, Collection<RollMark> marks) {
+    if (lockOwners.isEmpty()) {
+      return marks.stream().map(RollMark::toOtherRoll).toList();
+    }
+    // The mark of a running roll needs no action, and only tells which roll that is.
+    String reason =
+        marks.stream()
+            .map(RollMark::reason)
+            .filter(text -> !text.isEmpty())
+            .findFirst()
+            .map(" (%s)"::formatted)
+            .orElse("");
+    String description =
+        "a roll%s is running: %s holds the lock in Kafka. Check again when that roll has ended, or pass --wait"
+            .formatted(reason, String.join(" and ", lockOwners));
+    return List.of(new OtherRoll.MayBeRunning(description));
   }
 
   /**

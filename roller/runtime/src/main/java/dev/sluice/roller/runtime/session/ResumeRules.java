@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.session;
 
-import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.journal.HookDigests;
 import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.RollDirection;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.Hosts;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -19,11 +19,9 @@ import java.util.Set;
  * Decides whether a run resumes the journal's unfinished roll, replaces it, or is refused. Does no
  * I/O.
  *
- * @param steps the steps that the run's platform has
  * @param includedIds the nodes that exist, and that the configuration does not skip
  */
-public record ResumeRules(
-    RollOptions options, List<MaintenanceStep> steps, Set<Integer> includedIds, Instant now) {
+public record ResumeRules(RollOptions options, Set<Integer> includedIds, Hosts hosts, Instant now) {
 
   /**
    * An unfinished roll that is older than this is resumed only with {@code --resume}, because an
@@ -52,23 +50,72 @@ public record ResumeRules(
   /**
    * Returns why the unfinished roll keeps a run with these options from starting, or empty if the
    * run may start.
+   *
+   * @param roll its history must have the steps and the hook digests of the run
    */
   public Optional<String> findRefusal(UnfinishedRoll roll) {
-    boolean resumes = options.resumes(roll.request());
-    if (resumes && needsExplicitResume(roll)) {
-      return Optional.of(
-          "A roll with the same options has been unfinished since %s. Pass --resume to restart only its remaining nodes, or --no-resume to start a new roll."
-              .formatted(roll.updatedAt().truncatedTo(ChronoUnit.SECONDS)));
+    Optional<String> conflict =
+        findMaintenanceConflict(roll).map(problem -> problem + ". " + resumeAdvice(roll));
+    if (options.resumes(roll.request())) {
+      return conflict.or(() -> findOtherHooks(roll)).or(() -> findOldRoll(roll));
     }
     RollDirection direction = roll.history().direction();
-    boolean abandonsRollback = !direction.isForward() && !resumes;
-    if (abandonsRollback && !options.noResume()) {
+    if (!direction.isForward() && !options.noResume()) {
       String nodes = PlannerMessageFormat.nodes(direction.rollbackCauses().keySet());
       return Optional.of(
           "The rollback of %s is unfinished, so a new roll cannot start. %s"
               .formatted(nodes, resumeAdvice(roll)));
     }
-    return findMaintenanceConflict(roll).map(conflict -> conflict + ". " + resumeAdvice(roll));
+    return conflict;
+  }
+
+  /**
+   * Refuses to finish a roll whose restarted nodes have had other hooks. A rollback is exempt,
+   * because it never reports success, and must not be delayed.
+   */
+  private Optional<String> findOtherHooks(UnfinishedRoll roll) {
+    RollHistory history = roll.history();
+    var differences = HookDigests.findUnexpectedDifferences(history, hosts);
+    if (differences.isEmpty()
+        || options.resume() == RollOptions.Resume.ALWAYS
+        || !history.direction().isForward()) {
+      return Optional.empty();
+    }
+
+    var refusal = new StringBuilder("The unfinished roll has other hooks than this run: ");
+    refusal.append(String.join("; ", HookDigests.describe(differences, history)));
+    refusal.append(
+        ". Nothing was changed. To restart only the remaining nodes with this run's hooks, add --resume.");
+    if (HookDigests.areUniform(history)) {
+      refusal.append(" To finish the roll as it began, use its earlier hooks.");
+    }
+
+    RollOptions newRoll = options.withResume(RollOptions.Resume.NEVER);
+    String newRollOptions =
+        options.reason().isPresent() ? "--no-resume" : "--no-resume --reason TEXT";
+    if (options.onlyIf().isPresent()) {
+      newRollOptions += " and omit --only-if, which might skip them";
+    }
+    if (new ResumeRules(newRoll, includedIds, hosts, now).findRefusal(roll).isEmpty()) {
+      refusal
+          .append(" To restart the named nodes again too, add ")
+          .append(newRollOptions)
+          .append('.');
+    } else {
+      refusal.append(
+          " Once the roll has finished, a new roll can restart the named nodes with this run's hooks.");
+    }
+    return Optional.of(refusal.toString());
+  }
+
+  private Optional<String> findOldRoll(UnfinishedRoll roll) {
+    if (needsExplicitResume(roll)) {
+      return Optional.of(
+          "A roll with the same options has been unfinished since %s. Pass --resume to restart only its remaining nodes, or --no-resume to start a new roll."
+              .formatted(roll.updatedAt().truncatedTo(ChronoUnit.SECONDS)));
+    }
+
+    return Optional.empty();
   }
 
   /**
@@ -85,7 +132,7 @@ public record ResumeRules(
   /** Describes a node whose remaining hooks or commands this run would never execute, if any. */
   private Optional<String> findMaintenanceConflict(UnfinishedRoll roll) {
     if (options.resumes(roll.request())) {
-      return roll.findConflictWithRun(steps, includedIds);
+      return roll.findConflictWithRun(roll.history().steps(), includedIds);
     }
     // --no-resume cancels a restart only before the node has stopped. A stopped node still needs
     // its start and its hooks.
@@ -95,7 +142,7 @@ public record ResumeRules(
       return conflict;
     }
     // The new roll must also be able to finish the steps that it inherits.
-    return roll.replaced().findConflictWithRun(steps, includedIds);
+    return roll.replaced().findConflictWithRun(roll.history().steps(), includedIds);
   }
 
   private static String resumeAdvice(UnfinishedRoll roll) {

@@ -55,7 +55,7 @@ public final class RollPreview {
 
   /** Returns why the unfinished roll keeps a run from starting, or empty if the run may start. */
   public Optional<String> findRefusal(UnfinishedRoll roll, RollOptions options) {
-    return setup.resumeRules(options).findRefusal(roll);
+    return setup.findRefusal(roll, options);
   }
 
   /** Checks that no other journal has left a mark, and that the platform can manage the nodes. */

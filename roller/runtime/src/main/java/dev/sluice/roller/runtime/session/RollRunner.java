@@ -6,6 +6,8 @@ import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.RollRequest;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
+import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.runtime.ClusterStateSource;
 import dev.sluice.roller.runtime.RemedyFormat;
@@ -207,12 +209,13 @@ public final class RollRunner {
     Optional<UnfinishedRoll> resumed = ResumeRules.rollToResume(unfinished, options);
     RollHistory history = setup.historyOf(options, journal.replay());
 
-    Optional<String> refusal = unfinished.flatMap(setup.resumeRules(options)::findRefusal);
+    Optional<String> refusal = unfinished.flatMap(roll -> setup.findRefusal(roll, options));
     if (refusal.isPresent()) {
       throw new IOException(refusal.get());
     }
 
     RollRequest request = setup.selectNodes(options, journal.replay(), history);
+    history = setup.withHookDigests(history, request);
     RollRequest scope = setup.selector().withWholeHosts(request, history);
     RollMarker marker = setup.newMarker(options, history, config.remedies(), notices);
     try (var nodes = new ClusterObserver(cluster.context().withRequest(scope), cluster.clock());
@@ -225,7 +228,7 @@ public final class RollRunner {
         observeWhileAcquiring(
             lock.get(), checks, history.withManagedConfigs(journal.managedConfigs()), policy);
       }
-      history = history.withMarkId(Optional.of(marker.begin(request.reason())));
+      history = marker.begin(request.reason(), history);
       reportUnknownWaivers(options, journal, marker, notices);
 
       // The callback makes Ctrl-C stop this loop. Call it only after the wait for the lock, because
@@ -234,8 +237,23 @@ public final class RollRunner {
       if (resumed.isEmpty()) {
         journal.append(JournalEntry.Request.of(request, history));
       }
+      if (!marker.waivedIds().isEmpty()) {
+        // A waived mark goes only once the journal holds what the mark knew.
+        journal.checkpoint(history, cluster.clock().instant());
+        marker.sync();
+      }
       RollOutcome outcome = loop.run(history, policy);
-      marker.end(journal.replay().latestHistory());
+      RollHistory left = journal.replay().latestHistory();
+      marker.end(left);
+      if (outcome instanceof RollOutcome.Finished && left.hasUnwaivedRollback()) {
+        notices.accept(
+            "The mark of the rollback of %s stays, so 'roll check' and runs with other journals refuse. %s"
+                .formatted(
+                    PlannerMessageFormat.nodes(left.revertedIds()),
+                    config
+                        .remedies()
+                        .describe(new Remedy.GiveUpChange(left.markId().orElseThrow()))));
+      }
       return outcome;
     } catch (UncheckedIOException e) {
       if (e.getCause() instanceof ForeignMarkException foreignMark) {

@@ -14,6 +14,7 @@ import dev.sluice.roller.runtime.observe.ClusterObserver;
 import dev.sluice.roller.runtime.observe.check.CheckObserver;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -119,10 +120,24 @@ final class RollSetup {
         notices);
   }
 
-  ResumeRules resumeRules(RollOptions options) {
+  /** Adds the digests of this run's hooks. Their salt is the time of the roll's request. */
+  RollHistory withHookDigests(RollHistory history, RollRequest request) {
+    var digests =
+        cluster.context().platform().hookDigests(cluster.nodes(), request.requestedAt().toString());
+    return history.withHookCommands(history.hookCommands().withDigests(digests));
+  }
+
+  /** Returns why the unfinished roll keeps a run with these options from starting, if it does. */
+  Optional<String> findRefusal(UnfinishedRoll roll, RollOptions options) {
     Set<Integer> includedIds = cluster.knownNodeIds();
     includedIds.removeAll(cluster.policy().skippedNodes());
-    return new ResumeRules(options, maintenanceSteps(), includedIds, cluster.clock().instant());
+    RollHistory history =
+        withHookDigests(roll.history().withSteps(maintenanceSteps()), roll.request());
+    var rules =
+        new ResumeRules(
+            options, includedIds, selector().hostsOf(Map.of()), cluster.clock().instant());
+    return rules.findRefusal(
+        new UnfinishedRoll(roll.request(), history, roll.updatedAt(), roll.halt()));
   }
 
   private List<MaintenanceStep> maintenanceSteps() {

@@ -142,7 +142,8 @@ class FileJournalTest {
                   "log.cleanup.policy", ConfigUpdateMode.PER_BROKER, Optional.of(""), false),
               new OriginalConfig(
                   "min.insync.replicas", ConfigUpdateMode.CLUSTER_WIDE, Optional.empty(), false)),
-          HostMaintenance.REBOOTED);
+          HostMaintenance.REBOOTED,
+          Map.of(MaintenanceStep.WHILE_STOPPED, "digest", MaintenanceStep.REBOOT, "none"));
   private static final ClusterHealth BASELINE =
       new ClusterHealth(
           Set.of(1, 2),
@@ -230,7 +231,8 @@ class FileJournalTest {
                 RollDirection.FORWARD,
                 Map.of(),
                 List.of(),
-                Optional.empty()));
+                Optional.empty(),
+                Set.of()));
     try (var journal = FileJournal.open(file())) {
       assertThat(journal.unfinishedRoll().orElseThrow().history())
           .isEqualTo(second.withNodes(Map.of(1, NODE.withoutProgress()), Optional.of(NOW)));
@@ -320,7 +322,8 @@ class FileJournalTest {
                 new RollDirection(new TreeMap<>(Map.of(1, "it failed"))),
                 Map.of(1, "rejected"),
                 List.of(),
-                Optional.of("mark-1")),
+                Optional.of("mark-1"),
+                Set.of(1)),
             new JournalEntry.Outcome(NOW, "finished", "a test")));
     return entries;
   }

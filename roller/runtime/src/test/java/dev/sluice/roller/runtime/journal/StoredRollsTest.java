@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.journal.HostMaintenance;
 import dev.sluice.roller.planner.journal.JournalEntry;
+import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.Resolution;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.journal.UnfinishedRoll;
@@ -31,6 +33,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class StoredRollsTest {
 
   private static final String FOLDERS = "dev.sluice.roller.runtime.StoredFormats#folders";
+
+  private static final String OWES_HOOK_WITHOUT_HOST =
+      "(?!.*\"(host_restart|reboot)\").*\"remaining\":\\[[^\\]]*WHILE_STOPPED.*";
 
   @TempDir private Path dir;
 
@@ -73,6 +78,13 @@ class StoredRollsTest {
           value -> value.replace("/reasons/type=\"reboot", "/reasons/type=\"host_restart"));
       stored.replaceAll(
           value -> value.replace("/reasons/type=\"postponed_hook", "/reasons/type=\"requested"));
+      if (!journal.startsWith(StoredFormats.newest())
+          && lines.get(i).matches(OWES_HOOK_WITHOUT_HOST)) {
+        // Such a restart goes back to its stop, which another test checks.
+        stored.removeIf(value -> value.matches("/nodes/1/change/(state=|steps/(status|error)=).*"));
+        stored.replaceAll(value -> value.replace("/change/change/", "/change/attempt/"));
+        today.replaceAll(value -> value.replace("/change/change/", "/change/attempt/"));
+      }
       assertThat(today).containsAll(stored);
     }
   }
@@ -139,7 +151,10 @@ class StoredRollsTest {
   @ParameterizedTest
   @MethodSource(FOLDERS)
   void shouldResumeRollback(Path folder) throws IOException {
-    assertThat(resume(folder.resolve("rollback")).history().direction().isForward()).isFalse();
+    RollHistory history = resume(folder.resolve("rollback")).history();
+
+    assertThat(history.direction().isForward()).isFalse();
+    assertThat(history.rolledBackIds()).containsExactly(1);
   }
 
   @ParameterizedTest
@@ -154,6 +169,33 @@ class StoredRollsTest {
   void shouldGiveInterruptedExecTheReasonThatItLooksFor(Path folder) throws IOException {
     assertThat(resume(folder.resolve("exec")).request().reason().orElseThrow())
         .matches("exec \\S+ #\\p{XDigit}{6}");
+  }
+
+  @Test
+  void shouldSendHookForWhichOnlyItsNodeWasStoppedBackToStop() throws IOException {
+    for (Path folder : StoredFormats.folders().subList(0, 3)) {
+      NodeChange state = resume(folder.resolve("failed-hook")).history().forNode(1).change();
+
+      assertThat(state.isRetryingStop()).isTrue();
+      assertThat(state.steps().remaining())
+          .map(Enum::name)
+          .containsExactly("STOP", "WHILE_STOPPED", "START");
+    }
+  }
+
+  @Test
+  void shouldAwaitRunningHookForWhichOnlyItsNodeWasStoppedAndThenStopAgain() throws IOException {
+    var lines =
+        Files.readAllLines(StoredFormats.folders().get(2).resolve("failed-hook/journal.jsonl"));
+    var replay = new JournalReplay();
+
+    JournalReader.read(lines.stream().takeWhile(line -> !line.contains("FAILED")), replay, "");
+
+    Steps steps = replay.latestHistory().forNode(1).change().steps();
+    assertThat(steps.isRunning()).isTrue();
+    assertThat(steps.remaining())
+        .map(Enum::name)
+        .containsExactly("WHILE_STOPPED", "STOP", "WHILE_STOPPED", "START");
   }
 
   @Test

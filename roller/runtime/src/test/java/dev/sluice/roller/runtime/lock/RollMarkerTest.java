@@ -4,9 +4,19 @@ package dev.sluice.roller.runtime.lock;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.roller.planner.change.Baseline;
 import dev.sluice.roller.planner.change.MaintenanceStep;
+import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.NodeEvent;
+import dev.sluice.roller.planner.change.Progress;
+import dev.sluice.roller.planner.change.Restart;
+import dev.sluice.roller.planner.journal.HostMaintenance;
+import dev.sluice.roller.planner.journal.JournalEntry;
+import dev.sluice.roller.planner.journal.JournalReplay;
+import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.journal.RollRequest;
+import dev.sluice.roller.planner.snapshot.OtherRoll;
 import dev.sluice.roller.runtime.RemedyFormat;
 import dev.sluice.roller.runtime.StoredFormats;
 import java.io.IOException;
@@ -33,16 +43,16 @@ class RollMarkerTest {
   @Test
   void shouldRefuseOtherJournalAfterCrashUntilOwnRunHasResolvedEverything() throws Exception {
     var crashed = marker(Optional.empty());
-    String id = crashed.begin(Optional.of("OS patch"));
-    crashed.mark(List.of(1));
-    crashed.mark(List.of(2, 102));
+    String id = begin(crashed, Optional.of("OS patch"));
+    crashed.mark(List.of(1), RollHistory.EMPTY);
+    crashed.mark(List.of(2, 102), RollHistory.EMPTY);
 
     assertThat(quotas).hasSize(1);
-    assertThatThrownBy(() -> marker(Optional.empty()).begin(Optional.empty()))
+    assertThatThrownBy(() -> marker(Optional.empty()).begin(Optional.empty(), RollHistory.EMPTY))
         .hasMessageContainingAll("(OS patch)", "nodes 2, 102", "/state, of alice", "--waive " + id);
 
     var resumed = marker(Optional.of(id));
-    String nextId = resumed.begin(Optional.empty());
+    String nextId = begin(resumed, Optional.empty());
     assertThat(marker(Optional.of(nextId)).findRefusal())
         .as("after a crash before its first mark")
         .isEmpty();
@@ -55,9 +65,9 @@ class RollMarkerTest {
 
   @Test
   void shouldRefuseOlderCopyOfJournal() throws Exception {
-    Optional<String> cachedId = Optional.of(marker(Optional.empty()).begin(Optional.empty()));
+    Optional<String> cachedId = Optional.of(begin(marker(Optional.empty()), Optional.empty()));
     var halted = marker(cachedId);
-    halted.begin(Optional.empty());
+    halted.begin(Optional.empty(), RollHistory.EMPTY);
     halted.end(UNRESOLVED);
 
     assertThat(marker(cachedId).findRefusal()).isPresent();
@@ -72,22 +82,140 @@ class RollMarkerTest {
     assertThat(marker(Optional.empty(), id).findRefusal()).isEmpty();
     assertThat(quotas).hasSize(1);
 
-    marker(Optional.empty(), id).begin(Optional.empty());
+    var waiving = marker(Optional.empty(), id);
+    begin(waiving, Optional.empty());
+    assertThat(quotas).as("before the run has journaled the waiver").hasSize(1);
+    waiving.sync();
     assertThat(quotas).isEmpty();
     assertThat(notices).singleElement().asString().startsWith("Waived " + id);
   }
 
   @Test
   void shouldKeepIdAndFindOtherMarkLaterIfKafkaIsDownAtFirst() throws Exception {
-    marker(Optional.empty()).mark(List.of(1));
+    marker(Optional.empty()).mark(List.of(1), RollHistory.EMPTY);
     var marker = marker(Optional.of("mark-own"));
     kafkaIsDown = true;
 
-    assertThat(marker.begin(Optional.empty())).isEqualTo("mark-own");
+    assertThat(begin(marker, Optional.empty())).isEqualTo("mark-own");
     assertThat(marker.failure()).isPresent();
 
     kafkaIsDown = false;
     assertThatThrownBy(marker::sync).isInstanceOf(ForeignMarkException.class);
+  }
+
+  @Test
+  void shouldKeepMarkAfterRollbackUntilRollOfAllNodesHasRestartedThoseNodes() throws Exception {
+    var journal = rollBackNode2();
+    assertThat(marker(Optional.empty()).findRefusal().orElseThrow())
+        .hasMessageContaining("rollback of node 2");
+
+    finishRoll(journal, Set.of(2), 2);
+    finishRoll(journal, Set.of(), 3);
+    assertThat(quotas).hasSize(1);
+
+    finishRoll(journal, Set.of(), 2);
+    assertThat(quotas).isEmpty();
+  }
+
+  @Test
+  void shouldRememberRolledBackNodesOfWaivedMarkInAnyJournal() throws Exception {
+    RollHistory own = rollBackNode2().latestHistory();
+    String id = own.markId().orElseThrow();
+    var stored = new TreeMap<>(quotas);
+
+    for (RollHistory before : List.of(own, RollHistory.EMPTY)) {
+      quotas.putAll(stored);
+      var marker = marker(before.markId(), id);
+      RollHistory history = marker.begin(Optional.empty(), before);
+      marker.sync();
+      marker.end(history);
+
+      assertThat(history.revertedIds()).containsExactly(2);
+      assertThat(marker.waivedIds()).containsExactly(id);
+      assertThat(quotas).isEmpty();
+    }
+  }
+
+  @Test
+  void shouldKeepWaivedMarkOfRollbackThatRunCouldNotReadAtFirst() throws Exception {
+    var marker = marker(Optional.empty(), rollBackNode2().latestHistory().markId().orElseThrow());
+    kafkaIsDown = true;
+    begin(marker, Optional.empty());
+    kafkaIsDown = false;
+
+    assertThatThrownBy(marker::sync).hasMessageContaining("Run the same command again");
+    assertThat(quotas).hasSize(1);
+  }
+
+  private JournalReplay rollBackNode2() throws Exception {
+    var journal = new JournalReplay();
+    var marker = marker(Optional.empty());
+    RollHistory history =
+        marker
+            .begin(Optional.empty(), RollHistory.EMPTY)
+            .after(
+                2,
+                new NodeEvent.RollbackBegan(Instant.EPOCH, List.of(), "it failed", Baseline.NONE));
+    end(journal, marker, Set.of(), afterRestart(history, 2), JournalEntry.Outcome.ROLLED_BACK);
+    return journal;
+  }
+
+  private void finishRoll(JournalReplay journal, Set<Integer> selectedIds, int restartedId)
+      throws Exception {
+    var marker = marker(journal.latestHistory().markId());
+    RollHistory history = marker.begin(Optional.empty(), journal.latestHistory());
+    end(
+        journal,
+        marker,
+        selectedIds,
+        afterRestart(history, restartedId),
+        JournalEntry.Outcome.FINISHED);
+  }
+
+  private static void end(
+      JournalReplay journal,
+      RollMarker marker,
+      Set<Integer> selectedIds,
+      RollHistory history,
+      String result)
+      throws InterruptedException {
+    journal.accept(
+        JournalEntry.Request.of(
+            new RollRequest(Instant.EPOCH, Optional.empty(), selectedIds), history));
+    journal.accept(new JournalEntry.Outcome(Instant.EPOCH, result, ""));
+    marker.end(journal.latestHistory());
+  }
+
+  private static RollHistory afterRestart(RollHistory history, int nodeId) {
+    var passed =
+        new NodeHistory(
+            new NodeChange.Accepted(new TreeMap<>(), new TreeMap<>()),
+            NodeHistory.Attempts.NONE,
+            Progress.NONE,
+            Optional.of(new Restart(Instant.EPOCH, Optional.empty(), List.of(), true)),
+            history.forNode(nodeId).reverted(),
+            List.of(),
+            HostMaintenance.NONE,
+            Map.of());
+    return history.withNodes(Map.of(nodeId, passed), Optional.empty());
+  }
+
+  private static String begin(RollMarker marker, Optional<String> reason) throws Exception {
+    return marker.begin(reason, RollHistory.EMPTY).markId().orElseThrow();
+  }
+
+  @Test
+  void shouldUnderstandMarkOfVersion1() throws IOException {
+    quotas.put(Files.readString(StoredFormats.folders().get(3).resolve("mark.json")).strip(), 1L);
+
+    RollMark mark = RollMark.parse(quotas.keySet().iterator().next(), Instant.EPOCH);
+
+    assertThat(mark.toOtherRoll())
+        .isInstanceOfSatisfying(
+            OtherRoll.MayBeUnresolved.class,
+            roll -> assertThat(roll.failedIds()).containsExactly(1));
+    assertThat(mark.describe()).contains("node 1 failed or unchecked");
+    assertThat(mark.belongsTo(mark.id())).isTrue();
   }
 
   @Test
