@@ -19,6 +19,7 @@ import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import dev.sluice.roller.planner.snapshot.ReplicationStatus;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -197,7 +198,8 @@ class ChangeVerifierTest {
     var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
     cluster.fenced(true, 4).isr("pair", 1);
 
-    assertThat(roll.finish().isDone()).isTrue();
+    assertThat(roll.finish().haltReason())
+        .isEqualTo(new HaltReason.ClusterDegraded(List.of("node 4 is catching up: still fenced")));
   }
 
   @Test

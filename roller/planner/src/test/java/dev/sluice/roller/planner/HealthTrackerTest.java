@@ -249,7 +249,8 @@ class HealthTrackerTest {
   void shouldTolerateDamageFromBeforeRoll() {
     cluster.isr("b", 2).topic("lost", 1, replicas(4)).voterLag(9, 60_000).fenced(true, 4);
 
-    var roll = RollTestDriver.run(cluster.outdated(1));
+    var policy = TestPolicies.withContinueWithNodesDown(RollPolicy.DEFAULT);
+    var roll = RollTestDriver.run(cluster.outdated(1), policy);
 
     assertThat(roll.restartOrder()).containsExactly(1);
     assertThat(roll.isDone()).isTrue();

@@ -9,6 +9,8 @@ import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.RestartReason;
+import dev.sluice.roller.planner.health.ReadinessCheck;
+import dev.sluice.roller.planner.journal.RollDirection;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Incident;
@@ -54,6 +56,10 @@ final class RollOutcomeChecker {
 
   /** The most time from one observation to the next. */
   private static final Duration LONGEST_POLL = Duration.ofSeconds(11);
+
+  /** The rules whose exemption lets a roll finish without a node. */
+  private static final Set<SafetyRule> STATE_RULES =
+      Set.of(SafetyRule.UNKNOWN, SafetyRule.STARTING, SafetyRule.RECOVERING);
 
   /** A journaled restart whose result the roller has not accepted yet. */
   private static final class Restart {
@@ -294,7 +300,10 @@ final class RollOutcomeChecker {
           journaledHarm = new Harm(Optional.empty(), journaledHarm.uncontrolledShutdown());
         }
       }
-      case RollDecision.Done _ -> checkSuccess(policy);
+      case RollDecision.Done done -> {
+        checkSuccess(policy);
+        checkEveryNodeServes(done, policy);
+      }
       case RollDecision.Wait _ -> {}
     }
   }
@@ -424,6 +433,30 @@ final class RollOutcomeChecker {
     RollInvariant.SUCCESS_MEANS_HEALTHY.require(regression.isEmpty(), regression::orElseThrow);
     RollInvariant.SUCCESS_MEANS_NO_OUTAGE.require(
         harm.outage().isEmpty(), harm.outage()::orElseThrow);
+  }
+
+  /**
+   * Success means that every selected node serves, whether or not the roll has changed it. The
+   * operator can excuse a node, which a warning must then name.
+   */
+  private void checkEveryNodeServes(RollDecision.Done done, RollPolicy policy) {
+    List<String> warnings =
+        new ReadinessCheck(done.nodes(), policy, RollDirection.FORWARD).warnings();
+    Instant cutoff = cluster.time.now().minus(RACE_WINDOW);
+    for (SimNode node : cluster.nodes) {
+      boolean failedAfterProbes = !node.lastFaultAt.isBefore(cutoff);
+      if (node.isServing() || failedAfterProbes) {
+        continue;
+      }
+      boolean excused =
+          policy.skippedNodes().contains(node.id)
+              || policy.continueWithNodesDown()
+              || STATE_RULES.stream().anyMatch(rule -> policy.isExempt(node.id, rule));
+      boolean named = warnings.stream().anyMatch(line -> line.startsWith("node " + node.id + ","));
+      RollInvariant.SUCCESS_MEANS_HEALTHY.require(
+          excused && named,
+          () -> "done with the warnings %s, although node %s".formatted(warnings, node));
+    }
   }
 
   private void checkVerified(SimNode node, Restart restart, RollPolicy policy) {

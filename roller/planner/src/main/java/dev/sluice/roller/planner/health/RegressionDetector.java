@@ -89,9 +89,12 @@ public final class RegressionDetector {
     return Optional.empty();
   }
 
-  /** Describes the offline log directories and unavailable partitions, whatever their cause. */
+  /**
+   * Describes the nodes that may stay down, the offline log directories and the unavailable
+   * partitions, whatever their cause.
+   */
   public List<String> warnings() {
-    List<String> warnings = new ArrayList<>();
+    List<String> warnings = new ArrayList<>(ReadinessCheck.of(cluster).warnings());
     for (NodeAssessment node : cluster.nodes()) {
       for (String dir : node.server().knownOfflineLogDirs()) {
         warnings.add("log directory " + dir + " of node " + node.nodeId() + " is offline");

@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
  * @param steps the steps in execution order
  * @param blocked the nodes that require an action but are in no step
  * @param parallelismHint present if brokers restart one at a time only because of the policy
- * @param warnings the offline log directories and unavailable partitions that the cluster has now,
- *     and the hosts that a hook could take down unchecked
+ * @param warnings the nodes that may stay down, the offline log directories and unavailable
+ *     partitions that the cluster has now, and the hosts that a hook could take down unchecked
  */
 public record RollPlan(
     RollDecision nextDecision,

@@ -116,7 +116,10 @@ public sealed interface WaitReason {
     }
   }
 
-  /** All actions are done, but the cluster is not yet as healthy as before the roll. */
+  /**
+   * All actions are done, but a selected node is not ready, or the cluster is less healthy than
+   * before.
+   */
   record ClusterDegraded(List<String> problems) implements WaitReason {
     @Override
     public String message() {

@@ -6,6 +6,7 @@ import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.classify.ClusterAssessment;
+import dev.sluice.roller.planner.health.ReadinessCheck;
 import dev.sluice.roller.planner.health.RegressionDetector;
 import dev.sluice.roller.planner.host.HostChecks;
 import dev.sluice.roller.planner.host.HostGroups;
@@ -25,6 +26,7 @@ import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.planner.pod.PodChecks;
 import dev.sluice.roller.planner.policy.MaintenanceWindow;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.policy.RollTimeouts;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Obstacles;
 import dev.sluice.roller.planner.snapshot.Pause;
@@ -217,7 +219,10 @@ public final class NextStepPlanner {
     return configRejection().map(this::halt);
   }
 
-  /** Ends the roll once the whole change is applied and the cluster is as healthy as before. */
+  /**
+   * Ends the roll once the whole change is applied, the cluster is as healthy as before, and every
+   * selected node is ready.
+   */
   private Optional<RollDecision> finishIfNoActionRemains() {
     if (!batches.stages().isEmpty()) {
       return Optional.empty();
@@ -226,9 +231,16 @@ public final class NextStepPlanner {
     if (unapplied.isPresent()) {
       return Optional.of(halt(unapplied.get()));
     }
+    RollTimeouts timeouts = policy.timeouts();
     List<String> regressions = new RegressionDetector(cluster).findAll();
     if (!regressions.isEmpty()) {
-      return Optional.of(waitOrHaltWhileDegraded(regressions));
+      Duration timeout =
+          Collections.min(List.of(timeouts.restartProgressTimeout(), timeouts.blockedTimeout()));
+      return Optional.of(waitOrHaltWhileDegraded(regressions, timeout));
+    }
+    List<String> unready = ReadinessCheck.of(cluster).findAwaitedNodes();
+    if (!unready.isEmpty()) {
+      return Optional.of(waitOrHaltWhileDegraded(unready, timeouts.blockedTimeout()));
     }
     return Optional.of(history.direction().isForward() ? done() : rolledBack());
   }
@@ -400,17 +412,16 @@ public final class NextStepPlanner {
     return waitFor(new WaitReason.AllBlocked(blocked));
   }
 
-  /** After the last action, gives the cluster a limited time to become as healthy as before. */
-  private RollDecision waitOrHaltWhileDegraded(List<String> regressions) {
+  /** When no action remains, gives the cluster a limited time to get over its problems. */
+  private RollDecision waitOrHaltWhileDegraded(List<String> problems, Duration timeout) {
     Optional<HaltReason> accessError = blockers.findAccessError();
     if (accessError.isPresent()) {
       return halt(accessError.get());
     }
-    if (hasBeenBlockedFor(policy.timeouts().restartProgressTimeout())
-        || hasBeenBlockedFor(policy.timeouts().blockedTimeout())) {
-      return halt(new HaltReason.ClusterDegraded(regressions));
+    if (hasBeenBlockedFor(timeout)) {
+      return halt(new HaltReason.ClusterDegraded(problems));
     }
-    return waitFor(new WaitReason.ClusterDegraded(regressions));
+    return waitFor(new WaitReason.ClusterDegraded(problems));
   }
 
   /** Returns a reason to halt if part of the change is missing although no action remains. */

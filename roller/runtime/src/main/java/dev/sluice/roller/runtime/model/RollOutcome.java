@@ -4,7 +4,10 @@ package dev.sluice.roller.runtime.model;
 import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Incident;
+import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.UnreadyNodes;
 import dev.sluice.roller.runtime.RemedyFormat;
 import java.time.Instant;
 import java.util.Collections;
@@ -26,12 +29,16 @@ public sealed interface RollOutcome {
     return new JournalEntry.Outcome(time, label(), message());
   }
 
-  /** No actions remain. */
+  /** No actions remain, and every node that is not ready is one that the operator has excused. */
   record Finished(RollDecision.Done done) implements RollOutcome {
 
     @Override
     public String message() {
-      return done.message();
+      List<Integer> unreadyIds = NodeAssessment.ids(UnreadyNodes.among(done.nodes()));
+      if (unreadyIds.isEmpty()) {
+        return done.message();
+      }
+      return done.message() + "; not ready: " + PlannerMessageFormat.nodes(unreadyIds);
     }
 
     @Override
