@@ -165,7 +165,7 @@ final class RollExecCommand implements Callable<Integer> {
     var tracker = new RollStatusTracker();
     List<RollListener> listeners = new ArrayList<>();
     listeners.add(tracker);
-    listeners.add(new RollProgressPrinter(terminal, execution.verbose()));
+    listeners.add(execution.newProgressPrinter(terminal));
     if (!hasPlatform) {
       listeners.add(new DownNodeAdvisor());
     }

@@ -9,11 +9,14 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.roller.planner.journal.Resolution;
+import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.UnverifiedChecks;
+import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import dev.sluice.roller.runtime.session.RollOptions;
 import dev.sluice.roller.runtime.status.RollStatusTracker;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -60,12 +63,20 @@ final class RollExecutionOptions {
 
   @Mixin private final NoLockOption noLock = new NoLockOption();
 
+  private final PrintedWarnings printedWarnings = new PrintedWarnings();
+
   OutputOption output() {
     return output;
   }
 
-  boolean verbose() {
-    return verbose;
+  RollProgressPrinter newProgressPrinter(Terminal terminal) {
+    return new RollProgressPrinter(terminal, verbose, ZoneId.systemDefault(), printedWarnings);
+  }
+
+  /** Prints the plan that the operator is to confirm. The run does not repeat its warnings. */
+  void printPlan(RollPlan plan, List<RollNode> nodes, Terminal terminal) {
+    RollTable.format(plan, nodes).forEach(terminal.err()::println);
+    printedWarnings.addAll(RollTable.formatAllWarnings(plan));
   }
 
   RollOptions toOptions(
@@ -120,7 +131,10 @@ final class RollExecutionOptions {
     if (table) {
       lines.addAll(formatDetails(outcome, status));
     }
-    status.planSupplier().get().ifPresent(plan -> lines.addAll(RollTable.formatWarnings(plan)));
+    Optional<RollPlan> lastPlan = status.planSupplier().get();
+    if (lastPlan.isPresent()) {
+      lines.addAll(printedWarnings.takeNew(RollTable.formatAllWarnings(lastPlan.get())));
+    }
     lines.addAll(RollTable.formatToleratedFailures(status.decision().nodes()));
     lines.addAll(
         RollTable.formatUnverified(
@@ -151,6 +165,7 @@ final class RollExecutionOptions {
     if (verbose) {
       lines.addAll(RollTable.format(status.decision().nodes()));
       lines.addAll(RollTable.formatConfigChanges(status.decision().nodes()));
+      printedWarnings.addAll(RollNotices.configWarnings(status.decision().nodes()));
       lines.addAll(RollTable.format(status.report()));
     }
     if (outcome instanceof RollOutcome.Halted halted) {

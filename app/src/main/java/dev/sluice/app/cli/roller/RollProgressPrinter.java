@@ -19,6 +19,7 @@ import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.RecoveryEvidence;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.model.UnverifiedChecks;
 import dev.sluice.roller.planner.model.WaitReason;
@@ -30,15 +31,14 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * Prints one line for each event of a roll, with the local time.
@@ -71,10 +71,16 @@ public final class RollProgressPrinter implements RollListener {
   private final Map<Integer, Timing> timings = new TreeMap<>();
   private final Map<Integer, String> nodeStates = new HashMap<>();
 
-  /** The nodes whose restart has begun. Their number is the 2 in "[2/5]". */
-  private final Set<Integer> begunIds = new HashSet<>();
+  /** The position of each node whose restart has begun, which is the 2 in "[2/5]", by node ID. */
+  private final Map<Integer, Integer> positions = new HashMap<>();
 
-  private final Set<String> printedWarnings = new HashSet<>();
+  private final PrintedWarnings printedWarnings;
+
+  /** Supplies the current plan until the roll reaches its first batch, and is empty afterward. */
+  private Optional<Supplier<RollPlan>> plan = Optional.empty();
+
+  private boolean beforeFirstDecision;
+  private boolean beforeFirstBatch;
   private Instant now = Instant.EPOCH;
   private int totalNodes;
 
@@ -91,20 +97,36 @@ public final class RollProgressPrinter implements RollListener {
   private record Timing(Change change, Instant startedAt, Map<String, Instant> phaseEnds) {}
 
   public RollProgressPrinter(Terminal terminal, boolean verbose) {
-    this(terminal, verbose, ZoneId.systemDefault());
+    this(terminal, verbose, ZoneId.systemDefault(), new PrintedWarnings());
   }
 
-  RollProgressPrinter(Terminal terminal, boolean verbose, ZoneId zone) {
+  RollProgressPrinter(
+      Terminal terminal, boolean verbose, ZoneId zone, PrintedWarnings printedWarnings) {
+    this.printedWarnings = printedWarnings;
     this.terminal = terminal;
     this.verbose = verbose;
     this.timeFormat = DateTimeFormatter.ofPattern("HH:mm:ss ", Locale.ROOT).withZone(zone);
   }
 
   @Override
+  public void onRollRequested(String clusterId, Optional<String> reason) {
+    beforeFirstDecision = true;
+    beforeFirstBatch = true;
+  }
+
+  @Override
+  public void onPlan(Supplier<RollPlan> planSupplier) {
+    if (beforeFirstBatch) {
+      plan = Optional.of(planSupplier);
+    }
+  }
+
+  @Override
   public void onDecision(Observation observation, RollDecision decision) {
     now = decision.time();
+    printPlanWarnings(decision);
     adoptChangesOfEarlierRun(decision);
-    totalNodes = Math.max(totalNodes, begunIds.size() + countRemainingRestarts(decision));
+    totalNodes = Math.max(totalNodes, positions.size() + countRemainingRestarts(decision));
     for (NodeAssessment node : decision.nodes()) {
       printStateIfChanged(node);
       Timing timing = timings.get(node.nodeId());
@@ -115,6 +137,23 @@ public final class RollProgressPrinter implements RollListener {
     }
     if (decision instanceof RollDecision.Wait wait) {
       printWait(wait);
+    }
+  }
+
+  /**
+   * Prints the warnings of the first plan. The first batch may come much later, so any new warnings
+   * are printed before that batch and its hooks. If the roll ends at once, its summary has them.
+   */
+  private void printPlanWarnings(RollDecision decision) {
+    boolean startsBatch = decision instanceof RollDecision.Execute;
+    boolean beginsWithWait = beforeFirstDecision && decision instanceof RollDecision.Wait;
+    if (plan.isPresent() && (startsBatch || beginsWithWait)) {
+      RollTable.formatAllWarnings(plan.get().get()).forEach(this::printOnce);
+    }
+    beforeFirstDecision = false;
+    if (!(decision instanceof RollDecision.Wait)) {
+      beforeFirstBatch = false;
+      plan = Optional.empty();
     }
   }
 
@@ -134,7 +173,7 @@ public final class RollProgressPrinter implements RollListener {
     int count = 0;
     for (NodeAssessment node : decision.nodes()) {
       boolean needsRestart = node.requiredAction() instanceof RequiredAction.Restart;
-      if (needsRestart && node.selected() && !begunIds.contains(node.nodeId())) {
+      if (needsRestart && node.selected() && !positions.containsKey(node.nodeId())) {
         count++;
       }
     }
@@ -157,7 +196,7 @@ public final class RollProgressPrinter implements RollListener {
 
   private void startTiming(int nodeId, Change change) {
     if (!change.isUpdate()) {
-      begunIds.add(nodeId);
+      positions.putIfAbsent(nodeId, positions.size() + 1);
     }
     timings.put(nodeId, new Timing(change, now, new LinkedHashMap<>()));
   }
@@ -432,7 +471,7 @@ public final class RollProgressPrinter implements RollListener {
     }
     RollNotices.configWarnings(batch.nodes()).forEach(this::printOnce);
     // Printed only before the first restart. Later, a probe may fail just because its node is down.
-    if (begunIds.isEmpty()) {
+    if (positions.isEmpty()) {
       for (String clause : UnverifiedChecks.listenerWarnings(batch.nodes())) {
         printOnce("Cannot verify " + clause);
       }
@@ -517,24 +556,24 @@ public final class RollProgressPrinter implements RollListener {
   public void onRollEnded(RollOutcome outcome) {
     eraseStatus();
     timings.clear();
-    begunIds.clear();
+    positions.clear();
+    beforeFirstBatch = false;
+    plan = Optional.empty();
     totalNodes = 0;
   }
 
   /** Returns the start of a line about a node. Only restarts are numbered, as in "[2/5] node 3". */
   private String prefix(int nodeId) {
     Timing timing = timings.get(nodeId);
-    if (timing != null && timing.change().isUpdate()) {
+    Integer position = positions.get(nodeId);
+    if (position == null || (timing != null && timing.change().isUpdate())) {
       return "node " + nodeId + "  ";
     }
-    int begun = begunIds.size();
-    return "[%d/%d] node %d  ".formatted(begun, Math.max(totalNodes, begun), nodeId);
+    return "[%d/%d] node %d  ".formatted(position, Math.max(totalNodes, positions.size()), nodeId);
   }
 
   private void printOnce(String warning) {
-    if (printedWarnings.add(warning)) {
-      println(warning);
-    }
+    printedWarnings.takeNew(List.of(warning)).forEach(this::println);
   }
 
   private void printIfVerbose(String line) {

@@ -47,7 +47,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Restart or reconfigure nodes until all are up to date. Halt if it is unsafe to continue.",
       "To resume an interrupted roll, run the same command again; no node is restarted twice. The first SIGINT or SIGTERM stops the roll after the current batch.",
-      "Exit status: 0 if every requested node restarted and the cluster is as healthy as before, 1 if it failed or was stopped early, 3 if it halted for safety or rolled back."
+      "Exit status: 0 if every selected node is up to date and ready, and the cluster is as healthy as before, 1 if it failed or was stopped early, 3 if it halted for safety or rolled back."
     },
     footer = {
       "",
@@ -154,7 +154,7 @@ final class RollRunCommand implements Callable<Integer> {
     if (metricsFile != null) {
       listeners.add(new MetricsFileWriter(metricsFile, registry::scrape));
     }
-    listeners.add(new RollProgressPrinter(terminal, execution.verbose()));
+    listeners.add(execution.newProgressPrinter(terminal));
 
     var server = maybeStartServer(tracker, registry);
     try {
@@ -192,8 +192,7 @@ final class RollRunCommand implements Callable<Integer> {
     if (refusal.isPresent()) {
       throw new CommandFailedException(refusal.get());
     }
-    RollTable.format(runner.preview().plan(options), runner.cluster().nodes())
-        .forEach(terminal.err()::println);
+    execution.printPlan(runner.preview().plan(options), runner.cluster().nodes(), terminal);
     if (!ConfirmationPrompt.ask("Start the roll?", System.in, terminal.err())) {
       throw new CommandFailedException("The roll was not confirmed. Nothing was changed.");
     }

@@ -355,6 +355,13 @@ public final class RollTable {
     return plan.warnings().stream().map(warning -> "Warning: " + warning).toList();
   }
 
+  /** Formats the warnings about the configurations too, which a plan prints below their table. */
+  static List<String> formatAllWarnings(RollPlan plan) {
+    var lines = new ArrayList<>(RollNotices.configWarnings(plan.nextDecision().nodes()));
+    lines.addAll(formatWarnings(plan));
+    return lines;
+  }
+
   /** Formats the last lines of a run. */
   public static List<String> formatSummary(RollOutcome outcome, RollReport report) {
     var message = outcome.message();

@@ -12,6 +12,7 @@ import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.RollStage;
+import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import dev.sluice.roller.runtime.session.RollOptions;
 import dev.sluice.roller.runtime.status.RollReport;
@@ -29,6 +30,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
@@ -37,6 +39,8 @@ class RollExecutionOptionsTest {
   private static final Instant NOW = Instant.EPOCH;
   private static final RollDecision.Done DONE =
       new RollDecision.Done(NOW, List.of(), List.of(), List.of());
+  private static final RollPlan PLAN =
+      new RollPlan(DONE, List.of(), List.of(), Optional.empty(), List.of("no leader for logs-0"));
   private static final RollOutcome HALTED =
       new RollOutcome.Halted(
           new RollDecision.Halt(
@@ -56,6 +60,7 @@ class RollExecutionOptionsTest {
 
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
+  private final Terminal terminal = new Terminal(new PrintWriter(out), new PrintWriter(err), false);
 
   static final class TestCommand {
     @Mixin final RollExecutionOptions options = new RollExecutionOptions();
@@ -116,7 +121,31 @@ class RollExecutionOptionsTest {
     assertThat(err.toString().lines()).containsExactly("Warning: no leader for logs-0", "Resumed.");
   }
 
+  @ParameterizedTest(name = "confirmed: {0}")
+  @ValueSource(booleans = {true, false})
+  void shouldPrintWarningOnlyBeforeRollBegins(boolean confirmed) {
+    var options = parse();
+    if (confirmed) {
+      options.printPlan(PLAN, List.of(), terminal);
+    }
+    var printer = options.newProgressPrinter(terminal);
+    printer.onRollRequested("cluster", Optional.empty());
+    printer.onPlan(() -> PLAN);
+    printer.onDecision(
+        RollProgressPrinterTest.UNUSED,
+        new RollDecision.Wait(NOW, List.of(), new WaitReason.Paused("")));
+
+    print(new RollOutcome.Finished(DONE), options);
+
+    assertThat(err.toString()).containsOnlyOnce("Warning: no leader for logs-0");
+    assertThat(out.toString()).doesNotContain("Warning");
+  }
+
   private int print(RollOutcome outcome, String... arguments) {
+    return print(outcome, parse(arguments));
+  }
+
+  private int print(RollOutcome outcome, RollExecutionOptions options) {
     var batch = new RollReport.Batch(NOW, RollStage.BROKER, List.of(), List.of(), Optional.empty());
     var report =
         new RollReport(
@@ -129,15 +158,12 @@ class RollExecutionOptionsTest {
             Optional.empty(),
             Map.of(),
             List.of());
-    var plan =
-        new RollPlan(DONE, List.of(), List.of(), Optional.empty(), List.of("no leader for logs-0"));
-    return parse(arguments)
-        .printOutcome(
-            outcome,
-            new RollStatusTracker.Status(
-                DONE, List.of(), report, Optional.of(outcome), () -> Optional.of(plan)),
-            Optional.of("Resumed."),
-            new Terminal(new PrintWriter(out), new PrintWriter(err), false));
+    return options.printOutcome(
+        outcome,
+        new RollStatusTracker.Status(
+            DONE, List.of(), report, Optional.of(outcome), () -> Optional.of(PLAN)),
+        Optional.of("Resumed."),
+        terminal);
   }
 
   private static RollExecutionOptions parse(String... arguments) {

@@ -25,6 +25,7 @@ import dev.sluice.roller.planner.model.NodeState.CatchingUp;
 import dev.sluice.roller.planner.model.PartitionIsrStatus;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
@@ -57,7 +58,7 @@ class RollProgressPrinterTest {
   private static final RequiredAction RESTART =
       new RequiredAction.Restart(
           List.of(new RestartReason.Requested(RestartTrigger.ROLL, "patch", Instant.EPOCH)));
-  private static final Observation UNUSED =
+  static final Observation UNUSED =
       new Observation(
           new ClusterSnapshot(
               Instant.EPOCH,
@@ -152,7 +153,7 @@ class RollProgressPrinterTest {
   }
 
   @Test
-  void shouldNeverCountBackwards() {
+  void shouldKeepNumberOfEachNode() {
     startBatch(0, 1, 2);
     observe(1, 2, READY, Status.COMPLETED);
     observe(2, 1, READY, Status.COMPLETED);
@@ -161,7 +162,7 @@ class RollProgressPrinterTest {
     startBatch(5, 1);
 
     assertThat(err.toString().lines().map(line -> line.split(" ", 3)[1]))
-        .containsExactly("[1/3]", "[2/3]", "[2/3]", "[2/3]", "[3/3]", "[3/3]", "[3/3]");
+        .containsExactly("[1/3]", "[2/3]", "[2/3]", "[1/3]", "[3/3]", "[3/3]", "[1/3]");
   }
 
   @Test
@@ -259,6 +260,34 @@ class RollProgressPrinterTest {
         .contains("00:00:01 WARNING", "node 1 is needed by the quorum");
   }
 
+  @Test
+  void shouldPrintEachWarningOnceBeforeFirstBatch() {
+    printer.onRollRequested("cluster", Optional.empty());
+    var wait = new RollDecision.Wait(Instant.EPOCH, List.of(), new WaitReason.Paused("Resume it."));
+    planWarns("first");
+    printer.onDecision(UNUSED, wait);
+    planWarns("first", "passing");
+    printer.onDecision(UNUSED, wait);
+    planWarns("first", "second");
+    startBatch(1, 1);
+    planWarns("node 1 is away");
+    startBatch(2, 2);
+
+    assertThat(err.toString().lines())
+        .containsExactly(
+            "00:00:00 Warning: first",
+            "00:00:00 " + wait.message(),
+            "00:00:01 Warning: second",
+            "00:00:01 [1/3] node 1  " + RESTART.message(),
+            "00:00:02 [2/3] node 2  " + RESTART.message());
+  }
+
+  private void planWarns(String... warnings) {
+    var done = new RollDecision.Done(Instant.EPOCH, List.of(), List.of(), List.of());
+    printer.onPlan(
+        () -> new RollPlan(done, List.of(), List.of(), Optional.empty(), List.of(warnings)));
+  }
+
   private void restartFirstNode() {
     startBatch(0, 1);
     observe(4, 1, new NodeState.Starting(Instant.EPOCH, ""), Status.IN_PROGRESS);
@@ -354,7 +383,8 @@ class RollProgressPrinterTest {
     return new RollProgressPrinter(
         new Terminal(new PrintWriter(Writer.nullWriter()), new PrintWriter(err), interactive),
         false,
-        ZoneOffset.UTC);
+        ZoneOffset.UTC,
+        new PrintedWarnings());
   }
 
   private static NodeState catchingUp(Check check, int remaining) {
