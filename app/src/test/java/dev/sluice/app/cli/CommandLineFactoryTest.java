@@ -93,17 +93,19 @@ class CommandLineFactoryTest {
   }
 
   @Test
-  void shouldWarnThatServeIgnoresOnlyApprovalsWithoutValue() throws IOException {
-    run(
-        "roll",
-        "serve",
-        "--token-file=" + directory.resolve("missing"),
-        "--allow-destructive-config=log.dirs,log.retention.ms=1000",
-        "-c",
-        writeRollConfig("invalid"));
+  void shouldRefuseToServeWithApprovalWithoutValue() throws IOException {
+    int status =
+        run(
+            "roll",
+            "serve",
+            "--token-file=" + directory.resolve("missing"),
+            "--allow-destructive-config=log.dirs,log.retention.ms=1000",
+            "-c",
+            writeRollConfig("invalid"));
 
+    assertThat(status).isEqualTo(2);
     assertThat(err.toString())
-        .contains("ignoring --allow-destructive-config log.dirs,")
+        .contains("does not accept --allow-destructive-config log.dirs without a value")
         .doesNotContain("log.retention.ms");
   }
 

@@ -31,13 +31,15 @@ final class RollConfigAndApprovalOptions {
       description =
           "Allow a change that can delete data, or weaken durability or security, such as shorter"
               + " retention. KEY=VALUE allows that value, and KEY= a removal. A bare KEY allows any"
-              + " value, but serve ignores it. Repeat the option, or separate keys with commas.")
+              + " value, and is an error for serve. Repeat the option, or separate keys with commas.")
   private List<String> destructiveChanges = List.of();
 
   /** Loads the configuration and prints its issues. Fails the command if any is an error. */
   RollConfig loadConfig(Terminal terminal, Consumer<ObjectNode> overrides) {
-    return clusterOptions
-        .loadConfig(terminal, overrides)
-        .withConfigApprovals(ConfigApprovals.parse(overwriteKeys, destructiveChanges));
+    return clusterOptions.loadConfig(terminal, overrides).withConfigApprovals(approvals());
+  }
+
+  ConfigApprovals approvals() {
+    return ConfigApprovals.parse(overwriteKeys, destructiveChanges);
   }
 }

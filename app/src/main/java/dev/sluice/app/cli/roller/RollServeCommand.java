@@ -16,7 +16,6 @@ import dev.sluice.app.roller.api.RollStatusServer;
 import dev.sluice.app.roller.config.RollConfig;
 import dev.sluice.roller.kubernetes.RollController;
 import dev.sluice.roller.kubernetes.RollControllerHealth;
-import dev.sluice.roller.planner.config.ConfigApprovals;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.session.CompositeRollListener;
 import dev.sluice.roller.runtime.status.RollStatusTracker;
@@ -29,6 +28,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -134,7 +134,8 @@ final class RollServeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     var webhookConfig = webhookConfig();
-    var config = withoutBareKeys(configOptions.loadConfig(terminal, verifyOptions::override));
+    rejectBareKeys();
+    var config = configOptions.loadConfig(terminal, verifyOptions::override);
     var health = new RollControllerHealth(Clock.systemUTC());
     var tracker = new RollStatusTracker();
     var registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -174,16 +175,14 @@ final class RollServeCommand implements Callable<Integer> {
   }
 
   /** A controller runs for months, so a bare key would approve edits that nobody has seen yet. */
-  private RollConfig withoutBareKeys(RollConfig config) {
-    ConfigApprovals approvals = config.policy().configApprovals();
-    for (String key : new TreeSet<>(approvals.destructive())) {
-      terminal
-          .err()
-          .println(
-              "Warning: ignoring --allow-destructive-config %s, because it would approve every later change to that setting. Use %s=VALUE, or %s= for a removal."
-                  .formatted(key, key, key));
+  private void rejectBareKeys() {
+    Set<String> keys = new TreeSet<>(configOptions.approvals().destructive());
+    if (!keys.isEmpty()) {
+      throw new ParameterException(
+          spec.commandLine(),
+          "'roll serve' does not accept --allow-destructive-config %s without a value, because that would approve every later change to the setting. Pass KEY=VALUE, or KEY= for a removal."
+              .formatted(String.join(",", keys)));
     }
-    return config.withConfigApprovals(approvals.withoutBareKeys());
   }
 
   private Optional<EvictionWebhookServer.Config> webhookConfig() {

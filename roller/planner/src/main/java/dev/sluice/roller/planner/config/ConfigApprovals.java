@@ -61,11 +61,6 @@ public record ConfigApprovals(
     return new ConfigApprovals(overwrite, keys, values);
   }
 
-  /** Returns these approvals without the keys that may change to any value. */
-  public ConfigApprovals withoutBareKeys() {
-    return new ConfigApprovals(overwrite, Set.of(), destructiveValues);
-  }
-
   boolean allowsOverwrite(String key) {
     return ConfigSynonyms.of(key).stream().anyMatch(overwrite::contains);
   }
