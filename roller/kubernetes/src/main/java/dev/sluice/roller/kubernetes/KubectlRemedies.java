@@ -22,6 +22,7 @@ record KubectlRemedies(String namespace, String journal, IntFunction<String> pod
   public String describe(Remedy remedy) {
     return switch (remedy) {
       case Remedy.EndCause _ -> "Once that is resolved, the roll continues by itself.";
+      case Remedy.Correct(var update) when update.isPresent() -> update.get().message();
       case Remedy.Correct _ ->
           "If you undo or correct the change, the roll repairs the node by itself.";
       case Remedy.Retry _ ->

@@ -21,8 +21,10 @@ import dev.sluice.roller.planner.config.ManagedConfig;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
+import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.UpdateInForce;
 import dev.sluice.roller.planner.policy.MaintenanceWindow;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.policy.VerifyPolicy;
@@ -145,6 +147,29 @@ class RollbackTest {
     assertThat(halt().message()).contains("node 1 lost its storage");
     history = halted.forNextRoll();
     assertThat(halt().message()).contains("node 1 lost its storage");
+  }
+
+  @ParameterizedTest(name = "the operator had set a value: {0}")
+  @ValueSource(booleans = {true, false})
+  void shouldNameUpdateThatStaysInForceWithoutRollbackHook(boolean hadValue) {
+    history = RollHistory.EMPTY.withSteps(List.of(MaintenanceStep.RESTART));
+    cluster.upToDate(1, 2, 3);
+    if (hadValue) {
+      overridesOf(1).put(SIZE, "2000");
+    }
+    desired.put(SIZE, "10");
+    effects.put("UPDATE 1", () -> cluster.canaryFails("10".equals(overridesOf(1).get(SIZE)), 1));
+
+    var update = new UpdateInForce.Stored(1, List.of(SIZE + (hadValue ? "=10 (was 2000)" : "=10")));
+    assertThat(((RollDecision.Halt) run()).remedies())
+        .containsOnlyOnce(new Remedy.Correct(Optional.of(update)))
+        .doesNotContain(new Remedy.Correct());
+
+    desired.remove(SIZE);
+    history = history.afterRetry();
+    assertThat(run()).isInstanceOf(RollDecision.Done.class);
+    assertThat(overridesOf(1)).isEmpty();
+    assertThat(commands).containsExactly("UPDATE 1", "UPDATE 1");
   }
 
   @Test

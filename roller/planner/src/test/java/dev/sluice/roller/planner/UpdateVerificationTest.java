@@ -10,11 +10,14 @@ import dev.sluice.roller.planner.config.ConfigUpdateMode;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeState.CatchingUp;
+import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.UpdateInForce;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.policy.VerifyPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -46,6 +49,15 @@ class UpdateVerificationTest {
 
     assertThat(roll.finish().lastMessage()).contains("node 1 failed verification: " + check.defect);
     assertThat(roll.actions).hasSize(1);
+  }
+
+  @Test
+  void shouldNameUpdateIfFailedNodeNoLongerReportsItsConfig() {
+    var roll = RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+    cluster.brokenListeners(1, "CLIENT").configUnreadable(true, 1);
+
+    var update = new UpdateInForce.Unreadable(1, List.of(UPDATE.key()));
+    assertThat(roll.finish().remedies()).contains(new Remedy.Correct(Optional.of(update)));
   }
 
   @Test

@@ -23,6 +23,7 @@ public interface RemedyFormat {
       remedy ->
           switch (remedy) {
             case Remedy.EndCause _ -> "Once that is resolved, run the same command again.";
+            case Remedy.Correct(var update) when update.isPresent() -> update.get().message();
             case Remedy.Correct _, Remedy.Retry _ ->
                 "Fix the cause, and run the same command again.";
             case Remedy.SelectNode(int id) ->

@@ -2,6 +2,7 @@
 package dev.sluice.roller.planner.model;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A way out of a halt. Each command words it for the place where it is shown: {@code roll run} as
@@ -12,8 +13,16 @@ public sealed interface Remedy {
   /** The roll can go on as soon as the cause that the halt names is gone. */
   record EndCause() implements Remedy {}
 
-  /** Changing the desired state makes the roll repair the node. */
-  record Correct() implements Remedy {}
+  /**
+   * Changing the desired state makes the roll repair the node.
+   *
+   * @param update the roll's own dynamic configs on the node, which the operator may not know of
+   */
+  record Correct(Optional<UpdateInForce> update) implements Remedy {
+    public Correct() {
+      this(Optional.empty());
+    }
+  }
 
   /** After fixing a cause that the roll cannot see, the operator must ask for another try. */
   record Retry() implements Remedy {}

@@ -2,6 +2,7 @@
 package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.change.Check;
+import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
@@ -11,6 +12,7 @@ import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.Remedy;
+import dev.sluice.roller.planner.model.UpdateInForce;
 import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import java.util.ArrayList;
@@ -33,6 +35,11 @@ record RemedyFinder(ClusterAssessment cluster, List<BlockedNode> blocked) {
       } else {
         remedies.add(remedy);
       }
+    }
+    Optional<UpdateInForce> update = findUpdateInForce(reason.condition());
+    if (update.isPresent()) {
+      remedies.removeIf(Remedy.Correct.class::isInstance);
+      remedies.addFirst(new Remedy.Correct(update));
     }
     for (Incident incident : cluster.history().blockingIncidents()) {
       if (!(reason.condition() instanceof HaltReason.RestartFailed failed
@@ -57,6 +64,22 @@ record RemedyFinder(ClusterAssessment cluster, List<BlockedNode> blocked) {
       remedies.add(new Remedy.Waive(waiverIds));
     }
     return remedies;
+  }
+
+  /** Returns the roll's dynamic configs on a failed node, if they may be why it has failed. */
+  private Optional<UpdateInForce> findUpdateInForce(HaltReason reason) {
+    // A rollback restores the dynamic configs by itself, and ignores the desired configuration.
+    if (!cluster.history().direction().isForward()
+        || !(reason instanceof HaltReason.RestartFailed failed)) {
+      return Optional.empty();
+    }
+    NodeAssessment node = cluster.nodesById().get(failed.nodeId());
+    boolean updateMayBeCause =
+        failed.type() == Failure.Type.DEFECT || failed.type() == Failure.Type.UNCONFIRMED;
+    if (node == null || !node.selected() || !updateMayBeCause) {
+      return Optional.empty();
+    }
+    return UpdateInForce.of(node, cluster.history().forNode(node.nodeId()).originalConfigs());
   }
 
   private boolean mayHoldBackFollowers(NodeAssessment leader, HaltReason reason) {
