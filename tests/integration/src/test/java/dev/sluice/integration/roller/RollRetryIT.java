@@ -14,13 +14,17 @@ import dev.sluice.localcluster.config.LocalClusterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,7 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests what follows a halt: a repeated command, a waiver, and the remedies that the halt names.
- * The cluster has a dynamic quorum (KIP-853) and an authorizer.
+ * Also tests a run that finds a dead broker. The cluster has a dynamic quorum (KIP-853) and an
+ * authorizer.
  */
 @Tag("acceptance")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -40,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RollRetryIT {
 
   private static final String AUTHORIZER = "authorizer.class.name";
+  private static final String MAX_BYTES = "message.max.bytes";
 
   @TempDir private Path dir;
   private WatchedCluster cluster;
@@ -261,6 +267,81 @@ class RollRetryIT {
     try (var roll = roller.start("run", "--reason=a test", "--node=1,2")) {
       cluster.assertExit(roll, 0, 2);
     }
+  }
+
+  @Test
+  void shouldNotSucceedWhileBrokerIsFrozen() throws Exception {
+    int id = cluster.activeController() == 3 ? 2 : 3;
+    var roller =
+        cluster
+            .roller(dir)
+            .withPolicy("observationTimeout", "3s")
+            .withPolicy("blockedTimeout", "1s");
+    cluster.kafka().node(id).pause();
+    try {
+      awaitFenced(id);
+      try (var roll = roller.start("run")) {
+        cluster.assertExit(roll, 3, 0);
+        assertThat(message(roll)).contains("node " + id + " is ");
+      }
+    } finally {
+      cluster.kafka().node(id).resume();
+    }
+  }
+
+  @Test
+  void shouldWaitForKilledBrokerUnlessItIsNotSelected() throws Exception {
+    int id = cluster.activeController() == 3 ? 2 : 3;
+    var roller = cluster.roller(dir);
+    // Unlike a node that has failed, a node that has just stopped may be about to start again.
+    var script = dir.resolve("server.sh");
+    Files.writeString(script, Files.readString(script).replace("state=failed", "state=stopped"));
+    cluster.kafka().node(id).kill();
+    awaitFenced(id);
+
+    try (var waiting = roller.start("run")) {
+      waiting.awaitOutput("but node " + id + " is stopped");
+      try (var partial = cluster.roller(dir.resolve("other")).start("run", "--node=1")) {
+        cluster.assertExit(partial, 0, 1);
+        assertThat(partial.output())
+            .containsOnlyOnce("Warning: node " + id + ", which is not selected, is not running");
+        assertThat(message(partial)).isEqualTo("done; not ready: node " + id);
+      }
+      assertThat(waiting.exitsWithin(Duration.ZERO)).as(waiting.output()).isFalse();
+
+      cluster.kafka().node(id).start();
+      cluster.assertExit(waiting, 0, 1);
+      assertThat(message(waiting)).isEqualTo("done");
+    }
+  }
+
+  @Test
+  void shouldRemoveBadDynamicConfigAsHaltAdvises() throws Exception {
+    var roller = cluster.roller(dir).withDesiredFiles().withPolicy("observationTimeout", "5s");
+    var canary = "--canary=" + Files.createFile(dir.resolve("canary.properties"));
+    cluster.kafka().node(1).updateProperties(Map.of(MAX_BYTES, "100"));
+
+    try (var roll = roller.start("run", "--node=1", canary)) {
+      cluster.assertExit(roll, 3, 0);
+      assertThat(message(roll)).contains("still in force", MAX_BYTES + "=100", "undo your edit");
+    }
+    cluster.restoreFiles();
+
+    try (var roll = roller.start("run", "--node=1", canary)) {
+      cluster.assertExit(roll, 0, 1);
+    }
+    var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
+    var config = getResult(cluster.admin().describeConfigs(List.of(broker)).all()).get(broker);
+    assertThat(requireNonNull(config).get(MAX_BYTES).isDefault()).isTrue();
+  }
+
+  private void awaitFenced(int nodeId) {
+    var options = new DescribeClusterOptions().timeoutMs(2_000);
+    eventually(
+        () ->
+            assertThat(getResult(cluster.admin().describeCluster(options).nodes()))
+                .extracting(Node::id)
+                .doesNotContain(nodeId));
   }
 
   private static String message(SluiceProcess roll) throws IOException {
