@@ -9,16 +9,24 @@ import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Incident;
 import dev.sluice.roller.planner.model.Remedy;
+import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.policy.RollTimeouts;
+import dev.sluice.roller.planner.snapshot.AccessReport;
+import dev.sluice.roller.planner.snapshot.ConnectionFailure;
+import dev.sluice.roller.planner.snapshot.ConnectionFailure.Kind;
+import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.NodeChecks.HookResult;
 import dev.sluice.roller.planner.snapshot.ReplicationStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests whom a roll of broker 1 blames while other brokers are in trouble. */
@@ -86,7 +94,7 @@ class BlameTest {
     var roll = begin(cluster.topic("a", 2, replicas(2, 1, 3), 1, 2, 3));
     roll.step();
     cluster.isr("a", 2);
-    assertFailure(roll, Failure.Type.UNCONFIRMED, "leaders of 1 partition (a-0) on node 2");
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "node 2 may be at fault");
 
     assertThat(roll.resumeWithWaivers().finish().restartOrder()).containsExactly(1);
   }
@@ -163,6 +171,135 @@ class BlameTest {
 
     assertFailure(roll, Failure.Type.DEFECT, "leaders of 1 partition (a-0) on node 1");
     assertThat(roll.remedies()).contains(new Remedy.RepairLeaders(List.of(1)));
+  }
+
+  @Test
+  void shouldBeginWithLeaderThatUnchangedBrokerCannotFollowEither() {
+    var roll = begin(cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3).outdated(2));
+    while (roll.batches.size() < 2) {
+      roll.step();
+    }
+    cluster.isr("a", 1);
+
+    assertThat(roll.runFor(Duration.ofMinutes(1)).lastMessage()).contains("node 1 may be at fault");
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "nor can node 3");
+    assertThat(roll.lastMessage()).startsWith("halted: node 1 may be at fault");
+    assertThat(roll.remedies()).contains(new Remedy.RepairLeaders(List.of(1)));
+  }
+
+  @Test
+  void shouldNotFailNodeThatFallsBehindSlowLeaderAsUnchangedBrokerDoes() {
+    var roll = begin(cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3).outdated(2));
+    while (roll.batches.size() < 2) {
+      roll.step();
+    }
+    cluster.isr("a", 1).fallsBehind(2).fallsBehind(3);
+
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "halted: node 1 may be at fault");
+  }
+
+  @Test
+  void shouldFailNodeThatAloneCannotFollowOneOfItsLeaders() {
+    cluster.topic("a", 1, replicas(2, 1, 3), 1, 2, 3).topic("b", 1, replicas(4, 1, 3), 1, 3, 4);
+    var roll = begin(cluster);
+    cluster.isr("a", 2).isr("b", 3, 4);
+
+    assertFailure(roll, Failure.Type.DEFECT, "halted: node 1 did not become ready");
+  }
+
+  @Test
+  void shouldFailNodeThatFetchesNothingWhileOtherFollowerIsOnlySlow() {
+    var roll = begin(cluster.topic("a", 1, replicas(2, 1, 3), 1, 2, 3));
+    cluster.isr("a", 2).fallsBehind(3);
+
+    assertFailure(roll, Failure.Type.DEFECT, "halted: node 1 did not become ready");
+  }
+
+  @Test
+  void shouldNotUseBatchMateAsControl() {
+    cluster.topic("a", 1, replicas(3, 1, 2), 1, 2, 3).outdated(2);
+    var policy = RollPolicy.DEFAULT.withMaxParallel(2);
+    var roll = new RollTestDriver(cluster, policy, cluster.passFirstBroker());
+    roll.step();
+    cluster.isr("a", 3);
+
+    assertFailure(roll, Failure.Type.DEFECT, "not yet in the ISR");
+    assertThat(roll.batches).containsExactly(List.of(1, 2));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LOGIN, LOGIN, false, UNCONFIRMED, halted: Sluice's login fails at node 1",
+    "UNREACHABLE, UNREACHABLE, false, UNCONFIRMED, halted: Sluice's connection fails at node 1",
+    "LOGIN, UNREACHABLE, false, DEFECT, halted: node 1 failed verification",
+    "NO_RESPONSE, NO_RESPONSE, true, DEFECT, halted: node 1 failed verification"
+  })
+  void shouldWithholdBlameOnlyIfSluiceFailsAlikeAtBrokerThatIsUp(
+      Kind atNode, Kind atControl, boolean controlIsFenced, Failure.Type verdict, String start) {
+    var roll = begin(cluster);
+    cluster.unresponsive(1, 2).agentUnavailable(2).fenced(controlIsFenced, 2);
+    cluster.access(sluiceFails(atNode), 1).access(sluiceFails(atControl), 2);
+
+    assertFailure(roll, verdict, start);
+  }
+
+  @Test
+  void shouldGoOnIfSluicesLoginWorksAgainInTime() {
+    var roll = begin(cluster);
+    cluster.unresponsive(1, 2).access(sluiceFails(Kind.LOGIN), 1, 2);
+    assertThat(roll.runFor(Duration.ofMinutes(2)).lastMessage()).contains("Sluice's login fails");
+    cluster.responsive(1).responsive(2).access(AccessReport.NONE, 1, 2);
+
+    assertDoneAfterOneRestart(roll);
+  }
+
+  @Test
+  void shouldHaltAtOnceIfRejectedLoginHasLastedAndHidesProcesses() {
+    var roll = begin(cluster);
+    cluster.unresponsive(1, 2).platformUnavailable(1, 2).access(sluiceFails(Kind.LOGIN), 1, 2);
+    cluster.permanentError("cannot authenticate").advanceTime(Duration.ofSeconds(30));
+
+    assertThat(roll.step()).isInstanceOf(RollDecision.Halt.class);
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "halted: Sluice's login fails");
+  }
+
+  @Test
+  void shouldFailNodeThatExitsWhileSluicesLoginFails() {
+    var roll = begin(cluster.staysDown(1));
+    cluster.unresponsive(1, 2).agentUnavailable(2).access(sluiceFails(Kind.LOGIN), 1, 2);
+
+    assertFailure(roll, Failure.Type.DEFECT, "halted: node 1 ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2, UNCONFIRMED, halted: the login of the canary client.properties fails",
+    "1, DEFECT, halted: node 1 failed verification"
+  })
+  void shouldWithholdBlameOnlyIfAnotherBrokerRejectsCanaryToo(
+      int otherId, Failure.Type verdict, String start) {
+    var roll = begin(cluster.withCanary().advanceTime(Duration.ofMinutes(1)));
+    var failure = new ConnectionFailure(Kind.LOGIN, "invalid credentials");
+    var report = new AccessReport(Optional.empty(), Map.of("client.properties", failure), Set.of());
+    cluster.canaryFails(true, 1).access(report, 1, otherId);
+
+    assertFailure(roll, verdict, start);
+    assertThat(roll.history.blockingIncidents()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CLIENT, UNCONFIRMED, halted: Sluice's login or connection to the listener CLIENT fails",
+    "INTERNAL, DEFECT, halted: node 1 failed verification"
+  })
+  void shouldWithholdBlameOnlyIfSameListenerFailsAtAnotherBroker(
+      String listenerOfControl, Failure.Type verdict, String start) {
+    var roll = begin(cluster);
+    var property = new ListenerProperty(listenerOfControl, ListenerProperty.Kind.CONNECTS, "");
+    cluster.brokenListeners(1, "CLIENT");
+    cluster.access(new AccessReport(Optional.empty(), Map.of(), Set.of(property)), 2);
+
+    assertFailure(roll, verdict, start);
   }
 
   @Test
@@ -473,6 +610,10 @@ class BlameTest {
 
   private static RollTestDriver begin(MockCluster cluster) {
     return RollTestDriver.begin(cluster, RollPolicy.DEFAULT);
+  }
+
+  private static AccessReport sluiceFails(Kind kind) {
+    return new AccessReport(Optional.of(new ConnectionFailure(kind, "failed")), Map.of(), Set.of());
   }
 
   private RollTestDriver idleRoll() {

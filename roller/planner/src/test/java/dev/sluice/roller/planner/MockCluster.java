@@ -12,6 +12,7 @@ import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.snapshot.AccessReport;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.CoordinatorReport;
@@ -119,6 +120,7 @@ public final class MockCluster {
     Observed<List<RemoteRead>> remoteReads = Observed.known(List.of(), START);
     List<String> temporaryDirs = List.of();
     boolean coordinatorsLoaded = true;
+    AccessReport access = AccessReport.NONE;
   }
 
   /**
@@ -674,6 +676,12 @@ public final class MockCluster {
     return this;
   }
 
+  /** Sets what fails on new connections to the nodes. */
+  MockCluster access(AccessReport report, int... ids) {
+    updateNodes(ids, node -> node.access = report);
+    return this;
+  }
+
   MockCluster permanentError(String error) {
     obstacles = obstacles.plusErrors(List.of(), List.of(error));
     return this;
@@ -848,7 +856,8 @@ public final class MockCluster {
         Observed.known(node.coordinatorsLoaded, now),
         CoordinatorReport.EMPTY,
         node.remoteReads,
-        node.temporaryDirs);
+        node.temporaryDirs,
+        node.access);
   }
 
   private Optional<ReplicaLag> lag(MockNode node) {

@@ -115,7 +115,8 @@ final class NodeClassifier {
         node.server(),
         node.checks(),
         verdict.failedCheck(),
-        followers.statusOf(node));
+        followers.statusOf(node),
+        verdict.sharedCause());
   }
 
   /** Returns the updates that give a node the dynamic configs that it had before the roll. */

@@ -21,6 +21,7 @@ import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.planner.snapshot.ShutdownReport;
 import dev.sluice.roller.planner.verify.ClientChecks;
+import dev.sluice.roller.planner.verify.Controls;
 import dev.sluice.roller.planner.verify.ShutdownCheck;
 import java.time.Duration;
 import java.time.Instant;
@@ -180,9 +181,12 @@ record IncidentDetector(
       return Optional.empty();
     }
     Duration timeout = policy.timeouts().isrShrinkTime(node.checks().replicaLagTime());
+    var controls = new Controls(snapshot.node(node.nodeId()), snapshot, history);
     for (CanaryStatus canary : node.checks().canaries()) {
       boolean workedEarlier = canary.counts().clean() > 0;
-      if (workedEarlier && canary.hasFailedFor(timeout, snapshot.now())) {
+      // A login that other brokers reject too says nothing about the applications.
+      boolean lostLogin = controls.compareCanaryLogin(canary.name()).isPresent();
+      if (workedEarlier && !lostLogin && canary.hasFailedFor(timeout, snapshot.now())) {
         String failure = ClientChecks.describeFailure(canary, node.nodeId());
         String message =
             failure + " (for " + PlannerMessageFormat.duration(timeout) + describeWhen() + ")";

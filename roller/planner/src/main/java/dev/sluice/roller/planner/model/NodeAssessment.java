@@ -35,6 +35,8 @@ import java.util.Set;
  * @param change what the roll is doing to the node, after this observation
  * @param failedCheck why a check of the changed node fails now; only a lasting failure is a defect
  * @param servesRequests whether Kafka shows that the node serves, whatever its platform says
+ * @param sharedCause if the changed node does not pass, and a node outside its batch fails in the
+ *     same way, what the failures have in common
  */
 public record NodeAssessment(
     int nodeId,
@@ -51,7 +53,28 @@ public record NodeAssessment(
     ServerInfo server,
     NodeChecks checks,
     Optional<String> failedCheck,
-    FollowerStatus followers) {
+    FollowerStatus followers,
+    Optional<String> sharedCause) {
+
+  /** Creates the assessment of a node that shares no failure with another node. */
+  public NodeAssessment(
+      int nodeId,
+      Set<NodeRole> roles,
+      boolean selected,
+      NodeState state,
+      RequiredAction requiredAction,
+      Optional<ConfigDiff> configDiff,
+      Optional<PlatformStatus> platform,
+      int outOfSyncCount,
+      boolean fenced,
+      boolean servesRequests,
+      NodeChange change,
+      ServerInfo server,
+      NodeChecks checks,
+      Optional<String> failedCheck,
+      FollowerStatus followers) {
+    this(nodeId, roles, selected, state, requiredAction, configDiff, platform, outOfSyncCount, fenced, servesRequests, change, server, checks, failedCheck, followers, Optional.empty());
+  }
 
   /**
    * Returns when the process started or, if it is not running, entered its current state. Compared
@@ -127,7 +150,8 @@ public record NodeAssessment(
         server,
         newChecks,
         failedCheck,
-        followers);
+        followers,
+        sharedCause);
   }
 
   public NodeAssessment withRequiredAction(RequiredAction action) {
@@ -146,7 +170,8 @@ public record NodeAssessment(
         server,
         checks,
         failedCheck,
-        followers);
+        followers,
+        sharedCause);
   }
 
   /** Returns the pending dynamic updates, or empty if the configuration is unknown. */
@@ -220,7 +245,9 @@ public record NodeAssessment(
 
   /** Describes the state in a clause, with the check that keeps the node from being ready. */
   public String stateMessage() {
-
+    if (sharedCause.isPresent() && !state.isServing()) {
+      return "not verified, because " + sharedCause.get();
+    }
     if (failedCheck.isPresent() && !(state instanceof NodeState.Faulty)) {
       return "failing a check: " + failedCheck.get();
     }

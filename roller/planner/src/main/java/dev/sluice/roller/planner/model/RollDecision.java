@@ -245,7 +245,18 @@ public sealed interface RollDecision {
     public String message() {
       return (reason instanceof HaltReason.RolledBack ? "rolled back: " : "halted: ")
           + describeUnreadyNodes(nodes)
+          + describeSharedCause()
           + reason.message();
+    }
+
+    /** What the failures of several nodes have in common is the first thing to look into. */
+    private String describeSharedCause() {
+      for (NodeAssessment node : nodes) {
+        if (node.sharedCause().isPresent() && reason.nodeIds().contains(node.nodeId())) {
+          return node.sharedCause().get() + "; ";
+        }
+      }
+      return "";
     }
   }
 }

@@ -2,6 +2,7 @@
 package dev.sluice.roller.planner.snapshot;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -81,15 +82,36 @@ public record ListenerReport(
 
   /** Describes the first lost property of each listener, in clauses that start with "its". */
   public Set<String> findLost(List<ListenerProperty> expected) {
+    Set<String> losses = new LinkedHashSet<>();
+    findFirstLost(expected).forEach(property -> losses.add(describeLoss(property)));
+    return losses;
+  }
+
+  /** Returns the first lost property of each listener, which explains the later ones. */
+  public List<ListenerProperty> findFirstLost(List<ListenerProperty> expected) {
     List<ListenerProperty> confirmed = confirmed();
     Set<String> listeners = new HashSet<>();
-    Set<String> losses = new LinkedHashSet<>();
+    List<ListenerProperty> lost = new ArrayList<>();
     for (ListenerProperty property : expected) {
       if (!confirmed.contains(property) && listeners.add(property.listener())) {
-        losses.add(describeLoss(property));
+        lost.add(property);
       }
     }
-    return losses;
+    return lost;
+  }
+
+  /** Returns those of the properties whose test has failed, or all if Sluice was locked out. */
+  public Set<ListenerProperty> findFailed(List<ListenerProperty> properties) {
+    if (obstacle.isPresent()) {
+      return Set.copyOf(properties);
+    }
+    Set<ListenerProperty> failed = new HashSet<>();
+    for (Check check : checks) {
+      if (check.failure().isPresent() && properties.contains(check.property())) {
+        failed.add(check.property());
+      }
+    }
+    return failed;
   }
 
   private String describeLoss(ListenerProperty lost) {

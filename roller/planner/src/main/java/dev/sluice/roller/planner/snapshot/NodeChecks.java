@@ -29,6 +29,7 @@ import java.util.TreeMap;
  *     as their leader. After the change, those of the baseline that the broker leads.
  * @param temporaryDirs in a roll that reboots hosts, the log and metadata directories that a reboot
  *     can erase
+ * @param access what fails on new connections, while a changed node fails a check
  */
 public record NodeChecks(
     Observed<ListenerReport> listeners,
@@ -41,7 +42,8 @@ public record NodeChecks(
     Observed<Boolean> coordinatorsLoaded,
     CoordinatorReport coordinators,
     Observed<List<RemoteRead>> remoteReads,
-    List<String> temporaryDirs) {
+    List<String> temporaryDirs,
+    AccessReport access) {
 
   /** For an observation that precedes no change, and so needs no checks. */
   public static final NodeChecks NONE =
@@ -58,6 +60,22 @@ public record NodeChecks(
   public NodeChecks {
     canaries = List.copyOf(canaries);
     followerLag = Map.copyOf(followerLag);
+  }
+
+  /** Creates the checks of a node at which no new connection was tried. */
+  public NodeChecks(
+      Observed<ListenerReport> listeners,
+      List<CanaryStatus> canaries,
+      Optional<Observed<HookResult>> hook,
+      Observed<StorageReport> storage,
+      Optional<ShutdownReport> shutdown,
+      Optional<ReplicaLag> lag,
+      Map<Integer, ReplicaLag> followerLag,
+      Observed<Boolean> coordinatorsLoaded,
+      CoordinatorReport coordinators,
+      Observed<List<RemoteRead>> remoteReads,
+      List<String> temporaryDirs) {
+    this(listeners, canaries, hook, storage, shutdown, lag, followerLag, coordinatorsLoaded, coordinators, remoteReads, temporaryDirs, AccessReport.NONE);
   }
 
   /** Creates the checks of a node for which no coordinator has a fault, and no topic is tiered. */
@@ -100,6 +118,10 @@ public record NodeChecks(
     public static HookResult notYet(String reason) {
       return new HookResult(Optional.of(reason), true);
     }
+  }
+
+  public NodeChecks withAccess(AccessReport newAccess) {
+    return new NodeChecks(listeners, canaries, hook, storage, shutdown, lag, followerLag, coordinatorsLoaded, coordinators, remoteReads, temporaryDirs, newAccess);
   }
 
   /** Returns the broker's {@code replica.lag.time.max.ms}, if it is known. */

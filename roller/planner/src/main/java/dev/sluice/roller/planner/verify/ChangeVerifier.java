@@ -33,7 +33,7 @@ import java.util.Optional;
  * costs only a halt or a rollback, because no verdict lifts a safety rule.
  *
  * <p>{@link CheckRunner} runs the checks, {@link ProgressTracker} updates the timers, {@link
- * FailureDetector} finds a failure, and {@link RepairRules} decides whether the node may restart
+ * FailureDetector} finds a failure, {@link Controls} may withhold the blame for it, and {@link RepairRules} decides whether the node may restart
  * again.
  */
 public final class ChangeVerifier {
@@ -50,8 +50,9 @@ public final class ChangeVerifier {
    * @param event empty if the node has no pending change
    * @param state the observed state, or the check that keeps a serving node from being ready
    * @param failedCheck why a check fails now
+   * @param sharedCause what the node's failure has in common with that of its {@link Controls}
    */
-  public record Verdict(Optional<NodeEvent> event, NodeState state, Optional<String> failedCheck) {}
+  public record Verdict(Optional<NodeEvent> event, NodeState state, Optional<String> failedCheck, Optional<String> sharedCause) {}
 
   private ChangeVerifier(ChangedNode node) {
     var checks = new CheckRunner(node);
@@ -77,7 +78,7 @@ public final class ChangeVerifier {
       FollowerTracker followers,
       Hosts hosts) {
     if (history.forNode(status.id()).change().pending().isEmpty()) {
-      return new Verdict(Optional.empty(), observed, Optional.empty());
+      return new Verdict(Optional.empty(), observed, Optional.empty(), Optional.empty());
     }
     RollHistory current = RepairRules.retryIfCorrected(history, status);
     NodeChange previous = current.forNode(status.id()).change();
@@ -128,7 +129,7 @@ public final class ChangeVerifier {
       Change failedChange = failed.change().withShutdown(node.change().shutdown());
       event = new NodeEvent.CheckFailed(failedChange, failed.failure());
     }
-    return new Verdict(Optional.of(event), state, failedCheck);
+    return new Verdict(Optional.of(event), state, failedCheck, findings.sharedCause());
   }
 
   /**
@@ -181,6 +182,11 @@ public final class ChangeVerifier {
       }
       return new NodeEvent.CheckFailed(
           node.change(), failures.unconfirmedIfQuorumWasDown(failure.get()));
+    }
+    boolean isLockedOut = !node.snapshot().obstacles().permanentErrors().isEmpty();
+    if (isLockedOut && findings.check() == Check.REGISTRATION && findings.sharedCause().isPresent()) {
+      // Kafka has kept rejecting Sluice's login, which neither a wait nor a repair can change.
+      return new NodeEvent.CheckFailed(node.change(), failures.timeout(state));
     }
     if (repair.isDueWithoutVerdict(state, progress, !findings.hidesProgress(node))) {
       return new NodeEvent.RepairDue(node.change(), progress);
@@ -287,6 +293,8 @@ public final class ChangeVerifier {
     Check check = findings.check();
     return switch (findings.result()) {
       case CheckResult.Pending(String condition, long remaining, _) ->
+          new NodeState.CatchingUp(check, condition, remaining);
+      case CheckResult.SharedFailure(_, String condition, long remaining) ->
           new NodeState.CatchingUp(check, condition, remaining);
       case CheckResult.Unconfirmed(String condition) ->
           new NodeState.CatchingUp(check, condition, 0);

@@ -63,6 +63,10 @@ record ChangedNode(
     return new ClientChecks(status, change, policy);
   }
 
+  Controls controls() {
+    return new Controls(status, snapshot, history);
+  }
+
   Neighbors neighbors() {
     return new Neighbors(id(), snapshot, history, hosts);
   }

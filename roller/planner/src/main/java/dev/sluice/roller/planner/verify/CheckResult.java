@@ -54,6 +54,21 @@ sealed interface CheckResult {
   record Unconfirmed(String condition) implements CheckResult {}
 
   /**
+   * The node does not pass, but one of its {@link Controls} fails in the same way. If that lasts,
+   * the roll halts without blaming the node.
+   *
+   * @param sharedCause what the failures have in common
+   * @param remaining as for {@link Pending}
+   */
+  record SharedFailure(String sharedCause, String condition, long remaining)
+      implements CheckResult {
+
+    SharedFailure(String sharedCause) {
+      this(sharedCause, sharedCause, 0);
+    }
+  }
+
+  /**
    * The check fails now, but a node that has just started may recover. The node fails if the check
    * keeps failing for {@link RollTimeouts#checkTimeout}.
    */

@@ -6,7 +6,9 @@ import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.VerificationGap;
 import java.time.Instant;
 import java.util.Collection;
@@ -41,11 +43,7 @@ public final class CheckRunner {
       return new Findings(Check.REGISTRATION, CheckResult.defect(crashLoop.get()));
     }
     if (!node.changedProcessServes()) {
-      Optional<String> startupFailure = startup.findStartupFailure();
-      if (startupFailure.isPresent()) {
-        return new Findings(Check.REGISTRATION, new CheckResult.Failing(startupFailure.get()));
-      }
-      return new Findings(Check.REGISTRATION, new CheckResult.Pending("not serving", 0));
+      return new Findings(Check.REGISTRATION, explainWhyNotServing(startup));
     }
 
     // Report a loss of storage ahead of any other failure. Another failure could lead to a rollback
@@ -62,6 +60,21 @@ public final class CheckRunner {
       return new Findings(findings.check(), unconfirmed);
     }
     return findings;
+  }
+
+  private CheckResult explainWhyNotServing(StartupCheck startup) {
+    // A rejected login can hide the status of the process too, so ask only that it is not down.
+    Optional<PlatformStatus> platform = node.status().platform().toOptional();
+    boolean mayRun = platform.isEmpty() || platform.get().isRunning();
+    Optional<String> sharedCause = node.controls().compareOwnLogin();
+    if (mayRun && sharedCause.isPresent()) {
+      return new CheckResult.SharedFailure(sharedCause.get());
+    }
+    Optional<String> startupFailure = startup.findStartupFailure();
+    if (startupFailure.isPresent()) {
+      return new CheckResult.Failing(startupFailure.get());
+    }
+    return new CheckResult.Pending("not serving", 0);
   }
 
   /** Returns how each check fails, including those after the first that does not pass. */
@@ -110,7 +123,7 @@ public final class CheckRunner {
     return switch (check) {
       case REGISTRATION -> checkPreconditions();
       case VERSION -> checkVersion();
-      case LISTENERS -> node.clients().listeners();
+      case LISTENERS -> checkListeners();
       case SECURITY -> node.clients().security();
       case STORAGE ->
           StorageCheck.check(
@@ -123,16 +136,27 @@ public final class CheckRunner {
       case REPLICATION -> replication.highWatermarks();
       case REMOTE_STORAGE -> RemoteStorageCheck.check(node);
       case COORDINATORS -> CoordinatorCheck.check(node.status());
-      case CANARY ->
-          judgeWithHost(
-              node.clients().canary(node.canaryStart()),
-              !node.status().checks().canaries().isEmpty());
+      case CANARY -> judgeWithHost(node.clients().canary(node.canaryStart(), node.controls()), !node.status().checks().canaries().isEmpty());
       case HOOK -> judgeWithHost(node.clients().hook(), node.status().checks().hook().isPresent());
       case READY_TIME -> new WatchChecks(node).readyTime(replication);
       case SHUTDOWN -> ShutdownCheck.check(node.change());
       case IMPACT -> new WatchChecks(node).impact();
       case SOAK -> new WatchChecks(node).soak();
     };
+  }
+
+  private CheckResult checkListeners() {
+    CheckResult result = node.clients().listeners();
+    Optional<ListenerReport> report = node.status().checks().listeners().toOptional();
+    if (result.failure().isEmpty() || report.isEmpty()) {
+      return result;
+    }
+    var lost = report.get().findFirstLost(node.clients().expectedListeners());
+    Optional<String> sharedCause = node.controls().compareListeners(lost);
+    if (sharedCause.isEmpty()) {
+      return result;
+    }
+    return new CheckResult.SharedFailure(sharedCause.get(), result.failure().get(), 0);
   }
 
   /**

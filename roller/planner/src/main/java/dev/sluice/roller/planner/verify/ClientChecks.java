@@ -66,10 +66,16 @@ public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
         && report.equals(Optional.of(ListenerReport.NO_CONNECTION));
   }
 
-  /** Checks that every listener still does what it was confirmed to do before the change. */
-  CheckResult listeners() {
+  /** Returns the properties that the node's listeners must still have. */
+  public List<ListenerProperty> expectedListeners() {
     List<ListenerProperty> expected = new ArrayList<>(change.baseline().listeners());
     expected.removeIf(property -> policy.verify().ignoredListeners().contains(property.listener()));
+    return expected;
+  }
+
+  /** Checks that every listener still does what it was confirmed to do before the change. */
+  CheckResult listeners() {
+    List<ListenerProperty> expected = expectedListeners();
     if (expected.isEmpty()) {
       // There is nothing to compare. UnverifiedChecks reports the listeners that were unreachable.
       return CheckResult.passed();
@@ -143,17 +149,20 @@ public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
    *
    * @param startCounts each canary's counts from when the changed node first served it, by name
    */
-  CheckResult canary(Map<String, CanaryStatus.Counts> startCounts) {
+  CheckResult canary(Map<String, CanaryStatus.Counts> startCounts, Controls controls) {
     if (!change.nodeServedBefore()) {
       return node.checks().canaries().isEmpty() ? CheckResult.passed() : WAS_DOWN;
     }
     CheckResult overall = CheckResult.passed();
     for (CanaryStatus canary : node.checks().canaries()) {
       CheckResult result = checkCanary(canary, countsAfterChange(canary, startCounts));
-      if (result instanceof CheckResult.Pending) {
-        overall = result; // Keep looking, because another canary may already have failed.
-      } else if (!(result instanceof CheckResult.Passed)) {
+      Optional<String> sharedCause = controls.compareCanaryLogin(canary.name());
+      if (result.failure().isPresent() && sharedCause.isPresent()) {
+        overall = new CheckResult.SharedFailure(sharedCause.get());
+      } else if (result.failure().isPresent()) {
         return result;
+      } else if (overall.allowsNextCheck() && !(result instanceof CheckResult.Passed)) {
+        overall = result; // Keep looking, because another canary may already have failed.
       }
     }
     return overall;

@@ -68,7 +68,8 @@ record FailureDetector(ChangedNode node, CheckRunner checks, Findings findings, 
 
   /**
    * Describes a node that has made no progress for {@code restartProgressTimeout}. That is a defect
-   * only if the node never got back in sync. Any later wait can be due to other nodes.
+   * only if the node never got back in sync, and no control shares its failure. Any later wait can
+   * be due to other nodes.
    */
   Failure timeout(NodeState state) {
     String action = node.change().isUpdate() ? "update" : "restart";
@@ -88,7 +89,11 @@ record FailureDetector(ChangedNode node, CheckRunner checks, Findings findings, 
     Progress.Milestone stalledAt =
         node.isServing() && !hidden ? state.milestone() : progress.furthest();
     boolean cannotRejoin = findings.check() == Check.ISR && !node.snapshot().hasActiveController();
-    boolean mayBeHealthy = hidden || cannotRejoin || progress.hasReached(Check.OFFLINE_PARTITIONS);
+    boolean mayBeHealthy =
+        hidden
+            || cannotRejoin
+            || findings.sharedCause().isPresent()
+            || progress.hasReached(Check.OFFLINE_PARTITIONS);
     Failure.Type type = mayBeHealthy ? Failure.Type.UNCONFIRMED : Failure.Type.DEFECT;
     return newFailure(type, cause, Optional.of(stalledAt));
   }

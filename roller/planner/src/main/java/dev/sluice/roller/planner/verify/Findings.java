@@ -3,6 +3,7 @@ package dev.sluice.roller.planner.verify;
 
 import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.snapshot.VerificationGap;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -33,6 +34,14 @@ record Findings(
     boolean lagUnknown = check == Check.ISR && node.status().checks().lag().isEmpty();
     return (lagUnknown && node.snapshot().hasActiveController())
         || result instanceof CheckResult.Unconfirmed;
+  }
+
+  /** Returns what the node's failure has in common with that of a control, if anything. */
+  Optional<String> sharedCause() {
+    if (result instanceof CheckResult.SharedFailure shared) {
+      return Optional.of(shared.sharedCause());
+    }
+    return Optional.empty();
   }
 
   boolean hasPassed(Check other) {

@@ -46,7 +46,7 @@ record ProgressTracker(ChangedNode node, Findings findings) {
     if (findings.result() instanceof CheckResult.Failing) {
       return Optional.of(earlier.orElse(node.now()));
     }
-    if (state instanceof NodeState.Unknown) {
+    if (state instanceof NodeState.Unknown && findings.sharedCause().isEmpty()) {
       return earlier; // A failed observation says nothing about whether the check still fails.
     }
     return Optional.empty();
@@ -72,8 +72,9 @@ record ProgressTracker(ChangedNode node, Findings findings) {
     // The error rate counts from the first round trip that the node served with the change.
     // It starts over after errors that something other than the node may have caused.
     Map<String, CanaryStatus.Counts> canaryStart = node.canaryStart();
-    boolean awaitsCanary =
-        findings.check() == Check.CANARY && findings.result() instanceof CheckResult.Pending;
+    boolean waits =
+        findings.result() instanceof CheckResult.Pending || findings.sharedCause().isPresent();
+    boolean awaitsCanary = findings.check() == Check.CANARY && waits;
     if (!findings.hasReached(Check.CANARY) || awaitsCanary) {
       canaryStart = Map.of();
     } else if (canaryStart.isEmpty() && findings.hasPassed(Check.CANARY)) {

@@ -17,6 +17,7 @@ import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
@@ -39,6 +40,9 @@ final class ReplicationChecks {
 
   /** The brokers that lead the partitions on which this node has not caught up. */
   private final Set<Integer> leadersAhead = new TreeSet<>();
+
+  /** The same, without the partitions on which this node lagged before the roll. */
+  private final Set<Integer> awaitedLeaderIds = new TreeSet<>();
 
   /** The number of partitions whose ISR this node has joined without having caught up. */
   private int catchingUp;
@@ -73,8 +77,12 @@ final class ReplicationChecks {
     }
     if (partition.lags(node.id())) {
       leadersAhead.add(partition.leaderId());
+      if (!changed.history().health().tolerated().outOfSync(node.id()).contains(partition)) {
+        awaitedLeaderIds.add(partition.leaderId());
+      }
     } else if (table.isCatchingUp(partition, node.id())) {
       leadersAhead.add(partition.leaderId());
+      awaitedLeaderIds.add(partition.leaderId());
       catchingUp++;
     }
   }
@@ -155,7 +163,7 @@ final class ReplicationChecks {
       if (!snapshot.hasActiveController()) {
         hint = "Sluice sees no leader of the metadata quorum, without which no ISR can change";
       }
-      return new CheckResult.Pending(condition, outOfSync.count(), Optional.of(hint));
+      return compareWithControls(new CheckResult.Pending(condition, outOfSync.count(), Optional.of(hint)));
     }
     if (catchingUp > 0) {
       // If the node led now, the current leaders would truncate the records that the node lacks.
@@ -163,7 +171,7 @@ final class ReplicationChecks {
           "in the ISR, but still copying "
               + partitions(catchingUp)
               + describeLag(node.checks().lag());
-      return CheckResult.Pending.onOtherNodes(condition, catchingUp, leadersAhead);
+      return compareWithControls(CheckResult.Pending.onOtherNodes(condition, catchingUp, leadersAhead));
     }
     boolean comparedOnlyCounts = !healthBeforeRoll.outOfSync(node.id()).isComplete();
     if (comparedOnlyCounts && table.outOfSyncCount(node.id()) > 0) {
@@ -171,6 +179,23 @@ final class ReplicationChecks {
           "it lagged on too many partitions before the roll to compare them by name");
     }
     return CheckResult.passed();
+  }
+
+  /** Withholds the blame for a lag if the controls cannot follow the same leaders. */
+  private CheckResult compareWithControls(CheckResult.Pending lagging) {
+    Instant cutoff = snapshot.now().minus(changed.policy().timeouts().checkTimeout());
+    Optional<String> sharedCause = changed.controls().compareReplication(awaitedLeaderIds, cutoff);
+    if (sharedCause.isEmpty()) {
+      return lagging;
+    }
+    // No follower has been seen to fetch at its first measurement, so name no suspect that early.
+    Optional<ReplicaLag> lag = node.checks().lag();
+    boolean hasLasted = lag.isPresent() && !lag.get().measuredSince().isAfter(cutoff);
+    String condition = lagging.condition();
+    if (hasLasted) {
+      condition += "; " + sharedCause.get();
+    }
+    return new CheckResult.SharedFailure(sharedCause.get(), condition, lagging.remaining());
   }
 
   /** Checks that the node's partitions have a leader, unless they had none before the roll. */

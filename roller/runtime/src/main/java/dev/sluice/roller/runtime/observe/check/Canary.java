@@ -4,8 +4,10 @@ package dev.sluice.roller.runtime.observe.check;
 import static java.util.Objects.requireNonNull;
 
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
+import dev.sluice.roller.planner.snapshot.ConnectionFailure;
 import dev.sluice.roller.runtime.client.AdminClients;
 import dev.sluice.roller.runtime.client.ClientSettings;
+import dev.sluice.roller.runtime.client.ConnectionProbe;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner;
 import dev.sluice.roller.runtime.model.CanaryStats;
 import dev.sluice.roller.runtime.model.RollNode;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -28,6 +31,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 
@@ -113,6 +117,20 @@ final class Canary implements AutoCloseable {
     allWorkers()
         .filter(worker -> worker.brokerId() == brokerId)
         .forEach(worker -> worker.requireNewConnections(List.of(changedAt, process)));
+  }
+
+  /** Tries a new connection to a broker with one canary's settings. May be called on any thread. */
+  Optional<ConnectionFailure> findConnectionFailure(String name, int brokerId, Duration limit) {
+    for (var client : workers.entrySet()) {
+      for (CanaryWorker worker : client.getValue()) {
+        Optional<Node> broker = worker.brokerAddress();
+        if (client.getKey().name().equals(name) && worker.brokerId() == brokerId && broker.isPresent()) {
+          Map<String, Object> config = requireNonNull(configs.get(client.getKey()));
+          return ConnectionProbe.findFailure(broker.get(), config, limit);
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns the figures of all workers since the last call. */

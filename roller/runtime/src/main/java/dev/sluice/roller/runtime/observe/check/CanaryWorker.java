@@ -67,6 +67,9 @@ final class CanaryWorker {
   private long successes;
   private Counts counts = Counts.ZERO;
 
+  /** The broker's address on the canary's listener, as of the last time that the broker led. */
+  private Optional<Node> brokerAddress = Optional.empty();
+
   /** Identifies the change that the clients must have connected after. */
   private List<Instant> generation = List.of();
 
@@ -88,6 +91,16 @@ final class CanaryWorker {
 
   int brokerId() {
     return brokerId;
+  }
+
+  synchronized Optional<Node> brokerAddress() {
+    return brokerAddress;
+  }
+
+  private synchronized void onLeader(Node leader) {
+    if (leader.id() == brokerId) {
+      brokerAddress = Optional.of(leader);
+    }
   }
 
   /**
@@ -204,6 +217,7 @@ final class CanaryWorker {
       String step = "produce";
       try {
         leader = leaderOf(producer, partition);
+        onLeader(leader);
         long offset = produce(leader.id());
         step = "consume";
         consume(consumer, partition, offset);

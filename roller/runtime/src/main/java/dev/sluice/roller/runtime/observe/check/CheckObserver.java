@@ -55,6 +55,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   private final ParallelProbeRunner runner;
   private final Optional<Canary> canary;
   private final Optional<VerifyHookMonitor> hook;
+  private final AccessMonitor access;
 
   private final RemoteStorageMonitor remoteStorage = new RemoteStorageMonitor();
   private final LagTracker lag = new LagTracker();
@@ -105,6 +106,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     }
     this.listeners =
         new ListenerMonitor(target.adminClients(), target.clusterId(), target.timeout(), clock);
+    this.access = new AccessMonitor(target.adminClients(), listeners, canary, target.timeout(), clock);
     this.storage =
         new StorageMonitor(target.adminClients(), target.platform(), target.timeout(), clock);
     this.shutdowns = new ShutdownMonitor(target.platform());
@@ -169,6 +171,10 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
       NodeChecks checks =
           collectChecks(node, history.forNode(id), snapshot, changedBrokerIds.contains(id));
       nodes.put(id, snapshot.node(id).withChecks(checks));
+    }
+    for (var report : access.probe(observation.nodes(), nodes, history, policy).entrySet()) {
+      nodes.computeIfPresent(
+          report.getKey(), (_, node) -> node.withChecks(node.checks().withAccess(report.getValue())));
     }
     // These probes can be slow. Give the snapshot the current time, so that the planner notices if
     // the values that were read before them have become too old.
@@ -285,6 +291,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   public void close() {
     canary.ifPresent(Canary::close);
     hook.ifPresent(VerifyHookMonitor::close);
+    access.close();
     listeners.close();
     storage.close();
     shutdowns.close();

@@ -52,6 +52,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a report on the listeners of each node. A process is probed once, and then again only while
@@ -61,6 +63,8 @@ final class ListenerMonitor implements AutoCloseable {
 
   /** How often a node that passes is probed again, so that a soak notices a later failure. */
   private static final Duration REPEAT_INTERVAL = Duration.ofSeconds(5);
+
+  private static final Logger LOG = LoggerFactory.getLogger(ListenerMonitor.class);
 
   private final AdminClients adminClients;
   private final String clusterId;
@@ -163,6 +167,21 @@ final class ListenerMonitor implements AutoCloseable {
       int nodeId = probe.getKey();
       PlatformStatus process = snapshot.node(nodeId).platform().toOptional().orElseThrow();
       entries.put(nodeId, new Entry(process.since(), probe.getValue().await()));
+    }
+  }
+
+  /**
+   * Tests a control's listeners now, if it can describe them. The node's report stays as it is,
+   * because a failure in a baseline would switch that check off. May be called on any thread.
+   */
+  Optional<ListenerReport> probeAgain(RollNode node, List<ListenerProperty> properties)
+      throws InterruptedException {
+    var target = new AdvertisedListenerProbe.Target(clusterId, node, Optional.of(properties));
+    try {
+      return Optional.of(probeNode(target, Set.of()).report());
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("Cannot test the listeners of node {}", node.id(), e);
+      return Optional.empty();
     }
   }
 
