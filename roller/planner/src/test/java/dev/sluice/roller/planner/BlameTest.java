@@ -8,6 +8,7 @@ import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.Incident;
+import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.SafetyRule;
@@ -19,6 +20,7 @@ import dev.sluice.roller.planner.snapshot.ConnectionFailure.Kind;
 import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.NodeChecks.HookResult;
 import dev.sluice.roller.planner.snapshot.ReplicationStatus;
+import dev.sluice.roller.planner.snapshot.ReplicationThrottle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -147,6 +149,60 @@ class BlameTest {
     var retry = roll.resumeWithWaivers().finish();
     assertThat(retry.restartOrder()).isEmpty();
     assertThat(retry.remedies()).contains(new Remedy.Exempt(1, "take 1 partition (a-0) offline"));
+  }
+
+  @Test
+  void shouldSayThatWritesFailBehindSlowLeader() {
+    var roll = begin(cluster.topic("a", 2, replicas(1, 2, 3), 1, 2, 3));
+    cluster.replication(1, new ReplicationStatus(true, Set.of("a-0")));
+    assertThat(roll.step().message()).contains("acks=all writes are slow or time out");
+    cluster.isr("a", 1).fallsBehind(2).fallsBehind(3);
+
+    assertThat(roll.step().message()).contains("acks=all writes fail");
+    assertFailure(roll, Failure.Type.UNCONFIRMED, "acks=all writes fail");
+    assertThat(roll.lastMessage()).doesNotContain("healthy");
+  }
+
+  @Test
+  void shouldNameOnlyThrottlesThatApplyToAwaitedReplicas() {
+    var roll = begin(cluster.topic("a", 1, replicas(2, 1, 3), 1, 2, 3));
+    cluster.isr("a", 2, 3).fallsBehind(1);
+    assertThat(roll.step().message()).doesNotContain("throttle", "writes");
+
+    cluster.throttled(ReplicationThrottle.LEADER, 1, 2, 3);
+
+    assertThat(roll.step().message()).contains("with a replication throttle on node 2,");
+  }
+
+  @Test
+  void shouldWarnOfThrottleOnlyIfBrokerIsToRestart() {
+    cluster.throttled(ReplicationThrottle.FOLLOWER, 2, 3);
+    var roll = begin(cluster);
+
+    assertThat(NodeAssessment.configWarnings(roll.lastDecision().nodes()))
+        .singleElement()
+        .asString()
+        .contains("nodes 2, 3", "follower.replication.throttled.rate");
+    assertThat(NodeAssessment.configWarnings(roll.finish().lastDecision().nodes())).isEmpty();
+  }
+
+  @Test
+  void shouldNameStalledBrokerIfCanaryFailsOnPartitionOfAnother() {
+    cluster.withCanary().canaryNeverWorked(1).canaryFails(true, 1);
+    cluster.unresponsive(3).agentUnavailable(3);
+
+    assertThat(idleRoll().finish().lastMessage()).startsWith("halted: node 3 is down, stalled");
+  }
+
+  @Test
+  void shouldNameStalledFollowerInIncidentOfCanary() {
+    cluster.topic("a", 1, replicas(1, 2, 3), 1, 2, 3).withCanary();
+    var roll = begin(cluster.advanceTime(Duration.ofMinutes(1)));
+    cluster.isr("a", 1, 2).canaryFails(true, 1);
+
+    assertThat(roll.finish().history.blockingIncidents())
+        .singleElement()
+        .satisfies(incident -> assertThat(incident.message()).startsWith("node 3 is down, stalled"));
   }
 
   @Test

@@ -38,6 +38,7 @@ import dev.sluice.roller.planner.snapshot.Reassignments.Reassignment;
 import dev.sluice.roller.planner.snapshot.RemoteRead;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import dev.sluice.roller.planner.snapshot.ReplicationStatus;
+import dev.sluice.roller.planner.snapshot.ReplicationThrottle;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
 import dev.sluice.roller.planner.snapshot.ShutdownReport;
 import dev.sluice.roller.planner.snapshot.StartupConfig;
@@ -121,6 +122,7 @@ public final class MockCluster {
     List<String> temporaryDirs = List.of();
     boolean coordinatorsLoaded = true;
     AccessReport access = AccessReport.NONE;
+    Set<ReplicationThrottle> throttles = Set.of();
   }
 
   /**
@@ -682,6 +684,11 @@ public final class MockCluster {
     return this;
   }
 
+  MockCluster throttled(ReplicationThrottle throttle, int... ids) {
+    updateNodes(ids, node -> node.throttles = Set.of(throttle));
+    return this;
+  }
+
   MockCluster permanentError(String error) {
     obstacles = obstacles.plusErrors(List.of(), List.of(error));
     return this;
@@ -843,7 +850,8 @@ public final class MockCluster {
                     node.replicationEndpoint,
                     node.security,
                     List.of(),
-                    replicaLagTime),
+                    replicaLagTime,
+                    node.throttles),
                 checkedAt),
         hasCanary && node.roles.contains(NodeRole.BROKER) ? List.of(canary) : List.of(),
         Optional.of(Observed.known(node.hookResult, checkedAt)).filter(_ -> hasVerifyHook),

@@ -187,7 +187,7 @@ record IncidentDetector(
       // A login that other brokers reject too says nothing about the applications.
       boolean lostLogin = controls.compareCanaryLogin(canary.name()).isPresent();
       if (workedEarlier && !lostLogin && canary.hasFailedFor(timeout, snapshot.now())) {
-        String failure = ClientChecks.describeFailure(canary, node.nodeId());
+        String failure = ClientChecks.describeFailure(canary, node.nodeId(), snapshot);
         String message =
             failure + " (for " + PlannerMessageFormat.duration(timeout) + describeWhen() + ")";
         return Optional.of(incident(Incident.Type.CANARY_ERRORS, restartingIds(), message));

@@ -127,7 +127,7 @@ public sealed interface HaltReason {
           + nodeId
           + " "
           + cause
-          + (type == Failure.Type.UNCONFIRMED ? ". The node may be healthy" : "");
+          + (type == Failure.Type.UNCONFIRMED ? ". Sluice cannot tell whether this node is at fault" : "");
     }
 
     /**

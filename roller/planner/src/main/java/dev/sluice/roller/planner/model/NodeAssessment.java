@@ -13,6 +13,7 @@ import dev.sluice.roller.planner.snapshot.NodeChecks;
 import dev.sluice.roller.planner.snapshot.NodeRole;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.PodStatus;
+import dev.sluice.roller.planner.snapshot.ReplicationThrottle;
 import dev.sluice.roller.planner.snapshot.ServedCertificate;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
 import java.time.Instant;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The state and required action of one node.
@@ -305,7 +307,28 @@ public record NodeAssessment(
     List<String> warnings = new ArrayList<>();
     endangeredIds.forEach((warning, ids) -> warnings.add("Nodes " + ids + ": " + warning));
     warnings.addAll(aboutFiles);
+    describeThrottles(nodes).ifPresent(warnings::add);
     return warnings;
+  }
+
+  /** Names the replication throttles, if a broker is to restart and will have to catch up. */
+  private static Optional<String> describeThrottles(List<NodeAssessment> nodes) {
+    boolean restartsBroker = false;
+    Set<Integer> throttledIds = new TreeSet<>();
+    Set<String> keys = new TreeSet<>();
+    for (NodeAssessment node : nodes) {
+      restartsBroker |= node.isBroker() && node.selected() && node.needsRestart();
+      for (ReplicationThrottle throttle : node.checks().throttles()) {
+        throttledIds.add(node.nodeId());
+        keys.add(throttle.key());
+      }
+    }
+    if (!restartsBroker || throttledIds.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "A replication throttle is set on %s, so a restarted broker may catch up slowly. Unless a reassignment needs it, delete %s with kafka-configs.sh."
+            .formatted(PlannerMessageFormat.nodes(throttledIds), String.join(" and ", keys)));
   }
 
   /** Returns whether the node is known to have no desired configuration. */

@@ -23,6 +23,7 @@ import java.util.TreeMap;
  * @param security the settings that {@link SecurityConfigs} compares; empty if they cannot be read
  * @param certificates what each TLS listener presented, if Sluice could reach it
  * @param replicaLagTime the node's {@code replica.lag.time.max.ms}; empty if it cannot be read
+ * @param throttles the replication throttles that are set on the node
  */
 public record ListenerReport(
     List<Check> checks,
@@ -30,7 +31,8 @@ public record ListenerReport(
     Optional<String> replicationEndpoint,
     Map<String, String> security,
     List<ServedCertificate> certificates,
-    Optional<Duration> replicaLagTime) {
+    Optional<Duration> replicaLagTime,
+    Set<ReplicationThrottle> throttles) {
 
   public static final ListenerReport EMPTY =
       new ListenerReport(List.of(), Optional.empty(), Optional.empty());
@@ -44,6 +46,18 @@ public record ListenerReport(
     checks = List.copyOf(checks);
     certificates = List.copyOf(certificates);
     security = Collections.unmodifiableMap(new TreeMap<>(security));
+    throttles = Set.copyOf(throttles);
+  }
+
+  /** Creates the report of a node without replication throttles. */
+  public ListenerReport(
+      List<Check> checks,
+      Optional<String> obstacle,
+      Optional<String> replicationEndpoint,
+      Map<String, String> security,
+      List<ServedCertificate> certificates,
+      Optional<Duration> replicaLagTime) {
+    this(checks, obstacle, replicationEndpoint, security, certificates, replicaLagTime, Set.of());
   }
 
   /** Creates a report without any of the node's settings or certificates. */

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -127,6 +128,11 @@ public record NodeChecks(
   /** Returns the broker's {@code replica.lag.time.max.ms}, if it is known. */
   public Optional<Duration> replicaLagTime() {
     return listeners.toOptional().flatMap(ListenerReport::replicaLagTime);
+  }
+
+  /** Returns the replication throttles that are known to be set on the broker. */
+  public Set<ReplicationThrottle> throttles() {
+    return listeners.toOptional().orElse(ListenerReport.EMPTY).throttles();
   }
 
   /** Returns why the latest run of the verify hook failed, if it did. */

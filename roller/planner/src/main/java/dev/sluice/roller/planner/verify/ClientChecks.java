@@ -7,6 +7,7 @@ import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.config.ConfigApprovals;
 import dev.sluice.roller.planner.config.DestructiveValue;
 import dev.sluice.roller.planner.config.SecurityConfigs;
+import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
@@ -317,16 +318,35 @@ public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
     for (NodeStatus node : snapshot.nodes().values()) {
       for (CanaryStatus canary : node.checks().canaries()) {
         if (fails.test(canary)) {
-          return Optional.of(describeFailure(canary, node.id()));
+          return Optional.of(describeFailure(canary, node.id(), snapshot));
         }
       }
     }
     return Optional.empty();
   }
 
-  public static String describeFailure(CanaryStatus canary, int brokerId) {
-    return "the canary %s fails on the partition of node %d: %s"
-        .formatted(canary.name(), brokerId, canary.error().orElseThrow());
+  /**
+   * Describes a canary's error, after the other brokers that may explain it. A write also needs the
+   * partition's followers, and a commit needs the group's coordinator.
+   */
+  public static String describeFailure(
+      CanaryStatus canary, int brokerId, ClusterSnapshot snapshot) {
+    String failure =
+        "the canary %s fails on the partition of node %d: %s"
+            .formatted(canary.name(), brokerId, canary.error().orElseThrow());
+    Set<Integer> troubledIds = new TreeSet<>();
+    for (NodeStatus other : snapshot.nodes().values()) {
+      boolean isDown = !other.responds() || other.isFenced();
+      boolean lags = snapshot.knownPartitions().outOfSyncCount(other.id()) > 0;
+      if (other.id() != brokerId && other.isBroker() && (isDown || lags)) {
+        troubledIds.add(other.id());
+      }
+    }
+    if (troubledIds.isEmpty()) {
+      return failure;
+    }
+    return "%s %s down, stalled or out of sync, which may be why %s"
+        .formatted(PlannerMessageFormat.nodes(troubledIds), troubledIds.size() == 1 ? "is" : "are", failure);
   }
 
   /** Returns the value of an observation, unless it is missing or predates the change. */

@@ -17,6 +17,7 @@ import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
+import dev.sluice.roller.planner.snapshot.ReplicationThrottle;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
@@ -50,6 +51,9 @@ final class ReplicationChecks {
   /** The number of partitions that prefer this node as their leader, but have another leader. */
   private int awaitingLeadership;
 
+  /** The number of this node's partitions that have a leader, but are below min ISR. */
+  private int rejectingWrites;
+
   private boolean leadsInSyncFollower;
 
   ReplicationChecks(ChangedNode changed) {
@@ -68,6 +72,9 @@ final class ReplicationChecks {
       return;
     }
     leadsInSyncFollower |= partition.isLedBy(node.id()) && partition.isrSize() > 1;
+    if (partition.rejectsWrites()) {
+      rejectingWrites++;
+    }
     if (partition.awaitsPreferredLeader(node.id())) {
       awaitingLeadership++;
     }
@@ -156,6 +163,8 @@ final class ReplicationChecks {
       String condition =
           "not yet in the ISR of "
               + partitions(outOfSync.count())
+              + (rejectingWrites > 0 ? ", and acks=all writes fail on " + rejectingWrites : "")
+              + describeThrottle(awaitedLeaderIds, Set.of(node.id()))
               + describeLag(node.checks().lag());
       String hint =
           "check that it can reach the leaders of %s on %s, and log in to them"
@@ -257,10 +266,12 @@ final class ReplicationChecks {
         node.checks().followerLag().values().stream()
             .min(Comparator.comparingLong(ReplicaLag::records));
     String condition =
-        "waiting for its followers on %s to rejoin the ISR of %s%s"
+        "waiting%s for its followers on %s to rejoin the ISR of %s%s%s"
             .formatted(
+                rejectingWrites > 0 ? ", while acks=all writes fail," : "",
                 PlannerMessageFormat.nodes(ids),
                 followers.partitions().describe(),
+                describeThrottle(Set.of(node.id()), ids),
                 describeLag(smallestLag));
     return CheckResult.Pending.onOtherNodes(condition, followers.partitions().count(), ids);
   }
@@ -280,7 +291,7 @@ final class ReplicationChecks {
         });
     followerIds.remove(node.id());
     String condition =
-        "waiting for its followers on %s to keep up with %s"
+        "waiting, while acks=all writes are slow or time out, for its followers on %s to keep up with %s"
             .formatted(
                 PlannerMessageFormat.nodes(followerIds),
                 new PartitionSet(heldBack, heldBack.size()).describe());
@@ -306,6 +317,27 @@ final class ReplicationChecks {
         node.checks().listeners().toOptional().flatMap(ListenerReport::replicationEndpoint);
     return endpoint.isPresent()
         && endpoint.equals(changed.change().baseline().replicationEndpoint());
+  }
+
+  /**
+   * Names the brokers whose throttle may slow the copying, if any. A leader throttles only replicas
+   * that are out of sync (ReplicaManager.shouldLeaderThrottle), so a throttle that a reassignment
+   * has left behind can go unnoticed until a restart.
+   */
+  private String describeThrottle(Set<Integer> leaderIds, Set<Integer> followerIds) {
+    Set<Integer> throttledIds = new TreeSet<>();
+    for (NodeStatus broker : snapshot.nodes().values()) {
+      Set<ReplicationThrottle> throttles = broker.checks().throttles();
+      boolean asLeader = leaderIds.contains(broker.id()) && throttles.contains(ReplicationThrottle.LEADER);
+      boolean asFollower = followerIds.contains(broker.id()) && throttles.contains(ReplicationThrottle.FOLLOWER);
+      if (asLeader || asFollower) {
+        throttledIds.add(broker.id());
+      }
+    }
+    if (throttledIds.isEmpty()) {
+      return "";
+    }
+    return ", with a replication throttle on " + PlannerMessageFormat.nodes(throttledIds);
   }
 
   private static String partitions(int count) {

@@ -15,6 +15,7 @@ import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.ReplicationThrottle;
 import dev.sluice.roller.planner.snapshot.ServedCertificate;
 import dev.sluice.roller.runtime.client.AdminClients;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner;
@@ -29,6 +30,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -230,7 +232,8 @@ final class ListenerMonitor implements AutoCloseable {
         result.report().replicationEndpoint(),
         result.report().security(),
         result.report().certificates(),
-        result.report().replicaLagTime());
+        result.report().replicaLagTime(),
+ result.report().throttles());
   }
 
   private Optional<String> findAddressConflict(int nodeId, @Nullable String endpoint) {
@@ -298,7 +301,8 @@ final class ListenerMonitor implements AutoCloseable {
               replication,
               security,
               certificates,
-              replicaLagTime(config));
+              replicaLagTime(config),
+ throttlesOf(configEntries));
       Map<String, String> endpoints = new HashMap<>();
       listeners.forEach(listener -> endpoints.put(listener.name(), endpoint(listener)));
       return new Result(report, endpoints);
@@ -348,6 +352,25 @@ final class ListenerMonitor implements AutoCloseable {
     return Optional.of(Duration.ofMillis(Long.parseLong(millis)));
   }
 
+  /** Kafka applies a throttle only if it is set dynamically (QuotaConfig). */
+  static Set<ReplicationThrottle> throttlesOf(Collection<ConfigEntry> entries) {
+    Set<ReplicationThrottle> throttles = EnumSet.noneOf(ReplicationThrottle.class);
+    for (ConfigEntry entry : entries) {
+      boolean isUnlimited = Long.toString(Long.MAX_VALUE).equals(entry.value());
+      for (ReplicationThrottle throttle : ReplicationThrottle.values()) {
+        if (entry.name().equals(throttle.key()) && isDynamic(entry) && !isUnlimited) {
+          throttles.add(throttle);
+        }
+      }
+    }
+    return throttles;
+  }
+
+  private static boolean isDynamic(ConfigEntry entry) {
+    return entry.source() == ConfigSource.DYNAMIC_BROKER_CONFIG
+        || entry.source() == ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
+  }
+
   private static Optional<Check> findPassed(List<Check> checks, ListenerProperty property) {
     return checks.stream()
         .filter(check -> check.property().equals(property) && check.failure().isEmpty())
@@ -384,10 +407,7 @@ final class ListenerMonitor implements AutoCloseable {
       // A default that a new Kafka version changes is not the operator's change.
       return Optional.empty();
     }
-    boolean isOverridden =
-        entry.source() == ConfigSource.DYNAMIC_BROKER_CONFIG
-            || entry.source() == ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
-    if (!isOverridden) {
+    if (!isDynamic(entry)) {
       return Optional.of(Objects.toString(entry.value(), SecurityConfigs.HIDDEN));
     }
     for (ConfigEntry.ConfigSynonym synonym : entry.synonyms()) {
