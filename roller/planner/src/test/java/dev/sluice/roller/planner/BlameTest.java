@@ -171,7 +171,7 @@ class BlameTest {
 
     cluster.throttled(ReplicationThrottle.LEADER, 1, 2, 3);
 
-    assertThat(roll.step().message()).contains("with a replication throttle on node 2,");
+    assertThat(roll.step().message()).endsWith("with a replication throttle on node 2");
   }
 
   @Test
@@ -202,7 +202,8 @@ class BlameTest {
 
     assertThat(roll.finish().history.blockingIncidents())
         .singleElement()
-        .satisfies(incident -> assertThat(incident.message()).startsWith("node 3 is down, stalled"));
+        .satisfies(
+            incident -> assertThat(incident.message()).startsWith("node 3 is down, stalled"));
   }
 
   @Test

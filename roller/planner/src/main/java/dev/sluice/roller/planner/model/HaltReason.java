@@ -127,7 +127,9 @@ public sealed interface HaltReason {
           + nodeId
           + " "
           + cause
-          + (type == Failure.Type.UNCONFIRMED ? ". Sluice cannot tell whether this node is at fault" : "");
+          + (type == Failure.Type.UNCONFIRMED
+              ? ". Sluice cannot tell whether this node is at fault"
+              : "");
     }
 
     /**

@@ -75,7 +75,23 @@ public record NodeAssessment(
       NodeChecks checks,
       Optional<String> failedCheck,
       FollowerStatus followers) {
-    this(nodeId, roles, selected, state, requiredAction, configDiff, platform, outOfSyncCount, fenced, servesRequests, change, server, checks, failedCheck, followers, Optional.empty());
+    this(
+        nodeId,
+        roles,
+        selected,
+        state,
+        requiredAction,
+        configDiff,
+        platform,
+        outOfSyncCount,
+        fenced,
+        servesRequests,
+        change,
+        server,
+        checks,
+        failedCheck,
+        followers,
+        Optional.empty());
   }
 
   /**
@@ -247,8 +263,8 @@ public record NodeAssessment(
 
   /** Describes the state in a clause, with the check that keeps the node from being ready. */
   public String stateMessage() {
-    if (sharedCause.isPresent() && !state.isServing()) {
-      return "not verified, because " + sharedCause.get();
+    if (sharedCause.isPresent()) {
+      return "held up, because %s; it is %s".formatted(sharedCause.get(), state.message());
     }
     if (failedCheck.isPresent() && !(state instanceof NodeState.Faulty)) {
       return "failing a check: " + failedCheck.get();

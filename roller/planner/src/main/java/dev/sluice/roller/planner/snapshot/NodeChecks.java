@@ -76,7 +76,19 @@ public record NodeChecks(
       CoordinatorReport coordinators,
       Observed<List<RemoteRead>> remoteReads,
       List<String> temporaryDirs) {
-    this(listeners, canaries, hook, storage, shutdown, lag, followerLag, coordinatorsLoaded, coordinators, remoteReads, temporaryDirs, AccessReport.NONE);
+    this(
+        listeners,
+        canaries,
+        hook,
+        storage,
+        shutdown,
+        lag,
+        followerLag,
+        coordinatorsLoaded,
+        coordinators,
+        remoteReads,
+        temporaryDirs,
+        AccessReport.NONE);
   }
 
   /** Creates the checks of a node for which no coordinator has a fault, and no topic is tiered. */
@@ -122,7 +134,19 @@ public record NodeChecks(
   }
 
   public NodeChecks withAccess(AccessReport newAccess) {
-    return new NodeChecks(listeners, canaries, hook, storage, shutdown, lag, followerLag, coordinatorsLoaded, coordinators, remoteReads, temporaryDirs, newAccess);
+    return new NodeChecks(
+        listeners,
+        canaries,
+        hook,
+        storage,
+        shutdown,
+        lag,
+        followerLag,
+        coordinatorsLoaded,
+        coordinators,
+        remoteReads,
+        temporaryDirs,
+        newAccess);
   }
 
   /** Returns the broker's {@code replica.lag.time.max.ms}, if it is known. */

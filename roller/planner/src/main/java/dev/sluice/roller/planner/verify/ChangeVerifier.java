@@ -33,8 +33,8 @@ import java.util.Optional;
  * costs only a halt or a rollback, because no verdict lifts a safety rule.
  *
  * <p>{@link CheckRunner} runs the checks, {@link ProgressTracker} updates the timers, {@link
- * FailureDetector} finds a failure, {@link Controls} may withhold the blame for it, and {@link RepairRules} decides whether the node may restart
- * again.
+ * FailureDetector} finds a failure, {@link Controls} may withhold the blame for it, and {@link
+ * RepairRules} decides whether the node may restart again.
  */
 public final class ChangeVerifier {
 
@@ -52,7 +52,11 @@ public final class ChangeVerifier {
    * @param failedCheck why a check fails now
    * @param sharedCause what the node's failure has in common with that of its {@link Controls}
    */
-  public record Verdict(Optional<NodeEvent> event, NodeState state, Optional<String> failedCheck, Optional<String> sharedCause) {}
+  public record Verdict(
+      Optional<NodeEvent> event,
+      NodeState state,
+      Optional<String> failedCheck,
+      Optional<String> sharedCause) {}
 
   private ChangeVerifier(ChangedNode node) {
     var checks = new CheckRunner(node);
@@ -184,7 +188,9 @@ public final class ChangeVerifier {
           node.change(), failures.unconfirmedIfQuorumWasDown(failure.get()));
     }
     boolean isLockedOut = !node.snapshot().obstacles().permanentErrors().isEmpty();
-    if (isLockedOut && findings.check() == Check.REGISTRATION && findings.sharedCause().isPresent()) {
+    if (isLockedOut
+        && findings.check() == Check.REGISTRATION
+        && findings.sharedCause().isPresent()) {
       // Kafka has kept rejecting Sluice's login, which neither a wait nor a repair can change.
       return new NodeEvent.CheckFailed(node.change(), failures.timeout(state));
     }

@@ -58,15 +58,11 @@ sealed interface CheckResult {
    * the roll halts without blaming the node.
    *
    * @param sharedCause what the failures have in common
+   * @param condition what the node itself lacks
    * @param remaining as for {@link Pending}
    */
   record SharedFailure(String sharedCause, String condition, long remaining)
-      implements CheckResult {
-
-    SharedFailure(String sharedCause) {
-      this(sharedCause, sharedCause, 0);
-    }
-  }
+      implements CheckResult {}
 
   /**
    * The check fails now, but a node that has just started may recover. The node fails if the check

@@ -68,7 +68,7 @@ public final class CheckRunner {
     boolean mayRun = platform.isEmpty() || platform.get().isRunning();
     Optional<String> sharedCause = node.controls().compareOwnLogin();
     if (mayRun && sharedCause.isPresent()) {
-      return new CheckResult.SharedFailure(sharedCause.get());
+      return new CheckResult.SharedFailure(sharedCause.get(), "not serving", 0);
     }
     Optional<String> startupFailure = startup.findStartupFailure();
     if (startupFailure.isPresent()) {
@@ -136,7 +136,10 @@ public final class CheckRunner {
       case REPLICATION -> replication.highWatermarks();
       case REMOTE_STORAGE -> RemoteStorageCheck.check(node);
       case COORDINATORS -> CoordinatorCheck.check(node.status());
-      case CANARY -> judgeWithHost(node.clients().canary(node.canaryStart(), node.controls()), !node.status().checks().canaries().isEmpty());
+      case CANARY ->
+          judgeWithHost(
+              node.clients().canary(node.canaryStart(), node.controls()),
+              !node.status().checks().canaries().isEmpty());
       case HOOK -> judgeWithHost(node.clients().hook(), node.status().checks().hook().isPresent());
       case READY_TIME -> new WatchChecks(node).readyTime(replication);
       case SHUTDOWN -> ShutdownCheck.check(node.change());

@@ -159,7 +159,7 @@ public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
       CheckResult result = checkCanary(canary, countsAfterChange(canary, startCounts));
       Optional<String> sharedCause = controls.compareCanaryLogin(canary.name());
       if (result.failure().isPresent() && sharedCause.isPresent()) {
-        overall = new CheckResult.SharedFailure(sharedCause.get());
+        overall = new CheckResult.SharedFailure(sharedCause.get(), result.failure().get(), 0);
       } else if (result.failure().isPresent()) {
         return result;
       } else if (overall.allowsNextCheck() && !(result instanceof CheckResult.Passed)) {
@@ -346,7 +346,10 @@ public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
       return failure;
     }
     return "%s %s down, stalled or out of sync, which may be why %s"
-        .formatted(PlannerMessageFormat.nodes(troubledIds), troubledIds.size() == 1 ? "is" : "are", failure);
+        .formatted(
+            PlannerMessageFormat.nodes(troubledIds),
+            troubledIds.size() == 1 ? "is" : "are",
+            failure);
   }
 
   /** Returns the value of an observation, unless it is missing or predates the change. */

@@ -7,6 +7,7 @@ import dev.sluice.roller.planner.model.FollowerStatus;
 import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.model.SafetyRule;
+import dev.sluice.roller.planner.policy.RollTimeouts;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
@@ -18,6 +19,7 @@ import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.QuorumStatus;
 import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import dev.sluice.roller.planner.snapshot.ReplicationThrottle;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
@@ -163,16 +165,19 @@ final class ReplicationChecks {
       String condition =
           "not yet in the ISR of "
               + partitions(outOfSync.count())
-              + (rejectingWrites > 0 ? ", and acks=all writes fail on " + rejectingWrites : "")
-              + describeThrottle(awaitedLeaderIds, Set.of(node.id()))
-              + describeLag(node.checks().lag());
+              + describeLag(node.checks().lag())
+              + describeThrottle(awaitedLeaderIds, Set.of(node.id()));
+      if (rejectingWrites > 0) {
+        condition += "; acks=all writes fail on " + partitions(rejectingWrites);
+      }
       String hint =
           "check that it can reach the leaders of %s on %s, and log in to them"
               .formatted(outOfSync.describe(), PlannerMessageFormat.nodes(leadersAhead));
       if (!snapshot.hasActiveController()) {
         hint = "Sluice sees no leader of the metadata quorum, without which no ISR can change";
       }
-      return compareWithControls(new CheckResult.Pending(condition, outOfSync.count(), Optional.of(hint)));
+      return compareWithControls(
+          new CheckResult.Pending(condition, outOfSync.count(), Optional.of(hint)));
     }
     if (catchingUp > 0) {
       // If the node led now, the current leaders would truncate the records that the node lacks.
@@ -180,7 +185,8 @@ final class ReplicationChecks {
           "in the ISR, but still copying "
               + partitions(catchingUp)
               + describeLag(node.checks().lag());
-      return compareWithControls(CheckResult.Pending.onOtherNodes(condition, catchingUp, leadersAhead));
+      return compareWithControls(
+          CheckResult.Pending.onOtherNodes(condition, catchingUp, leadersAhead));
     }
     boolean comparedOnlyCounts = !healthBeforeRoll.outOfSync(node.id()).isComplete();
     if (comparedOnlyCounts && table.outOfSyncCount(node.id()) > 0) {
@@ -192,19 +198,20 @@ final class ReplicationChecks {
 
   /** Withholds the blame for a lag if the controls cannot follow the same leaders. */
   private CheckResult compareWithControls(CheckResult.Pending lagging) {
-    Instant cutoff = snapshot.now().minus(changed.policy().timeouts().checkTimeout());
+    // No follower has been seen to fetch at its first measurement, so name no suspect that early.
+    // The repair delay is never longer than the timeout after which the node would be blamed.
+    RollTimeouts timeouts = changed.policy().timeouts();
+    Duration stalledFor = changed.previous().progress().stalledFor(snapshot.now());
+    if (stalledFor.compareTo(timeouts.repairDelay()) < 0) {
+      return lagging;
+    }
+    Instant cutoff = snapshot.now().minus(timeouts.checkTimeout());
     Optional<String> sharedCause = changed.controls().compareReplication(awaitedLeaderIds, cutoff);
     if (sharedCause.isEmpty()) {
       return lagging;
     }
-    // No follower has been seen to fetch at its first measurement, so name no suspect that early.
-    Optional<ReplicaLag> lag = node.checks().lag();
-    boolean hasLasted = lag.isPresent() && !lag.get().measuredSince().isAfter(cutoff);
-    String condition = lagging.condition();
-    if (hasLasted) {
-      condition += "; " + sharedCause.get();
-    }
-    return new CheckResult.SharedFailure(sharedCause.get(), condition, lagging.remaining());
+    return new CheckResult.SharedFailure(
+        sharedCause.get(), lagging.condition(), lagging.remaining());
   }
 
   /** Checks that the node's partitions have a leader, unless they had none before the roll. */
@@ -271,8 +278,8 @@ final class ReplicationChecks {
                 rejectingWrites > 0 ? ", while acks=all writes fail," : "",
                 PlannerMessageFormat.nodes(ids),
                 followers.partitions().describe(),
-                describeThrottle(Set.of(node.id()), ids),
-                describeLag(smallestLag));
+                describeLag(smallestLag),
+                describeThrottle(Set.of(node.id()), ids));
     return CheckResult.Pending.onOtherNodes(condition, followers.partitions().count(), ids);
   }
 
@@ -328,8 +335,10 @@ final class ReplicationChecks {
     Set<Integer> throttledIds = new TreeSet<>();
     for (NodeStatus broker : snapshot.nodes().values()) {
       Set<ReplicationThrottle> throttles = broker.checks().throttles();
-      boolean asLeader = leaderIds.contains(broker.id()) && throttles.contains(ReplicationThrottle.LEADER);
-      boolean asFollower = followerIds.contains(broker.id()) && throttles.contains(ReplicationThrottle.FOLLOWER);
+      boolean asLeader =
+          leaderIds.contains(broker.id()) && throttles.contains(ReplicationThrottle.LEADER);
+      boolean asFollower =
+          followerIds.contains(broker.id()) && throttles.contains(ReplicationThrottle.FOLLOWER);
       if (asLeader || asFollower) {
         throttledIds.add(broker.id());
       }

@@ -42,7 +42,7 @@ public final class ConnectionProbe {
       return failure(Kind.LOGIN, "the connection was closed before it could be used");
     } catch (AuthenticationException e) {
       return failure(Kind.LOGIN, ParallelProbeRunner.errorMessage(e));
-    } catch (KafkaException e) {
+    } catch (KafkaException | IllegalArgumentException e) {
       // The client could not get its credentials. The exception can quote a password.
       return failure(Kind.LOGIN, ClientSettings.describeFailure(e));
     }

@@ -173,7 +173,9 @@ final class AccessMonitor implements AutoCloseable {
     Optional<ConnectionFailure> own = Optional.empty();
     if (attempts.ownLogin) {
       String address = node.address().orElseThrow();
-      var target = new Node(0, requireNonNull(Utils.getHost(address)), requireNonNull(Utils.getPort(address)));
+      var target =
+          new Node(
+              0, requireNonNull(Utils.getHost(address)), requireNonNull(Utils.getPort(address)));
       own = ConnectionProbe.findFailure(target, adminClients.configFor(node), connectionTimeout);
     }
     Map<String, ConnectionFailure> canaries = new HashMap<>();
@@ -185,7 +187,9 @@ final class AccessMonitor implements AutoCloseable {
     Set<ListenerProperty> failed = new HashSet<>();
     if (!attempts.listenerProperties.isEmpty()) {
       List<ListenerProperty> expected = List.copyOf(attempts.listenerProperties);
-      listeners.probeAgain(node, expected).ifPresent(now -> failed.addAll(now.findFailed(expected)));
+      listeners
+          .probeAgain(node, expected)
+          .ifPresent(now -> failed.addAll(now.findFailed(expected)));
       failed.removeAll(listenersBefore.findFailed(expected));
     }
     return new AccessReport(own, canaries, failed);

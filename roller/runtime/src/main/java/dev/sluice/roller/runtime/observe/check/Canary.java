@@ -124,7 +124,9 @@ final class Canary implements AutoCloseable {
     for (var client : workers.entrySet()) {
       for (CanaryWorker worker : client.getValue()) {
         Optional<Node> broker = worker.brokerAddress();
-        if (client.getKey().name().equals(name) && worker.brokerId() == brokerId && broker.isPresent()) {
+        if (client.getKey().name().equals(name)
+            && worker.brokerId() == brokerId
+            && broker.isPresent()) {
           Map<String, Object> config = requireNonNull(configs.get(client.getKey()));
           return ConnectionProbe.findFailure(broker.get(), config, limit);
         }

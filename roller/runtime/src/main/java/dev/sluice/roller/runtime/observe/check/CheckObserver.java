@@ -106,7 +106,8 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     }
     this.listeners =
         new ListenerMonitor(target.adminClients(), target.clusterId(), target.timeout(), clock);
-    this.access = new AccessMonitor(target.adminClients(), listeners, canary, target.timeout(), clock);
+    this.access =
+        new AccessMonitor(target.adminClients(), listeners, canary, target.timeout(), clock);
     this.storage =
         new StorageMonitor(target.adminClients(), target.platform(), target.timeout(), clock);
     this.shutdowns = new ShutdownMonitor(target.platform());
@@ -174,7 +175,8 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     }
     for (var report : access.probe(observation.nodes(), nodes, history, policy).entrySet()) {
       nodes.computeIfPresent(
-          report.getKey(), (_, node) -> node.withChecks(node.checks().withAccess(report.getValue())));
+          report.getKey(),
+          (_, node) -> node.withChecks(node.checks().withAccess(report.getValue())));
     }
     // These probes can be slow. Give the snapshot the current time, so that the planner notices if
     // the values that were read before them have become too old.

@@ -233,7 +233,7 @@ final class ListenerMonitor implements AutoCloseable {
         result.report().security(),
         result.report().certificates(),
         result.report().replicaLagTime(),
- result.report().throttles());
+        result.report().throttles());
   }
 
   private Optional<String> findAddressConflict(int nodeId, @Nullable String endpoint) {
@@ -302,7 +302,7 @@ final class ListenerMonitor implements AutoCloseable {
               security,
               certificates,
               replicaLagTime(config),
- throttlesOf(configEntries));
+              throttlesOf(configEntries));
       Map<String, String> endpoints = new HashMap<>();
       listeners.forEach(listener -> endpoints.put(listener.name(), endpoint(listener)));
       return new Result(report, endpoints);
