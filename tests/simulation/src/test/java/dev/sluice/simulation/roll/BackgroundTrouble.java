@@ -4,6 +4,7 @@ package dev.sluice.simulation.roll;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.VirtualTime;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -11,7 +12,8 @@ import java.util.function.IntPredicate;
 /**
  * What happens to a busy cluster whether or not it is being rolled: brokers pause, lag, crash and
  * return, partitions move, and topics come and go. It spares the nodes that the roll is changing,
- * so none of it is their fault.
+ * so none of it is their fault. A {@link SharedFault} does reach them, but through no fault of
+ * theirs either.
  */
 final class BackgroundTrouble {
 
@@ -25,6 +27,16 @@ final class BackgroundTrouble {
   /** A rebalancer keeps most brokers from being restarted, so only some runs have one. */
   private final boolean movesPartitions;
 
+  /** A fault that makes a changed node fail its checks, and that a control shows too. */
+  private enum SharedFault {
+    NONE,
+    ROLLER_LOGIN_EXPIRES,
+    CANARY_LOGIN_EXPIRES,
+    /** A leader that has passed loses its followers while the next broker is stopped. */
+    LATE_CUT
+  }
+
+  private final SharedFault sharedFault;
   private boolean enabled = true;
 
   BackgroundTrouble(SimKafkaCluster cluster, IntPredicate isBeingChanged) {
@@ -33,15 +45,80 @@ final class BackgroundTrouble {
     this.time = cluster.time;
     this.isBeingChanged = isBeingChanged;
     this.movesPartitions = random.oneIn(2);
+    this.sharedFault =
+        cluster.hasOnlyBackgroundTrouble && random.oneIn(3)
+            ? random.oneOf(List.of(SharedFault.values()))
+            : SharedFault.NONE;
   }
 
+  /** A run with a shared fault has no other trouble, which could take its only control away. */
   void start() {
+    switch (sharedFault) {
+      case NONE -> scheduleTrouble();
+      case ROLLER_LOGIN_EXPIRES, CANARY_LOGIN_EXPIRES ->
+          time.schedule(random.durationMs(0, 120_000), this::expireLogin);
+      case LATE_CUT -> cutOffLeaderOfStoppedBroker();
+    }
+  }
+
+  private void expireLogin() {
+    cluster.trace.append(time.now() + " " + sharedFault);
+    for (SimNode node : cluster.nodes) {
+      if (sharedFault == SharedFault.ROLLER_LOGIN_EXPIRES) {
+        node.rejectsRoller = true;
+      } else {
+        node.rejectsCanarySince = time.now();
+      }
+    }
+    time.schedule(random.durationMs(20_000, 400_000), this::endSharedFault);
+  }
+
+  /** Waits for a partition with writes, a stopped follower, and an in-sync follower as control. */
+  private void cutOffLeaderOfStoppedBroker() {
+    if (!enabled) {
+      return;
+    }
+    for (SimPartition partition : cluster.partitions) {
+      if (partition.hasWrites && !partition.isOffline() && canShowLateCut(partition)) {
+        SimNode leader = cluster.nodes.get(partition.leader);
+        cluster.trace.append(time.now() + " " + sharedFault + " of " + leader);
+        leader.lostItsFollowers = true;
+        return;
+      }
+    }
+    time.schedule(Duration.ofSeconds(1), this::cutOffLeaderOfStoppedBroker);
+  }
+
+  private boolean canShowLateCut(SimPartition partition) {
+    boolean hasStoppedFollower = false;
+    boolean hasControl = false;
+    for (SimNode node : cluster.nodes) {
+      if (node.id != partition.leader && partition.hasReplica(node.id)) {
+        boolean changing = isBeingChanged.test(node.id);
+        hasStoppedFollower |= changing && node.state == SimNode.State.STARTING;
+        hasControl |= !changing && node.isServing() && partition.isInSync(node.id);
+      }
+    }
+    SimNode leader = cluster.nodes.get(partition.leader);
+    boolean leaderHasPassed = leader.startedByRoll && !isBeingChanged.test(leader.id);
+    return leaderHasPassed && hasStoppedFollower && hasControl;
+  }
+
+  private void endSharedFault() {
+    for (SimNode node : cluster.nodes) {
+      node.rejectsRoller = false;
+      node.rejectsCanarySince = Instant.MAX;
+      node.lostItsFollowers = false;
+    }
+  }
+
+  private void scheduleTrouble() {
     time.schedule(
         random.durationMs(2_000, 60_000),
         () -> {
           if (enabled) {
             inject();
-            start();
+            scheduleTrouble();
           }
         });
   }
@@ -49,6 +126,7 @@ final class BackgroundTrouble {
   /** Begins no more trouble, and ends the pauses and stalls. Replicas still have to catch up. */
   void end() {
     enabled = false;
+    endSharedFault();
     for (SimNode node : cluster.nodes) {
       cluster.resume(node);
       node.stalledUntil = Collections.min(List.of(node.stalledUntil, time.now()));

@@ -39,7 +39,7 @@ final class BlameChecker {
 
   void afterObservation() {
     boolean touchedVoter = (touchedNodes & ((1 << cluster.voterCount()) - 1)) != 0;
-    boolean outage = cluster.leader < 0;
+    boolean outage = cluster.leader < 0 || hasCutOffLeader();
     for (SimPartition partition : cluster.partitions) {
       boolean dependsOnTouchedNode = touchedVoter || (partition.replicas & touchedNodes) != 0;
       outage |= dependsOnTouchedNode && partition.isUnderMinIsr(SimKafkaCluster.ALL_NODES);
@@ -73,6 +73,9 @@ final class BlameChecker {
     if (!(decision instanceof RollDecision.Halt halt)) {
       return;
     }
+    if (halt.reason().condition() instanceof HaltReason.RestartFailed failed) {
+      checkSharedCause(halt, halt.nodes().get(failed.nodeId()));
+    }
     if (halt.reason().condition() instanceof HaltReason.Incidents(var incidents)) {
       for (Incident incident : incidents) {
         ROLL_FINISHES_AFTER_TROUBLE.require(
@@ -82,6 +85,26 @@ final class BlameChecker {
         && !(cluster.hadLongStall && halt.reason() instanceof HaltReason.RolledBack)) {
       ROLL_FINISHES_AFTER_TROUBLE.require(++haltsSinceTroubleEnded <= allowedHalts, halt::message);
     }
+  }
+
+  /** If a control shares the failure of a node, the halt must begin with the common cause. */
+  private void checkSharedCause(RollDecision.Halt halt, NodeAssessment failed) {
+    boolean hasControl =
+        halt.nodes().stream()
+            .anyMatch(
+                node ->
+                    node.change().pending().isEmpty()
+                        && cluster.nodes.get(node.nodeId()).isServing());
+    SimNode node = cluster.nodes.get(failed.nodeId());
+    boolean sharesLogin = node.rejectsRoller && node.isServing() && hasControl;
+    boolean sharesLeader = hasCutOffLeader() && failed.awaits(Check.ISR);
+    NO_BLAME_FOR_OTHER_NODES_TROUBLE.require(
+        !(sharesLogin || sharesLeader) || failed.sharedCause().isPresent(),
+        () -> "names no common cause: " + halt.message());
+  }
+
+  private boolean hasCutOffLeader() {
+    return cluster.nodes.stream().anyMatch(node -> node.lostItsFollowers);
   }
 
   private boolean isJustified(Incident incident) {

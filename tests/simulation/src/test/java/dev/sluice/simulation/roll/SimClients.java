@@ -28,6 +28,7 @@ import java.util.function.IntPredicate;
 final class SimClients {
 
   static final String LISTENER = "CLIENT";
+  static final String CANARY = "client";
   static final String AUTHORIZER = "authorizer.class.name";
 
   private static final ListenerProperty CONNECTS =
@@ -283,11 +284,13 @@ final class SimClients {
     /** Another broker leads the canary's partition while the node does not serve. */
     private CanaryStatus canary(SimNode node) {
       Instant now = cluster.time.now();
-      if ((node.isServing() && has(node, Symptom.CANARY_FAILS))
+      // The connections to the other brokers stay open, and so outlive the canary's login.
+      boolean loginFails = node.stateChangedAt.isAfter(node.rejectsCanarySince);
+      if ((node.isServing() && (has(node, Symptom.CANARY_FAILS) || loginFails))
           || now.isBefore(canaryOutageEnds.getOrDefault(node.id, now))) {
         Instant since = failingSince.computeIfAbsent(node.id, _ -> now);
         return new CanaryStatus(
-            "client",
+            CANARY,
             now,
             CanaryStatus.Route.OTHER_BROKER,
             counts.getOrDefault(node.id, CanaryStatus.Counts.ZERO),
@@ -313,7 +316,7 @@ final class SimClients {
                   new CanaryStatus.Counts(
                       a.clean() + b.clean(), a.disturbed() + b.disturbed(), false));
       return new CanaryStatus(
-          "client",
+          CANARY,
           now,
           node.isServing() ? CanaryStatus.Route.OWN_BROKER : CanaryStatus.Route.OTHER_BROKER,
           total,

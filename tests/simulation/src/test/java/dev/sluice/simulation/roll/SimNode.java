@@ -147,6 +147,15 @@ final class SimNode {
   /** It answers requests, but fetches nothing, until this time. */
   Instant stalledUntil = Instant.MIN;
 
+  /** No follower can fetch from its current process, although that has no defect. */
+  boolean lostItsFollowers;
+
+  /** It rejects the roller's new connections, because the roller's login has expired. */
+  boolean rejectsRoller;
+
+  /** Since when it rejects the canary's new connections, because that login has expired. */
+  Instant rejectsCanarySince = Instant.MAX;
+
   /** Whether its process is frozen, as by a long garbage collection. */
   boolean paused;
 
@@ -196,6 +205,9 @@ final class SimNode {
   }
 
   boolean locksOut(SimNode follower, Instant now) {
+    if (lostItsFollowers) {
+      return true;
+    }
     return switch (defect) {
       case UNREACHABLE -> true;
       case CUT_OFF_LATER -> !now.isBefore(cutOffAt);
@@ -222,6 +234,7 @@ final class SimNode {
   void transitionTo(State next, Instant now) {
     state = next;
     paused = false;
+    lostItsFollowers = false;
     stalledUntil = Instant.MIN;
     stateChangedAt = now;
   }

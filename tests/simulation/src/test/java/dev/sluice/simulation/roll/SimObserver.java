@@ -9,8 +9,11 @@ import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.snapshot.AccessReport;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import dev.sluice.roller.planner.snapshot.ConnectionFailure;
+import dev.sluice.roller.planner.snapshot.ConnectionFailure.Kind;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.planner.snapshot.LogRecoveryStatus;
 import dev.sluice.roller.planner.snapshot.NodeChecks;
@@ -189,7 +192,9 @@ final class SimObserver {
                       && cluster.nodes.stream().anyMatch(SimNode::canVote)))
               && requestSucceeds();
       cluster.replication.advance();
-      lag.measure(readsPartitions && readsQuorum && cluster.leader >= 0);
+      // The Admin client's open connections outlive the login, but the lag probe opens new ones.
+      boolean logsIn = cluster.nodes.stream().noneMatch(node -> node.rejectsRoller);
+      lag.measure(readsPartitions && readsQuorum && cluster.leader >= 0 && logsIn);
       SortedMap<Integer, NodeStatus> nodes = new TreeMap<>();
       for (SimNode node : cluster.nodes) {
         nodes.put(
@@ -311,7 +316,8 @@ final class SimObserver {
       RollHistory history,
       RollPolicy policy) {
     boolean up = torn ? probes.responsive() : node.state == State.UP;
-    boolean responsive = up && !node.paused && node.defect != Defect.REJECTS_LOGINS;
+    boolean responsive =
+        up && !node.paused && node.defect != Defect.REJECTS_LOGINS && !node.rejectsRoller;
     NodeChecks clientChecks =
         clients.map(observer -> observer.observe(node)).orElse(NodeChecks.NONE);
     NodeHistory nodeHistory = history.forNode(node.id);
@@ -338,19 +344,42 @@ final class SimObserver {
             Optional.of(
                 cluster.configs.map(model -> model.digest(node)).orElse(cluster.desiredUpdate))),
         new NodeChecks(
-            clients.isPresent() ? clientChecks.listeners() : Observed.known(NO_LISTENERS, now),
-            runsCanary
-                ? clientChecks.canaries()
-                : clientChecks.canaries().stream().map(SimObserver::notRun).toList(),
-            clientChecks.hook(),
-            node.isServing()
-                ? Observed.known(storage(node, nodeHistory), now)
-                : Observed.missing("the node is not serving"),
-            nodeHistory.pendingRestart().flatMap(restart -> shutdown(node, restart)),
-            lag.lagOf(node.id),
-            lag.lagBehind(node.id),
-            Observed.known(true, now)),
+                clients.isPresent() ? clientChecks.listeners() : Observed.known(NO_LISTENERS, now),
+                runsCanary
+                    ? clientChecks.canaries()
+                    : clientChecks.canaries().stream().map(SimObserver::notRun).toList(),
+                clientChecks.hook(),
+                node.isServing()
+                    ? Observed.known(storage(node, nodeHistory), now)
+                    : Observed.missing("the node is not serving"),
+                nodeHistory.pendingRestart().flatMap(restart -> shutdown(node, restart)),
+                lag.lagOf(node.id),
+                lag.lagBehind(node.id),
+                Observed.known(true, now))
+            .withAccess(access(node, up, now)),
         node.hostName);
+  }
+
+  /** Like {@code AccessMonitor}, tries new connections with the roller's and the canary's login. */
+  private static AccessReport access(SimNode node, boolean up, Instant now) {
+    Optional<ConnectionFailure> own = connect(node, up, node.rejectsRoller);
+    Map<String, ConnectionFailure> canaries = new HashMap<>();
+    connect(node, up, !now.isBefore(node.rejectsCanarySince))
+        .ifPresent(failure -> canaries.put(SimClients.CANARY, failure));
+    return new AccessReport(own, canaries, Set.of());
+  }
+
+  private static Optional<ConnectionFailure> connect(SimNode node, boolean up, boolean expired) {
+    if (!up) {
+      return Optional.of(new ConnectionFailure(Kind.UNREACHABLE, "connection refused"));
+    }
+    if (node.paused) {
+      return Optional.of(new ConnectionFailure(Kind.NO_RESPONSE, "no response"));
+    }
+    if (expired || node.defect == Defect.REJECTS_LOGINS) {
+      return Optional.of(new ConnectionFailure(Kind.LOGIN, "invalid credentials"));
+    }
+    return Optional.empty();
   }
 
   /**
