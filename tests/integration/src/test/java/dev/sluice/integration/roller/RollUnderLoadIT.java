@@ -227,10 +227,10 @@ class RollUnderLoadIT {
   }
 
   /**
-   * An operator can look into the broker that froze, and renew the test certificates, which expire
-   * in two days. A killed roller also cannot see the shutdown that it has begun, of the first
-   * broker and of one controller, nor can its successor know that broker's coordinators. Nothing
-   * else here needs attention.
+   * An operator can look into the broker that froze, lift the throttle, and renew the test
+   * certificates, which expire in two days. A killed roller also cannot see the shutdown that it
+   * has begun, of the first broker and of one controller, nor can its successor know that broker's
+   * coordinators. Nothing else here needs attention.
    */
   private void assertWarningsNeedAction(int pausedBroker, int firstBroker) {
     var needsAction =
@@ -239,6 +239,7 @@ class RollUnderLoadIT {
                 "|",
                 "(node|broker) " + pausedBroker + "\\b",
                 "the certificate of listener CLIENT needs renewal",
+                "A replication throttle is set on",
                 "the coordinators check of node %d: .* resumed roll".formatted(firstBroker),
                 "the shutdown check of nodes? (%d|10\\d|%1$d, 10\\d):".formatted(firstBroker)));
     assertThat(rollOutput.toString().lines())

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.fixture.JavaClients;
+import dev.sluice.integration.fixture.RollMarks;
 import dev.sluice.integration.fixture.RollScript;
 import dev.sluice.integration.fixture.RollTestHarness;
 import dev.sluice.integration.fixture.SluiceProcess;
@@ -65,6 +66,10 @@ class BlameIT {
       """;
 
   private final BrokerLinks links = new BrokerLinks();
+
+  /** Relays a listener that only Sluice's checks use. The one test that needs it closes it. */
+  private final BrokerLinks externalRoute = new BrokerLinks();
+
   private LocalCluster kafka;
   private Admin admin;
   @TempDir private Path dir;
@@ -74,6 +79,7 @@ class BlameIT {
     var config =
         LocalClusterConfig.isolated(1, 3)
             .withListener("INTERNAL", "PLAINTEXT")
+            .withListener("EXTERNAL", "PLAINTEXT")
             .withListener(LISTENER, "SASL_PLAINTEXT")
             .withProperty("sasl.enabled.mechanisms", "SCRAM-SHA-512")
             .withProperty(
@@ -82,15 +88,17 @@ class BlameIT {
             .withProperty("broker.session.timeout.ms", "8000")
             .withProperty("broker.heartbeat.interval.ms", "500");
     for (int id : CampaignCluster.BROKER_IDS) {
-      String listeners =
-          "PLAINTEXT://127.0.0.1:%d,CLIENT://127.0.0.1:%d,INTERNAL://127.0.0.1:"
+      String direct =
+          "PLAINTEXT://127.0.0.1:%d,CLIENT://127.0.0.1:%d,"
               .formatted(FreePorts.allocate(), FreePorts.allocate());
-      int port = FreePorts.allocate();
+      int internal = FreePorts.allocate();
+      int external = FreePorts.allocate();
+      String advertised = relayed(links.relay(id, internal), externalRoute.relay(id, external));
       config =
           config
               .withNodeProperty(id, "inter.broker.listener.name", "INTERNAL")
-              .withNodeProperty(id, "listeners", listeners + port)
-              .withNodeProperty(id, "advertised.listeners", listeners + links.relay(id, port));
+              .withNodeProperty(id, "listeners", direct + relayed(internal, external))
+              .withNodeProperty(id, "advertised.listeners", direct + advertised);
     }
     kafka = LocalCluster.start(config);
     admin = Admin.create(new JavaClients(kafka.bootstrapServers()).config(Map.of()));
@@ -98,17 +106,23 @@ class BlameIT {
     getResult(admin.createTopics(List.of(new NewTopic(CampaignCluster.BUSY, replicas))).all());
   }
 
+  private static String relayed(int internalPort, int externalPort) {
+    return "INTERNAL://127.0.0.1:%d,EXTERNAL://127.0.0.1:%d".formatted(internalPort, externalPort);
+  }
+
   @AfterAll
   void stopCluster() {
     admin.close(Duration.ZERO);
     kafka.close();
     links.close();
+    externalRoute.close();
   }
 
   @BeforeEach
   void restoreCluster() throws Exception {
     links.apply(_ -> Optional.of(Duration.ZERO));
     CampaignCluster.BROKER_IDS.forEach(id -> kafka.node(id).start());
+    RollMarks.clear(admin);
     setPassword(ROLLER, PASSWORD);
     setPassword(APP, PASSWORD);
     RollScript.awaitFullIsr(admin);
@@ -142,6 +156,13 @@ class BlameIT {
     String output = haltAfterFault(1, () -> setPassword(APP, "second"), "--node=1", canary);
 
     assertThat(output).contains("halted: the login of the canary app.properties fails");
+  }
+
+  @Test
+  void shouldNameListenerThatSluiceCanReachOnNoBroker() throws Throwable {
+    String output = haltAfterFault(1, externalRoute::close, "--node=1");
+
+    assertThat(output).contains("halted: Sluice's login or connection to the listener EXTERNAL");
   }
 
   @Test
