@@ -47,6 +47,8 @@ import java.util.TreeSet;
  *   <li>A node stops only if {@link SafetyChecks#checkStop} allows it: it is not in log recovery,
  *       every partition keeps min ISR or at least a leader, and the quorum keeps a majority, also
  *       under the configuration that the restart loads. A missing observation blocks.
+ *   <li>A broker starts only if {@code StartOrder} allows it: no unclean election would make it the
+ *       leader in place of a better copy.
  *   <li>A host reboots, or runs a whileStopped hook, only while all of its nodes are stopped, and
  *       nodes whose units depend on each other stop together. See the package {@code host}.
  *   <li>The next node stops only after {@link ChangeVerifier} has found the previous ones at least

@@ -349,7 +349,7 @@ class ClientChecksTest {
   void shouldSoakNextNodeTooIfFirstWasRolledBackInPreviousRoll() {
     var roll =
         new RollTestDriver(
-            cluster.allOutdated(),
+            cluster.allOutdated().topic("b", 2, replicas(2, 3, 1), 1, 2, 3),
             SOAKING,
             RollHistory.EMPTY.withNodes(Map.of(1, REVERTED), Optional.empty()));
 

@@ -179,6 +179,8 @@ class NodeStateDocsTest {
         "The roller picks the first stage that has a safe action. It handles one node at a time, except that it");
     lines.add(
         "can batch ready brokers, stopped brokers, or the stopped controllers of a quorum that has no leader.");
+    lines.add(
+        "Within a stage of ready nodes, the brokers that are the preferred leader of a replicated partition go first.");
     lines.add("");
     int position = 1;
     for (RollStage stage : RollStage.values()) {

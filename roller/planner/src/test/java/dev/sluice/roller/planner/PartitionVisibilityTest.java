@@ -39,9 +39,16 @@ class PartitionVisibilityTest {
   }
 
   @Test
-  void shouldStartStoppedBrokerDespiteMissingAcls() {
+  void shouldNotStartStoppedBrokerThatHiddenTopicCouldElectUncleanly() {
     cluster.notRunning("crashed", 1);
-    assertThat(((RollDecision.Execute) decide(DENIED)).targets()).containsOnlyKeys(1);
+    assertThat(decide(DENIED).message()).startsWith("halt").contains("Describe on Topic payments");
+  }
+
+  @Test
+  void shouldStartStoppedBrokerThatCannotListItsReplicas() {
+    cluster.notRunning("crashed", 1);
+    var unverified = new PartitionVisibility(List.of(), Map.of(1, "timed out"));
+    assertThat(((RollDecision.Execute) decide(unverified)).targets()).containsOnlyKeys(1);
   }
 
   @Test

@@ -71,6 +71,39 @@ class RollPlanTest {
   }
 
   @Test
+  void shouldBlockLaterNodeThatRollCouldNotVerify() {
+    MockCluster cluster = cluster().storageUnavailable(7);
+
+    assertThat(Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL).blocked())
+        .extracting(BlockedNode::nodeId)
+        .containsExactly(7);
+    assertSameBatches(cluster);
+  }
+
+  @Test
+  void shouldBlockActiveControllerBehindBlockedController() {
+    assertSameBatches(cluster().listenersUnavailable(true, 2));
+  }
+
+  @Test
+  void shouldNotPlanStartOfControllersThatMayHaveLostMetadata() {
+    assertSameBatches(cluster().notRunning("bad option", 0, 1, 2, 4).quorumUnavailable(true));
+  }
+
+  @Test
+  void shouldExpectCanaryToRecoverWithRestartedBroker() {
+    MockCluster cluster = cluster().withCanary().advanceTime(Duration.ofMinutes(1));
+    cluster.notRunning("crashed", 4).canaryFails(true, 5);
+
+    assertThat(Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL).blocked()).isEmpty();
+  }
+
+  private static void assertSameBatches(MockCluster cluster) {
+    RollPlan plan = Planner.plan(cluster.snapshot(), RollHistory.EMPTY, PARALLEL);
+    assertThat(batches(plan)).isEqualTo(RollTestDriver.run(cluster, PARALLEL).batches);
+  }
+
+  @Test
   void shouldPlanToStartVotersTogetherWhenQuorumIsUnknown() {
     MockCluster cluster = cluster().notRunning("bad option", 0, 1, 2).quorumUnavailable(true);
 

@@ -372,8 +372,9 @@ class RollerProposalParityTest {
     MockCluster cluster =
         MockCluster.create().combined(3, 4, 5, 6, 7, 8).activeController(3).allOutdated();
     addRackAwareTopics(cluster);
-    assertThat(RollTestDriver.run(cluster, PARALLEL).restartOrder())
-        .containsExactly(4, 5, 6, 7, 8, 3);
+    // Node 6 is the only other node that leads partitions.
+    assertThat(RollTestDriver.run(cluster, PARALLEL).batches)
+        .containsExactly(List.of(6), List.of(4), List.of(5), List.of(7), List.of(8), List.of(3));
   }
 
   @Test

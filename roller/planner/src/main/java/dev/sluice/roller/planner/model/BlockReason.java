@@ -63,6 +63,68 @@ public sealed interface BlockReason {
     }
   }
 
+  /**
+   * The start could make the node the leader of partitions whose records it lacks.
+   *
+   * @param bestCopyIds the brokers that led the partitions last
+   */
+  record BestCopyFirst(Obstacle obstacle, List<Integer> bestCopyIds, PartitionSet partitions)
+      implements BlockReason {
+
+    /** Why the partitions have no leader yet. */
+    public enum Obstacle {
+      NOT_BACK_YET,
+      CANNOT_BE_STARTED,
+      OPPOSITE_ORDERS,
+      MAY_BE_EMPTY,
+      UNKNOWN
+    }
+
+    public BestCopyFirst {
+      bestCopyIds = List.copyOf(bestCopyIds);
+    }
+
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.ELIGIBLE_LEADER;
+    }
+
+    @Override
+    public String message() {
+      String best = PlannerMessageFormat.nodes(bestCopyIds);
+      String advice =
+          switch (obstacle) {
+            case NOT_BACK_YET -> "The last leader (%s) must be back first".formatted(best);
+            case CANNOT_BE_STARTED ->
+                "This roll cannot start the last leader, so start %s first".formatted(best);
+            case OPPOSITE_ORDERS ->
+                "The last leader (%s) cannot start first either, because other partitions need the opposite order. Set unclean.leader.election.enable=false on these topics until all brokers are back"
+                    .formatted(best);
+            case MAY_BE_EMPTY ->
+                "The last leader (%s) may come back empty, so start the broker with the longest log yourself"
+                    .formatted(best);
+            case UNKNOWN ->
+                "Kafka does not name the last leader, so start the broker with the longest log yourself";
+          };
+      return "could lose records of %s by starting now, because Kafka would elect it uncleanly. %s. %s"
+          .formatted(partitions.describe(), advice, offerExemptionFromStartOrder());
+    }
+  }
+
+  /** It is unknown whether another broker must start first. */
+  record StartOrderUnknown(String reason) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.ELIGIBLE_LEADER;
+    }
+
+    @Override
+    public String message() {
+      return "is not started until the partitions can be described (%s), because another broker may have to start first. If all brokers are down, start them yourself, beginning with the one that stopped last. %s"
+          .formatted(reason, offerExemptionFromStartOrder());
+    }
+  }
+
   /** The restart would cause an outage, which the policy forbids. */
   record OutageForbidden(Outage outage) implements BlockReason {
     @Override
@@ -463,6 +525,10 @@ public sealed interface BlockReason {
     public String message() {
       return "is excluded from the roll";
     }
+  }
+
+  private static String offerExemptionFromStartOrder() {
+    return "An exemption from the rule 'eligible-leader' in policy.exemptions starts this node anyway, and an unclean election then deletes the acknowledged records that it lacks";
   }
 
   private static String formatPartitions(List<PartitionIsrStatus> examples, int count) {

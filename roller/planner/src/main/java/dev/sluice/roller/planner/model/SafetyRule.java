@@ -5,7 +5,10 @@ package dev.sluice.roller.planner.model;
 public enum SafetyRule {
   /** A partition would have fewer in-sync replicas than min ISR plus the margin. */
   MIN_ISR,
-  /** The node is an eligible leader replica of a partition that is below min ISR. */
+  /**
+   * The node is an eligible leader replica of a partition that is below min ISR, or its start could
+   * make it the leader of a partition whose records it lacks.
+   */
   ELIGIBLE_LEADER,
   /** The broker may host partitions that cannot be described. */
   VISIBILITY,

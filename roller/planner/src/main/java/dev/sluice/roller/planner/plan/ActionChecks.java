@@ -11,6 +11,7 @@ import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.pod.PodChecks;
 import dev.sluice.roller.planner.safety.QuorumSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
+import dev.sluice.roller.planner.safety.StartOrder;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
@@ -19,17 +20,34 @@ import dev.sluice.roller.planner.verify.ClientChecks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Decides whether the roller may restart or update nodes now. It applies {@link SafetyChecks},
  * which bind everyone who stops a node, and adds the rules that bind only the roller.
+ *
+ * @param assumedReadyIds the nodes that a plan expects to have restarted or recovered by the step
+ *     that it checks; empty in a roll
  */
 record ActionChecks(
     ClusterAssessment cluster,
     QuorumSafety quorum,
     SafetyChecks safety,
     StageAssigner stages,
-    HostChecks hostChecks) {
+    HostChecks hostChecks,
+    StartOrder startOrder,
+    Set<Integer> assumedReadyIds) {
+
+  /** Returns the checks for a later step of a plan. */
+  ActionChecks assuming(SafetyChecks projectedSafety, Set<Integer> readyIds) {
+    return new ActionChecks(
+        cluster, quorum, projectedSafety, stages, hostChecks, startOrder, Set.copyOf(readyIds));
+  }
+
+  /** Returns why the node must not start yet, before exemptions. */
+  Optional<BlockReason> checkStart(NodeAssessment node) {
+    return startOrder.check(node, assumedReadyIds);
+  }
 
   /**
    * Returns the rules that acting on each node alone, or with its host, would violate, before
@@ -73,6 +91,7 @@ record ActionChecks(
     if (stage != RollStage.RECONFIGURE) {
       checkPlatform(node).ifPresent(reasons::add);
       checkMetadataLog(node).ifPresent(reasons::add);
+      checkStart(node).ifPresent(reasons::add);
     }
     // A broken node makes these checks fail, and they must not block a node that joins its repair.
     if (hostChecks.isCandidate(stage, node.nodeId())) {
@@ -92,7 +111,10 @@ record ActionChecks(
       return Optional.empty();
     }
     for (NodeAssessment leader : cluster.nodes()) {
-      if (leader.nodeId() != node.nodeId() && leader.hasLostFollowersSincePassing()) {
+      boolean lacksFollowers =
+          leader.hasLostFollowersSincePassing()
+              && !assumedReadyIds.containsAll(leader.followers().awaitedIds());
+      if (leader.nodeId() != node.nodeId() && lacksFollowers) {
         return Optional.of(
             new BlockReason.LeaderLostFollowers(leader.nodeId(), leader.followers()));
       }
@@ -119,6 +141,7 @@ record ActionChecks(
     pending.addAll(stages.candidatesFor(RollStage.COMBINED));
     pending.removeIf(
         node -> !node.isController()); // A broker can be in those stages with its host.
+    pending.removeIf(node -> assumedReadyIds.contains(node.nodeId()));
     // A cordon can last for hours, and its drain may be waiting for the roll to prove a revision.
     pending.removeIf(node -> node.pod().flatMap(PodStatus::noAvailableNode).isPresent());
     if (pending.isEmpty()) {
@@ -130,7 +153,7 @@ record ActionChecks(
   /**
    * Blocks a restart that the platform would reject, or that would erase the only copy of a log.
    */
-  Optional<BlockReason> checkPlatform(NodeAssessment node) {
+  private Optional<BlockReason> checkPlatform(NodeAssessment node) {
     if (cluster.policy().verify().ephemeralStorage()
         && node.isActive()
         && holdsOnlyCopy(node.nodeId())) {
@@ -190,6 +213,9 @@ record ActionChecks(
       return Optional.of(
           new BlockReason.Unverifiable("its remote storage cannot be read: " + reason));
     }
+    if (assumesRecovery()) {
+      return Optional.empty(); // The canary and the hook may fail only until that node is back.
+    }
     Optional<String> canaryFailure =
         ClientChecks.findCanaryFailure(cluster.snapshot())
             .or(() -> ClientChecks.findNoisyCanary(node.checks()));
@@ -197,6 +223,11 @@ record ActionChecks(
       return Optional.of(new BlockReason.Unverifiable(canaryFailure.get()));
     }
     return findHookFailure().map(BlockReason.Unverifiable::new);
+  }
+
+  private boolean assumesRecovery() {
+    return cluster.nodes().stream()
+        .anyMatch(node -> !node.isReady() && assumedReadyIds.contains(node.nodeId()));
   }
 
   /** Describes a failure of the verify hook on any node that has no pending change. */

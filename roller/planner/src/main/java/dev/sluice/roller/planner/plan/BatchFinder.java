@@ -15,6 +15,8 @@ import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.safety.PartitionSafety;
 import dev.sluice.roller.planner.safety.QuorumSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
+import dev.sluice.roller.planner.safety.StartOrder;
+import dev.sluice.roller.planner.verify.TrialRules;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -59,11 +61,21 @@ record BatchFinder(
     SortedMap<Integer, NodeAssessment> byId = cluster.nodesById();
     var quorum = new QuorumSafety(cluster.snapshot().quorum(), byId);
     var safety = new SafetyChecks(cluster.snapshot(), byId, quorum, cluster.policy(), Set.of());
-    var stages = new StageAssigner(cluster, quorum);
+    var trials = new TrialRules(cluster.snapshot(), cluster.policy());
+    var stages = new StageAssigner(cluster, quorum, trials);
     var hosts = new HostChecks(cluster.groups(), byId, quorum, safety, stages::candidatesFor);
-    var actions = new ActionChecks(cluster, quorum, safety, stages, hosts);
-    var selector = new BatchSelector(cluster, quorum, safety);
+    var order =
+        new StartOrder(cluster.snapshot(), cluster.history(), byId, quorum, cluster.policy());
+    var actions = new ActionChecks(cluster, quorum, safety, stages, hosts, order, Set.of());
+    var selector = new BatchSelector(cluster, quorum, safety, trials);
     return new BatchFinder(cluster, quorum, safety, stages, hosts, actions, selector);
+  }
+
+  /** Returns the finder for a later step of a plan; see {@link ActionChecks#assuming}. */
+  BatchFinder assuming(SafetyChecks projectedSafety, Set<Integer> readyIds) {
+    ActionChecks checks = actionChecks.assuming(projectedSafety, readyIds);
+    return new BatchFinder(
+        cluster, quorum, projectedSafety, stages, hostChecks, checks, batchSelector);
   }
 
   /** Finds the first stage that has a safe batch. A blocked stage does not delay later stages. */
@@ -75,8 +87,7 @@ record BatchFinder(
     for (RollStage stage : RollStage.values()) {
       List<NodeAssessment> candidates = new ArrayList<>(stages.candidatesFor(stage));
       candidates.removeIf(node -> filter.findReasonToDefer(stage, node).isPresent());
-      List<BlockedNode> blockedInStage =
-          cluster.policy().withoutExempt(actionChecks.checkEach(stage, candidates));
+      List<BlockedNode> blockedInStage = findBlocked(stage, candidates);
       addNew(blocked, blockedInStage);
       List<NodeAssessment> allowed = withoutBlocked(candidates, blockedInStage);
       if (allowed.isEmpty()) {
@@ -91,6 +102,11 @@ record BatchFinder(
     return new BatchSearch(Optional.empty(), blocked, deferred);
   }
 
+  /** Returns what keeps each candidate from being changed alone, or with its host. */
+  List<BlockedNode> findBlocked(RollStage stage, List<NodeAssessment> candidates) {
+    return cluster.policy().withoutExempt(actionChecks.checkEach(stage, candidates));
+  }
+
   /** A node on a shared host is checked in the stage of each node on that host, but listed once. */
   static void addNew(List<BlockedNode> blocked, List<BlockedNode> found) {
     Set<BlockedNode> known = new HashSet<>(blocked);
@@ -98,24 +114,37 @@ record BatchFinder(
   }
 
   /** A broker cannot become ready while most controllers are down and not allowed to start. */
-  private static boolean mustWaitForControllers(NodeAssessment node, List<BlockedNode> blocked) {
+  static boolean mustWaitForControllers(NodeAssessment node, List<BlockedNode> blocked) {
     return !node.isController() && !BlockedNode.filter(SafetyRule.METADATA_LOG, blocked).isEmpty();
   }
 
-  /** Builds a batch from nodes that are each safe to change alone. */
+  /** Chooses a batch from nodes that are each safe to change alone. */
+  List<NodeAssessment> chooseBatch(RollStage stage, List<NodeAssessment> allowed) {
+    List<NodeAssessment> selected =
+        batchSelector.select(stage, hostChecks.onePerHost(stage, preferBestCopies(stage, allowed)));
+    List<NodeAssessment> batch = hostChecks.withHosts(stage, selected);
+    boolean safeTogether =
+        selected.size() == 1
+            || cluster.policy().withoutExempt(actionChecks.checkBatch(stage, batch)).isEmpty();
+    return safeTogether ? batch : hostChecks.withHosts(stage, List.of(selected.getFirst()));
+  }
+
+  /** An exemption from the order of starts loses records, so it is used only as the last resort. */
+  private List<NodeAssessment> preferBestCopies(RollStage stage, List<NodeAssessment> allowed) {
+    if (stage == RollStage.RECONFIGURE) {
+      return allowed;
+    }
+    List<NodeAssessment> inOrder = new ArrayList<>(allowed);
+    inOrder.removeIf(node -> actionChecks.checkStart(node).isPresent());
+    return inOrder.isEmpty() ? allowed : inOrder;
+  }
+
   private RollDecision.Execute createBatch(
       RollStage stage, List<NodeAssessment> allowed, List<BlockedNode> blocked) {
-    List<NodeAssessment> selected =
-        batchSelector.select(stage, hostChecks.onePerHost(stage, allowed));
-    List<NodeAssessment> batch = hostChecks.withHosts(stage, selected);
-    List<BlockedNode> violations = actionChecks.checkBatch(stage, batch);
-    boolean safeTogether = cluster.policy().withoutExempt(violations).isEmpty();
-    if (!safeTogether) {
-      batch = hostChecks.withHosts(stage, List.of(selected.getFirst()));
-      violations = actionChecks.checkBatch(stage, batch);
-    }
+    List<NodeAssessment> batch = chooseBatch(stage, allowed);
     // The batch violates only rules from which the operator has exempted its nodes. The decision
     // lists those violations, so that they are reported.
+    List<BlockedNode> violations = actionChecks.checkBatch(stage, batch);
     List<AvailabilityWarning> warnings = availabilityWarnings(stage, batch);
     return new RollDecision.Execute(
         cluster.snapshot().now(),
@@ -169,7 +198,7 @@ record BatchFinder(
     for (RollStage stage : List.of(RollStage.NOT_RUNNING, RollStage.NOT_READY)) {
       List<NodeAssessment> controllers =
           stages.candidatesFor(stage).stream().filter(NodeAssessment::isController).toList();
-      blocked.addAll(cluster.policy().withoutExempt(actionChecks.checkEach(stage, controllers)));
+      blocked.addAll(findBlocked(stage, controllers));
     }
     return blocked;
   }

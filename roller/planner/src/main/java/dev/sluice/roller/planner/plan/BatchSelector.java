@@ -12,6 +12,7 @@ import dev.sluice.roller.planner.safety.PartitionSafety;
 import dev.sluice.roller.planner.safety.QuorumSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.snapshot.StorageReport;
+import dev.sluice.roller.planner.verify.TrialRules;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -20,7 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Chooses which nodes of a stage are changed together. */
-record BatchSelector(ClusterAssessment cluster, QuorumSafety quorum, SafetyChecks safety) {
+record BatchSelector(
+    ClusterAssessment cluster, QuorumSafety quorum, SafetyChecks safety, TrialRules trials) {
   /** Half of the 1 MiB that a ConfigMap holds. One broker always fits. */
   private static final int MAX_BATCH_BYTES = 500_000;
 
@@ -65,7 +67,7 @@ record BatchSelector(ClusterAssessment cluster, QuorumSafety quorum, SafetyCheck
 
   /**
    * Returns whether no dedicated broker has tried the change yet. The first broker restarts alone,
-   * so that a bad change cannot break a whole batch.
+   * so that a bad change cannot break a whole batch. {@link TrialRules} says which brokers count.
    */
   boolean needsTrialBroker() {
     return cluster.nodes().stream().noneMatch(node -> !node.isController() && hasTriedChange(node));
@@ -78,13 +80,14 @@ record BatchSelector(ClusterAssessment cluster, QuorumSafety quorum, SafetyCheck
     if (onTrial && node.isChanging()) {
       // The first broker is still restarting. A roll starts no batch meanwhile, so the caller is
       // predicting later batches, and assumes that this restart succeeds.
-      return true;
+      return trials.wouldBeTrial(node.nodeId());
     }
     if (!node.isUpToDate()) {
       return false; // If the node has restarted at all, it has tried an earlier change.
     }
     boolean hasJustPassed = onTrial && node.change() instanceof NodeChange.Accepted;
-    return hasJustPassed || cluster.history().hasProvenRestart(node.nodeId());
+    boolean hasPassed = hasJustPassed || cluster.history().hasProvenRestart(node.nodeId());
+    return hasPassed && trials.isTrial(node.nodeId());
   }
 
   private List<NodeAssessment> selectNodesToStart(List<NodeAssessment> allowed) {

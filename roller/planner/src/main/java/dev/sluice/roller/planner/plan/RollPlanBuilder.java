@@ -3,8 +3,6 @@ package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.batching.BatchSolver;
 import dev.sluice.roller.planner.health.RegressionDetector;
-import dev.sluice.roller.planner.host.HostChecks;
-import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
@@ -16,16 +14,17 @@ import dev.sluice.roller.planner.model.RollPlan.BatchConflict;
 import dev.sluice.roller.planner.model.RollPlan.ParallelismHint;
 import dev.sluice.roller.planner.model.RollPlan.Step;
 import dev.sluice.roller.planner.model.RollStage;
+import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.safety.PartitionSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
+import dev.sluice.roller.planner.safety.StartOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -34,7 +33,8 @@ import java.util.TreeSet;
 
 /**
  * Builds a {@link RollPlan}, assuming that each restarted node rejoins the ISR before the next
- * step.
+ * step. It takes each step through the checks of a roll, in {@link BatchFinder}, and differs only
+ * in what those checks assume about the earlier steps.
  */
 public final class RollPlanBuilder {
 
@@ -53,7 +53,11 @@ public final class RollPlanBuilder {
 
   private final BatchFinder finder;
   private final RollPolicy policy;
-  private final SafetyChecks safety;
+  private SafetyChecks safety;
+
+  /** The nodes that the steps so far restart, or that are coming back without another step. */
+  private final Set<Integer> readyIds = new HashSet<>();
+
   private final List<Step> steps = new ArrayList<>();
   private final List<BlockedNode> blocked = new ArrayList<>();
 
@@ -61,7 +65,7 @@ public final class RollPlanBuilder {
     this.planner = planner;
     this.finder = planner.batches();
     this.policy = policy;
-    this.safety = projectedSafetyChecks();
+    this.safety = projectedSafetyChecks(Set.of());
   }
 
   public RollPlan build() {
@@ -70,10 +74,8 @@ public final class RollPlanBuilder {
     blocked.addAll(stages.skippedNodes());
     blocked.addAll(stages.blocked());
     blocked.addAll(finder.unmanagedNodes());
-    List<NodeAssessment> stopped = stages.candidatesFor(RollStage.NOT_RUNNING);
-    addSteps(RollStage.NOT_RUNNING, finder.hostChecks().onePerHost(RollStage.NOT_RUNNING, stopped));
-    addAllowedSteps(RollStage.NOT_READY);
-    addSteps(RollStage.RECONFIGURE, stages.candidatesFor(RollStage.RECONFIGURE));
+    addStepsForUnhealthyNodes();
+    addAllowedSteps(RollStage.RECONFIGURE);
     addAllowedSteps(RollStage.CONTROLLER);
     addAllowedSteps(RollStage.COMBINED);
     addAllowedSteps(RollStage.ACTIVE_CONTROLLER);
@@ -115,22 +117,30 @@ public final class RollPlanBuilder {
     return new Step(step.stage(), remaining, List.of(), step.outages());
   }
 
-  /** Returns safety checks that count the nodes that are expected to recover as in sync. */
-  private SafetyChecks projectedSafetyChecks() {
+  /**
+   * Returns safety checks that count the nodes that are expected to recover as in sync.
+   *
+   * @param stuckIds the nodes that would recover in a restart, which is blocked
+   */
+  private SafetyChecks projectedSafetyChecks(Set<Integer> stuckIds) {
     // A repair is expected to bring the followers of the failed node back in sync too.
     boolean repairIsDue = planner.nodes().stream().anyMatch(NodeAssessment::needsRepair);
     Set<Integer> assumedInSync = new TreeSet<>();
-    Map<Integer, NodeAssessment> nodes = new HashMap<>();
     for (NodeAssessment node : planner.nodes()) {
-      nodes.put(node.nodeId(), node);
-      if (isExpectedToRecover(node) || (repairIsDue && node.isActive())) {
+      boolean recovers = isExpectedToRecover(node) && !stuckIds.contains(node.nodeId());
+      if (recovers || (repairIsDue && node.isActive())) {
         assumedInSync.add(node.nodeId());
       }
     }
     if (assumedInSync.isEmpty()) {
       return finder.safety();
     }
-    return new SafetyChecks(planner.snapshot(), nodes, finder.quorum(), policy, assumedInSync);
+    return new SafetyChecks(
+        planner.snapshot(), finder.cluster().nodesById(), finder.quorum(), policy, assumedInSync);
+  }
+
+  private BatchFinder finderForNextStep() {
+    return finder.assuming(safety, readyIds);
   }
 
   private static boolean isExpectedToRecover(NodeAssessment node) {
@@ -142,10 +152,69 @@ public final class RollPlanBuilder {
     };
   }
 
+  /**
+   * Adds the starts of stopped nodes and the restarts of unready nodes. Like a roll, checks the
+   * remaining nodes again after each step, because one broker may have to start before another.
+   */
+  private void addStepsForUnhealthyNodes() {
+    var stopped = new ArrayList<>(finder.stages().candidatesFor(RollStage.NOT_RUNNING));
+    var unready = new ArrayList<>(finder.stages().candidatesFor(RollStage.NOT_READY));
+    for (NodeAssessment node : planner.nodes()) {
+      if (isComingBack(node) && !stopped.contains(node)) {
+        readyIds.add(node.nodeId());
+      }
+    }
+    boolean addedStep = true;
+    while (addedStep) {
+      addedStep =
+          addNextStep(RollStage.NOT_RUNNING, stopped) || addNextStep(RollStage.NOT_READY, unready);
+    }
+    BatchFinder.addNew(blocked, findBlocked(RollStage.NOT_RUNNING, stopped));
+    BatchFinder.addNew(blocked, findBlocked(RollStage.NOT_READY, unready));
+
+    Set<Integer> stuckIds = new HashSet<>(NodeAssessment.ids(stopped));
+    stuckIds.addAll(NodeAssessment.ids(unready));
+    stuckIds.removeAll(readyIds);
+    safety = projectedSafetyChecks(stuckIds);
+  }
+
+  private List<BlockedNode> findBlocked(RollStage stage, List<NodeAssessment> candidates) {
+    List<BlockedNode> found = new ArrayList<>(finderForNextStep().findBlocked(stage, candidates));
+    if (stage == RollStage.NOT_RUNNING) {
+      // A node that the roll has stopped needs no other batch, so only its start is still checked.
+      List<Integer> restartingIds =
+          NodeAssessment.ids(candidates.stream().filter(NodeAssessment::isChanging).toList());
+      found.removeIf(
+          node ->
+              restartingIds.contains(node.nodeId())
+                  && node.reason().rule() != SafetyRule.ELIGIBLE_LEADER);
+    }
+    return found;
+  }
+
+  /** Nothing shows that a node which has stopped outside the roll will be started again. */
+  private static boolean isComingBack(NodeAssessment node) {
+    boolean startsByItself = StartOrder.isStarting(node) && !node.needsRepair();
+    return node.isChanging() || (startsByItself && isExpectedToRecover(node));
+  }
+
+  /** Moves a batch of the remaining nodes into a step. Returns false if all of them are blocked. */
+  private boolean addNextStep(RollStage stage, List<NodeAssessment> remaining) {
+    List<BlockedNode> blockedNow = findBlocked(stage, remaining);
+    List<NodeAssessment> allowed = BatchFinder.withoutBlocked(remaining, blockedNow);
+    if (allowed.isEmpty() || BatchFinder.mustWaitForControllers(allowed.getFirst(), blockedNow)) {
+      return false;
+    }
+    List<NodeAssessment> batch = finderForNextStep().chooseBatch(stage, allowed);
+    addStep(stage, batch);
+    remaining.removeAll(batch);
+    return true;
+  }
+
   private void addSteps(RollStage stage, List<NodeAssessment> nodes) {
     List<NodeAssessment> remaining = new ArrayList<>(nodes);
     while (!remaining.isEmpty()) {
-      List<NodeAssessment> batch = List.copyOf(finder.batchSelector().select(stage, remaining));
+      List<NodeAssessment> batch = finderForNextStep().chooseBatch(stage, remaining);
       addStep(stage, batch);
       remaining.removeAll(batch);
     }
@@ -162,7 +231,7 @@ public final class RollPlanBuilder {
       addSteps(RollStage.BROKER, brokers);
       return Optional.empty();
     }
-    int trialCount = finder.batchSelector().needsTrialBroker() ? 1 : 0;
+    int trialCount = countTrialBrokers(brokers);
     addSteps(RollStage.BROKER, brokers.subList(0, trialCount));
     List<NodeAssessment> remaining = brokers.subList(trialCount, brokers.size());
     if (remaining.isEmpty()) {
@@ -174,6 +243,18 @@ public final class RollPlanBuilder {
       return Optional.empty();
     }
     return suggestParallelism(partitions, NodeAssessment.ids(remaining), trialCount);
+  }
+
+  /** Returns how many of the brokers restart alone, up to the first one that is a trial. */
+  private int countTrialBrokers(List<NodeAssessment> brokers) {
+    BatchSelector selector = finder.batchSelector();
+    boolean needsTrial = selector.needsTrialBroker();
+    int count = 0;
+    while (needsTrial && count < brokers.size()) {
+      needsTrial = !selector.trials().wouldBeTrial(brokers.get(count).nodeId());
+      count++;
+    }
+    return count;
   }
 
   private void addParallelSteps(PartitionSafety partitions, List<NodeAssessment> brokers) {
@@ -234,23 +315,16 @@ public final class RollPlanBuilder {
   }
 
   /**
-   * Returns the stage's candidates that may restart, and adds the rest to the blocked nodes. One
+   * Returns the stage's candidates that may be changed, and adds the rest to the blocked nodes. One
    * node stands for each host that restarts as a whole.
    */
   private List<NodeAssessment> setAsideBlocked(RollStage stage) {
     List<NodeAssessment> candidates = finder.stages().candidatesFor(stage);
-    HostChecks hosts = finder.hostChecks();
-    List<List<NodeAssessment>> batches = hosts.smallestBatches(stage, candidates);
-    var blockedInStage = new ArrayList<>(policy.withoutExempt(safety.checkStop(batches)));
-    for (NodeAssessment node : candidates) {
-      Optional<BlockReason> reason = finder.actionChecks().checkPlatform(node);
-      if (reason.isPresent()) {
-        blockedInStage.add(new BlockedNode(node.nodeId(), reason.get()));
-      }
-    }
-    blockedInStage.addAll(hosts.blockWholeHosts(stage, candidates, blockedInStage));
+    List<BlockedNode> blockedInStage = findBlocked(stage, candidates);
     BatchFinder.addNew(blocked, blockedInStage);
-    return hosts.onePerHost(stage, BatchFinder.withoutBlocked(candidates, blockedInStage));
+    return finder
+        .hostChecks()
+        .onePerHost(stage, BatchFinder.withoutBlocked(candidates, blockedInStage));
   }
 
   private void addStep(RollStage stage, List<NodeAssessment> nodes) {
@@ -262,5 +336,8 @@ public final class RollPlanBuilder {
     List<NodeAssessment> nodes = finder.hostChecks().withHosts(stage, selected);
     List<Outage> outages = stage == RollStage.RECONFIGURE ? List.of() : safety.outages(nodes);
     steps.add(new Step(stage, finder.targets(stage, nodes), conflicts, outages));
+    if (stage != RollStage.RECONFIGURE) {
+      readyIds.addAll(NodeAssessment.ids(nodes));
+    }
   }
 }

@@ -17,6 +17,7 @@ import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.safety.QuorumSafety;
+import dev.sluice.roller.planner.verify.TrialRules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,17 +35,19 @@ final class StageAssigner {
   private final RollHistory history;
   private final RollPolicy policy;
   private final QuorumSafety quorum;
+  private final TrialRules trials;
   private final Optional<NodeAssessment> brokerWithUnknownConfig;
   private final Map<RollStage, List<NodeAssessment>> candidates = new EnumMap<>(RollStage.class);
   private final List<BlockedNode> blocked = new ArrayList<>();
   private final List<BlockedNode> skippedNodes = new ArrayList<>();
 
-  StageAssigner(ClusterAssessment cluster, QuorumSafety quorum) {
+  StageAssigner(ClusterAssessment cluster, QuorumSafety quorum, TrialRules trials) {
     this.now = cluster.snapshot().now();
     this.allNodes = cluster.nodes();
     this.history = cluster.history();
     this.policy = cluster.policy();
     this.quorum = quorum;
+    this.trials = trials;
     this.brokerWithUnknownConfig =
         allNodes.stream()
             .filter(node -> node.isBroker() && node.configDiff().isEmpty())
@@ -54,14 +57,18 @@ final class StageAssigner {
   }
 
   private Comparator<NodeAssessment> orderWithin(RollStage stage) {
-    Comparator<NodeAssessment> byRoleAndId =
-        Comparator.comparingInt(StageAssigner::roleOrder).thenComparingInt(NodeAssessment::nodeId);
-    if (stage != RollStage.NOT_READY) {
-      return byRoleAndId;
-    }
-    // A node may have failed only because another node is broken. Repairing the least recently
-    // restarted node first gives every broken node a turn.
-    return Comparator.comparing(this::failedRestartTime).thenComparing(byRoleAndId);
+    Comparator<NodeAssessment> byRole = Comparator.comparingInt(StageAssigner::roleOrder);
+    Comparator<NodeAssessment> order =
+        switch (stage) {
+          case NOT_RUNNING -> byRole;
+          // A node may have failed only because another node is broken. Repairing the least
+          // recently restarted node first gives every broken node a turn.
+          case NOT_READY -> Comparator.comparing(this::failedRestartTime).thenComparing(byRole);
+          // The brokers that lead nothing go last, because a bad change could pass on them.
+          case RECONFIGURE, CONTROLLER, COMBINED, ACTIVE_CONTROLLER, BROKER ->
+              byRole.thenComparing(node -> !trials.wouldBeTrial(node.nodeId()));
+        };
+    return order.thenComparingInt(NodeAssessment::nodeId);
   }
 
   /**

@@ -237,16 +237,30 @@ public final class QuorumSafety {
     if (leader().isPresent() && !lacksMajority()) {
       return false;
     }
-    int voterCount = 0;
-    int downCount = 0;
-    for (NodeAssessment node : nodes.values()) {
-      if (node.isController() && mayBeVoter(node.nodeId())) {
-        voterCount++;
-        if (!canVote(node.nodeId())) {
-          downCount++;
-        }
-      }
+    List<Integer> voterIds = possibleVoterIds();
+    return voterIds.stream().filter(id -> !canVote(id)).count() > voterIds.size() / 2;
+  }
+
+  /** Returns whether the node may be a voter without which the quorum has no majority. */
+  boolean needs(NodeAssessment node) {
+    if (!node.isController() || !mayBeVoter(node.nodeId())) {
+      return false;
     }
-    return downCount > voterCount / 2;
+    if (leader().isPresent()) {
+      return lacksMajority();
+    }
+    if (isLost()) {
+      return true;
+    }
+    // If a majority serves, the quorum has probably only missed this observation.
+    List<Integer> voterIds = possibleVoterIds();
+    return voterIds.stream().filter(this::canVote).count() <= voterIds.size() / 2;
+  }
+
+  private List<Integer> possibleVoterIds() {
+    return nodes.values().stream()
+        .filter(node -> node.isController() && mayBeVoter(node.nodeId()))
+        .map(NodeAssessment::nodeId)
+        .toList();
   }
 }

@@ -23,6 +23,7 @@ public final class PartitionCursor {
   boolean uncleanElection;
   int replicaCount;
   int leaderPosition;
+  int lastLeaderPosition;
   final int[] nodeIndexes = new int[MAX_REPLICAS];
   final byte[] flags = new byte[MAX_REPLICAS];
 
@@ -127,6 +128,27 @@ public final class PartitionCursor {
    */
   public boolean risksUncleanElection() {
     return uncleanElection && isrSize() == 1;
+  }
+
+  /**
+   * Returns whether Kafka may elect an out-of-sync replica. The setting is read only for a topic
+   * that has a partition with at most one in-sync replica, or with none that responds.
+   */
+  public boolean allowsUncleanElection() {
+    return uncleanElection;
+  }
+
+  /**
+   * Returns the IDs of the brokers that have every acknowledged record, or none if that is unknown.
+   * When a partition goes offline, its last leader stays in the ISR. With eligible leader replicas,
+   * the ISR is emptied, and Kafka notes that leader instead (PartitionChangeBuilder.build and
+   * maybeUpdateLastKnownLeader). The other eligible replicas may lack its {@code acks=1} writes.
+   */
+  public List<Integer> bestCopyIds() {
+    if (isrSize() == 0 && lastLeaderPosition >= 0) {
+      return List.of(replica(lastLeaderPosition));
+    }
+    return isr();
   }
 
   public boolean allReplicasMatch(IntPredicate nodeIdMatches) {

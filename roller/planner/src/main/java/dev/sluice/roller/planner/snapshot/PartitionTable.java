@@ -3,6 +3,7 @@ package dev.sluice.roller.planner.snapshot;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,8 +16,8 @@ import java.util.function.Predicate;
  * A compact table of the partitions of a cluster.
  *
  * <p>A partition with up to six replicas takes at most 16 bytes: one byte each for the replica
- * count and the leader and, per replica, an ISR bit, an ELR bit and a two-byte node index. The name
- * and min ISR are stored per topic.
+ * count and the current or last leader and, per replica, an ISR bit, an ELR bit and a two-byte node
+ * index. The name and min ISR are stored per topic.
  *
  * <p>Immutable and thread-safe; each {@link #forEach} call has its own cursor.
  */
@@ -31,6 +32,10 @@ public final class PartitionTable {
   public static final int MAX_NODES = 65_535;
 
   private static final int HEADER_BYTES = 2;
+
+  /** In place of the leader's position. The values below it encode the last leader's position. */
+  private static final int NO_LEADER = -1;
+
   private static final int MIN_CHUNK_BYTES = 1 << 9;
   private static final int MAX_CHUNK_BYTES = 1 << 16;
 
@@ -45,6 +50,9 @@ public final class PartitionTable {
   private final Map<Integer, ReplicationStatus> replication;
   private final Map<Integer, Set<String>> catchingUp;
   private final Set<String> tieredTopics;
+  private final Set<Integer> leaderIds;
+  private final Set<Integer> preferredIds;
+  private final Set<Integer> preferredLeaderIds;
 
   private PartitionTable(Builder builder) {
     this.chunks = List.copyOf(builder.chunks);
@@ -58,6 +66,9 @@ public final class PartitionTable {
     this.replication = Map.copyOf(builder.replication);
     this.catchingUp = Map.copyOf(builder.catchingUp);
     this.tieredTopics = Set.copyOf(builder.tieredTopics);
+    this.leaderIds = builder.idsOf(builder.leaders);
+    this.preferredIds = builder.idsOf(builder.preferred);
+    this.preferredLeaderIds = builder.idsOf(builder.preferredLeaders);
   }
 
   /** Consecutive partitions of one topic and the position of their encoded data. */
@@ -105,6 +116,26 @@ public final class PartitionTable {
   /** Returns the names of the topics with {@code remote.storage.enable=true}. */
   public Set<String> tieredTopics() {
     return tieredTopics;
+  }
+
+  /** Returns whether {@link PartitionCursor#allowsUncleanElection} holds for any partition. */
+  public boolean allowsUncleanElections() {
+    return runs.stream().anyMatch(Run::uncleanElection);
+  }
+
+  /** Returns whether the broker leads a partition that has other replicas. */
+  public boolean leadsFollowers(int brokerId) {
+    return leaderIds.contains(brokerId);
+  }
+
+  /** Returns whether the broker is the preferred leader of a partition that has other replicas. */
+  public boolean isPreferredByFollowers(int brokerId) {
+    return preferredIds.contains(brokerId);
+  }
+
+  /** Returns whether the broker leads a partition that prefers it and has other replicas. */
+  public boolean leadsFollowersAsPreferred(int brokerId) {
+    return preferredLeaderIds.contains(brokerId);
   }
 
   public boolean hasCatchingUpReplicas() {
@@ -174,7 +205,9 @@ public final class PartitionTable {
     int replicaCount = buffer[start];
     int maskBytes = (replicaCount + 7) >>> 3;
     int position = start + HEADER_BYTES + 2 * maskBytes;
-    cursor.leaderPosition = buffer[start + 1];
+    int leader = buffer[start + 1];
+    cursor.leaderPosition = Math.max(leader, NO_LEADER);
+    cursor.lastLeaderPosition = leader < NO_LEADER ? NO_LEADER - 1 - leader : NO_LEADER;
     cursor.replicaCount = replicaCount;
     for (int i = 0; i < replicaCount; i++) {
       int inSync = (buffer[start + HEADER_BYTES + (i >>> 3)] >>> (i & 7)) & 1;
@@ -211,6 +244,11 @@ public final class PartitionTable {
     private final Map<Integer, Set<String>> catchingUp = new HashMap<>();
     private final Set<String> tieredTopics = new HashSet<>();
 
+    // By node index, and only for partitions that have more than one replica.
+    private final BitSet leaders = new BitSet();
+    private final BitSet preferred = new BitSet();
+    private final BitSet preferredLeaders = new BitSet();
+
     private Builder() {}
 
     /**
@@ -242,6 +280,11 @@ public final class PartitionTable {
       return this;
     }
 
+    /** Adds a partition for which Kafka has noted no last leader. */
+    public Builder partition(int partition, int leader, int[] replicas, int[] isr, int[] eligible) {
+      return partition(partition, leader, replicas, isr, eligible, NO_LEADER);
+    }
+
     /**
      * Adds a partition to the current topic.
      *
@@ -249,10 +292,12 @@ public final class PartitionTable {
      * @param replicas the node IDs, at most {@link PartitionCursor#MAX_REPLICAS}
      * @param isr the ISR; members that are not replicas are ignored
      * @param eligible the eligible leader replicas (KIP-966)
+     * @param lastLeader the node ID of an offline partition's last known leader (KIP-966), or -1
      * @throws IllegalArgumentException if the partition has no replica or too many, or the table is
      *     full
      */
-    public Builder partition(int partition, int leader, int[] replicas, int[] isr, int[] eligible) {
+    public Builder partition(
+        int partition, int leader, int[] replicas, int[] isr, int[] eligible, int lastLeader) {
       int replicaCount = replicas.length;
       if (replicaCount == 0
           || replicaCount > PartitionCursor.MAX_REPLICAS
@@ -282,6 +327,7 @@ public final class PartitionTable {
         runOffset = chunkOffset;
       }
       write(leader, replicas, isr, eligible, maskBytes);
+      currentChunk[chunkOffset + 1] = encodeLeader(replicas, leader, lastLeader);
       chunkOffset += length;
       sizeInBytes += length;
       runLength++;
@@ -316,12 +362,11 @@ public final class PartitionTable {
     private void write(int leader, int[] replicas, int[] isr, int[] eligible, int maskBytes) {
       int replicaCount = replicas.length;
       currentChunk[chunkOffset] = (byte) replicaCount;
-      currentChunk[chunkOffset + 1] = -1;
       for (int i = 0; i < replicaCount; i++) {
-        if (replicas[i] == leader) {
-          currentChunk[chunkOffset + 1] = (byte) i;
-        }
         int index = getOrAddIndex(replicas[i]);
+        if (replicaCount > 1) {
+          noteLeadership(index, /* leads= */ replicas[i] == leader, /* isPreferred= */ i == 0);
+        }
         int bit = 1 << (i & 7);
         if (contains(isr, replicas[i])) {
           currentChunk[chunkOffset + HEADER_BYTES + (i >>> 3)] |= (byte) bit;
@@ -335,6 +380,35 @@ public final class PartitionTable {
         currentChunk[position] = (byte) (index >>> 8);
         currentChunk[position + 1] = (byte) index;
       }
+    }
+
+    private static byte encodeLeader(int[] replicas, int leader, int lastLeader) {
+      int encoded = NO_LEADER;
+      for (int i = 0; i < replicas.length; i++) {
+        if (replicas[i] == leader) {
+          return (byte) i;
+        }
+        if (replicas[i] == lastLeader) {
+          encoded = NO_LEADER - 1 - i;
+        }
+      }
+      return (byte) encoded;
+    }
+
+    private void noteLeadership(int index, boolean leads, boolean isPreferred) {
+      if (leads) {
+        leaders.set(index);
+      }
+      if (isPreferred) {
+        preferred.set(index);
+      }
+      if (leads && isPreferred) {
+        preferredLeaders.set(index);
+      }
+    }
+
+    private Set<Integer> idsOf(BitSet indexes) {
+      return Set.copyOf(indexes.stream().mapToObj(index -> nodeIds[index]).toList());
     }
 
     private int getOrAddIndex(int nodeId) {

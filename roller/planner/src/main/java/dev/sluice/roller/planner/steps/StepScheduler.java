@@ -13,6 +13,8 @@ import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.host.HostRestartInProgress;
 import dev.sluice.roller.planner.host.ObservedProcess;
 import dev.sluice.roller.planner.journal.RollHistory;
+import dev.sluice.roller.planner.model.BlockReason;
+import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
@@ -20,12 +22,18 @@ import dev.sluice.roller.planner.model.StepDecision;
 import dev.sluice.roller.planner.plan.HaltDetector;
 import dev.sluice.roller.planner.plan.NextStepPlanner;
 import dev.sluice.roller.planner.policy.RollPolicy;
+import dev.sluice.roller.planner.safety.QuorumSafety;
+import dev.sluice.roller.planner.safety.StartOrder;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Decides when a pending step may run, and when a failed node is rolled back. A step that stops a
@@ -36,6 +44,7 @@ public final class StepScheduler {
   private final NextStepPlanner planner;
   private final RollHistory history;
   private final RollPolicy policy;
+  private final StartOrder startOrder;
   private final Instant now;
 
   private StepScheduler(ClusterSnapshot snapshot, RollHistory history, RollPolicy policy) {
@@ -43,6 +52,10 @@ public final class StepScheduler {
     this.history = history;
     this.policy = policy;
     this.now = snapshot.now();
+    Map<Integer, NodeAssessment> nodes =
+        planner.nodes().stream().collect(Collectors.toMap(NodeAssessment::nodeId, node -> node));
+    var quorum = new QuorumSafety(planner.snapshot().quorum(), nodes);
+    this.startOrder = new StartOrder(planner.snapshot(), history, nodes, quorum, policy);
   }
 
   /** Returns the next event for a pending step of any node, or else a rollback that is due. */
@@ -125,7 +138,7 @@ public final class StepScheduler {
     if (process == ObservedProcess.STOPPED && !needsBatch) {
       // The node is down, but repeat the stop command, so that a service manager such as systemd
       // does not start the node again by itself.
-      return Optional.of(runCurrentStep(node));
+      return runCurrentStep(node);
     }
     if (process == ObservedProcess.REPLACED && !mustStopForHook) {
       return Optional.of(new NodeEvent.StepEnded(now, new StepResult.NotNeeded()));
@@ -137,7 +150,7 @@ public final class StepScheduler {
   private Optional<NodeEvent> startWhenStopped(NodeAssessment node) {
     ObservedProcess process = observeProcess(node);
     if (process == ObservedProcess.STOPPED) {
-      return Optional.of(runCurrentStep(node));
+      return runCurrentStep(node);
     }
     if (process == ObservedProcess.REPLACED) {
       // Kafka has already started, which is usual after a reboot.
@@ -147,16 +160,77 @@ public final class StepScheduler {
   }
 
   /**
-   * Runs the node's current step, unless it would start Kafka with a rejected configuration. The
-   * properties file may have been edited since the node was stopped.
+   * Runs the node's current step, unless it would start Kafka with a rejected configuration, or
+   * ahead of a better copy. Since the node was stopped, its properties file may have been edited,
+   * and the leader of one of its partitions may have failed.
    */
-  private NodeEvent runCurrentStep(NodeAssessment node) {
-    Optional<HaltReason> rejection = planner.configRejection();
-    if (rejection.isPresent() && node.change().steps().current().isStartCommand()) {
-      var result = new StepResult.Failed("cannot run: " + rejection.get().message());
-      return new NodeEvent.StepEnded(now, result);
+  private Optional<NodeEvent> runCurrentStep(NodeAssessment node) {
+    if (!node.change().steps().current().isStartCommand()) {
+      return Optional.of(new NodeEvent.StepStarted(now));
     }
-    return new NodeEvent.StepStarted(now);
+    Optional<HaltReason> rejection = planner.configRejection();
+    if (rejection.isPresent()) {
+      return refuseStart(rejection.get().message());
+    }
+    Optional<BlockedNode> blocked = checkStartOrder(node);
+    if (blocked.isEmpty()) {
+      return Optional.of(new NodeEvent.StepStarted(now));
+    }
+    if (mayWaitLonger(node, blocked.get().reason())) {
+      return Optional.empty();
+    }
+    return refuseStart(blocked.get().message());
+  }
+
+  private Optional<NodeEvent> refuseStart(String reason) {
+    return Optional.of(
+        new NodeEvent.StepEnded(now, new StepResult.Failed("cannot run: " + reason)));
+  }
+
+  private Optional<BlockedNode> checkStartOrder(NodeAssessment node) {
+    return startOrder
+        .check(node, Set.of())
+        .filter(reason -> !policy.isExempt(node.nodeId(), reason.rule()))
+        .map(reason -> new BlockedNode(node.nodeId(), reason));
+  }
+
+  /**
+   * Returns whether a blocked start waits instead of halting the roll. The node is down meanwhile,
+   * so it outlasts only a short disturbance, or the start of a broker that is already on its way.
+   */
+  private boolean mayWaitLonger(NodeAssessment node, BlockReason reason) {
+    // The halt must follow the refusal at once. Otherwise the obstacle could end in between, and
+    // the step would look like a start that has failed, which is a cause for a rollback.
+    List<Steps> allSteps = planner.nodes().stream().map(other -> other.change().steps()).toList();
+    if (allSteps.stream().anyMatch(Steps::isRunning)) {
+      return true;
+    }
+    if (allSteps.stream().anyMatch(Steps::isFailed)) {
+      return false;
+    }
+    Duration timeout = policy.timeouts().checkTimeout();
+    if (reason instanceof BlockReason.StartOrderUnknown || awaitsStartingBroker(reason)) {
+      timeout = policy.timeouts().restartProgressTimeout();
+    }
+    return now.minus(timeout).isBefore(waitingSince(node));
+  }
+
+  /** Only a restart that is being applied has a timer, which each retry starts again. */
+  private static Instant waitingSince(NodeAssessment node) {
+    if (node.change().expectsDowntime()) {
+      return node.change().progress().progressAt();
+    }
+    return node.change().steps().since();
+  }
+
+  private boolean awaitsStartingBroker(BlockReason reason) {
+    if (!(reason instanceof BlockReason.BestCopyFirst(var obstacle, var bestCopyIds, _))
+        || obstacle != BlockReason.BestCopyFirst.Obstacle.NOT_BACK_YET) {
+      return false;
+    }
+    return planner.nodes().stream()
+        .filter(other -> bestCopyIds.contains(other.nodeId()))
+        .allMatch(StartOrder::isStarting);
   }
 
   /**
@@ -229,7 +303,8 @@ public final class StepScheduler {
         || observeProcess(node) != ObservedProcess.STOPPED) {
       return false;
     }
-    boolean rollerRefusedStart = planner.configRejection().isPresent();
+    boolean rollerRefusedStart =
+        planner.configRejection().isPresent() || checkStartOrder(node).isPresent();
     // A start command that waits for Kafka fails while the quorum is down, whatever the change is.
     Instant restartBegan = node.change().unaccepted().orElseThrow().startedAt();
     boolean quorumWasDown = history.health().recent().wasQuorumDownAfter(restartBegan);

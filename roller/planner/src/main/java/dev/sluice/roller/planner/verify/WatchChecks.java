@@ -52,7 +52,7 @@ record WatchChecks(ChangedNode node) {
     return CheckResult.passed();
   }
 
-  /** Watches the first node that gets the change for the soak time, to catch a late fault. */
+  /** Watches each node for the soak time until one has been a trial, to catch a late fault. */
   CheckResult soak() {
     Duration soak = node.policy().verify().soak();
     if (!soak.isPositive() || !node.change().nodeServedBefore() || peerHasPassedSameChange()) {
@@ -65,9 +65,10 @@ record WatchChecks(ChangedNode node) {
 
   /** A peer must have the same roles, because a change can suit controllers and break brokers. */
   private boolean peerHasPassedSameChange() {
+    var trials = new TrialRules(node.snapshot(), node.policy());
     return node.snapshot().nodes().values().stream()
         .filter(other -> other.id() != node.id() && other.roles().equals(node.status().roles()))
-        .anyMatch(this::hasPassedSameChange);
+        .anyMatch(peer -> hasPassedSameChange(peer) && trials.isTrial(peer.id()));
   }
 
   /** The peer must still be up to date. Otherwise, what it passed was an earlier change. */

@@ -128,6 +128,34 @@ abstract class PartitionBeliefs {
     }
   }
 
+  // StartOrder, PartitionCursor.bestCopyIds and PartitionProbe.lastLeader rely on this.
+  @Test
+  void shouldNameLastLeaderOfOfflinePartitionButElectFirstReplicaToReturn() throws Exception {
+    var lenient = createPartition(List.of(3, 2), Map.of(MIN_ISR, "1", UNCLEAN_ELECTION, "true"));
+    var strict = createPartition(List.of(3, 2), Map.of(MIN_ISR, "2", UNCLEAN_ELECTION, "true"));
+    broker.stop();
+    awaitState(lenient, 2, List.of(2));
+    write(lenient, "all", 10);
+
+    cluster.kafka().node(2).stop();
+
+    for (var partition : List.of(lenient, strict)) {
+      awaitState(partition, NO_LEADER, hasEligibleLeaders() ? List.of() : List.of(2));
+    }
+    if (hasEligibleLeaders()) {
+      assertThat(ids(describe(lenient).lastKnownElr())).containsExactly(2);
+      assertThat(ids(describe(strict).lastKnownElr())).containsExactly(2);
+      assertThat(ids(describe(strict).elr())).containsExactlyInAnyOrder(2, 3);
+    }
+
+    broker.start();
+
+    if (cluster.isAtLeast("3.9")) {
+      awaitState(lenient, 3, List.of(3));
+      eventually(() -> assertThat(highWatermark(3, lenient)).isZero());
+    }
+  }
+
   // CatchUpProbe, ReplicationProbe and LagProbe rely on this.
   @Test
   void shouldAdmitFollowerToIsrAtHighWatermarkThatStoodStillBelowMinIsr() throws Exception {

@@ -292,7 +292,7 @@ public final class PartitionProbe {
     if (configs.tiered()) {
       builder.tiered();
     }
-    if (infos.stream().anyMatch(PartitionProbe::hasOnlyOutOfSyncFollowers)) {
+    if (infos.stream().anyMatch(this::mayNeedUncleanElection)) {
       builder.uncleanElections(uncleanElections.mayBeEnabled(configs.uncleanElection()));
     }
     for (TopicPartitionInfo info : infos) {
@@ -301,12 +301,29 @@ public final class PartitionProbe {
           info.leader() == null ? -1 : info.leader().id(),
           ids(info.replicas()),
           ids(info.isr()),
-          ids(info.elr()));
+          ids(info.elr()),
+          lastLeader(info));
     }
   }
 
-  private static boolean hasOnlyOutOfSyncFollowers(TopicPartitionInfo partition) {
-    return partition.isr().size() == 1 && partition.replicas().size() > 1;
+  /** Returns whether the partition's next leader may have to be a replica that is out of sync. */
+  private boolean mayNeedUncleanElection(TopicPartitionInfo partition) {
+    List<Node> isr = partition.isr();
+    if (isr.size() >= partition.replicas().size()) {
+      return false;
+    }
+    return isr.size() <= 1
+        || partition.leader() == null
+        || isr.stream().noneMatch(replica -> scope.respondingIds().contains(replica.id()));
+  }
+
+  /**
+   * Returns the last known leader, or -1. Kafka reports it as the only member of the "last known
+   * ELR", and ignores a list of any other length (PartitionChangeBuilder.canElectLastKnownLeader).
+   */
+  private static int lastLeader(TopicPartitionInfo partition) {
+    int[] lastKnown = ids(partition.lastKnownElr());
+    return lastKnown.length == 1 ? lastKnown[0] : -1;
   }
 
   private static int[] ids(@Nullable List<Node> nodes) {
