@@ -53,6 +53,8 @@ import dev.sluice.simulation.Mutant;
 import dev.sluice.simulation.roll.PlannerUnderTest.Input;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -120,6 +122,18 @@ final class PlannerMutants {
             () ->
                 mutatePartitions(
                     table -> copy(table, PartitionCursor::minIsr, _ -> false, false).build())),
+        new Mutant<>(
+            "starts brokers in the order of their IDs",
+            Set.of(RollInvariant.ORDER_OF_STARTS_LOSES_NO_RECORDS),
+            () -> mutatePartitions(PlannerMutants::withoutUncleanElections)),
+        new Mutant<>(
+            "begins batches after a broker that leads nothing",
+            Set.of(RollInvariant.BATCHES_FOLLOW_TRIAL_ON_LEADER),
+            () -> mutateSnapshot(PlannerMutants::withEveryBrokerLeading)),
+        new Mutant<>(
+            "soaks only a broker that leads nothing",
+            Set.of(RollInvariant.SOAK_INCLUDES_LEADER),
+            () -> mutateSnapshot(PlannerMutants::withEveryBrokerLeading)),
         new Mutant<>(
             "ignores the desired voters",
             Set.of(RollInvariant.DESIRED_VOTERS_KEEP_MAJORITY),
@@ -941,6 +955,15 @@ final class PlannerMutants {
       ToIntFunction<PartitionCursor> minIsr,
       Predicate<PartitionCursor> assumedInSync,
       boolean keepsEligibleLeaders) {
+    return copy(table, minIsr, assumedInSync, keepsEligibleLeaders, /* keepsUnclean= */ true);
+  }
+
+  private static PartitionTable.Builder copy(
+      PartitionTable table,
+      ToIntFunction<PartitionCursor> minIsr,
+      Predicate<PartitionCursor> assumedInSync,
+      boolean keepsEligibleLeaders,
+      boolean keepsUnclean) {
     PartitionTable.Builder builder = PartitionTable.builder().visibility(table.visibility());
     for (int id : table.nodeIds()) {
       builder.replication(id, table.replication(id));
@@ -951,6 +974,7 @@ final class PlannerMutants {
           boolean fragile = partition.isFragile() && value == partition.minIsr();
           builder
               .topic(partition.topic(), value, fragile ? partition.replicaCount() : value)
+              .uncleanElections(keepsUnclean && partition.allowsUncleanElection())
               .partition(
                   partition.partition(),
                   partition.isOffline() ? -1 : partition.replica(partition.leaderPosition()),
@@ -959,6 +983,29 @@ final class PlannerMutants {
                   keepsEligibleLeaders ? eligibleLeaders(partition) : new int[0]);
         });
     return builder;
+  }
+
+  private static PartitionTable withoutUncleanElections(PartitionTable table) {
+    return copy(table, PartitionCursor::minIsr, _ -> false, true, /* keepsUnclean= */ false)
+        .build();
+  }
+
+  /** Makes up a partition for each broker to lead, which any one other broker can keep alive. */
+  private static ClusterSnapshot withEveryBrokerLeading(ClusterSnapshot snapshot) {
+    List<Integer> brokerIds = new ArrayList<>(snapshot.nodes().keySet());
+    brokerIds.removeIf(id -> !snapshot.node(id).isBroker());
+    UnaryOperator<PartitionTable> addPartitions =
+        table -> {
+          PartitionTable.Builder builder = copy(table, PartitionCursor::minIsr, _ -> false, true);
+          builder.topic("made-up", 1);
+          for (int i = 0; i < brokerIds.size(); i++) {
+            Collections.rotate(brokerIds, 1);
+            int[] replicas = toArray(brokerIds);
+            builder.partition(i, replicas[0], replicas, replicas, new int[0]);
+          }
+          return builder.build();
+        };
+    return snapshot.withPartitions(snapshot.partitions().map(addPartitions));
   }
 
   private static PartitionTable withIdleAsAdvancing(PartitionTable table) {

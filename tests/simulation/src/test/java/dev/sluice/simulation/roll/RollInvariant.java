@@ -21,6 +21,12 @@ public enum RollInvariant {
   OUTAGES_ARE_ANNOUNCED,
   /** No action stops an eligible leader replica of a partition that is below min ISR. */
   ELIGIBLE_LEADERS_ARE_PRESERVED,
+  /**
+   * No acknowledged record is lost through the order of starts: no broker wins an unclean election
+   * if the roll has started it while the partition waited for an in-sync replica. The exceptions
+   * are pods, exemptions and a controller that the quorum needs.
+   */
+  ORDER_OF_STARTS_LOSES_NO_RECORDS,
   /** No action leaves the quorum without a majority of caught-up voters. */
   QUORUM_MAJORITY_IS_PRESERVED,
   /** No voter is restarted into a voter list that would have no majority without it. */
@@ -64,6 +70,12 @@ public enum RollInvariant {
    * Serving brokers stop together only after one has passed, since the request and the last retry.
    */
   FIRST_BROKER_GOES_ALONE,
+  /** If a selected broker has followers, no batch begins until a restarted broker has had some. */
+  BATCHES_FOLLOW_TRIAL_ON_LEADER,
+  /**
+   * If a selected broker has followers, no broker skips the soak until one with followers had it.
+   */
+  SOAK_INCLUDES_LEADER,
   /**
    * A roll does not continue after the stop command has killed a broker that it watched, or that
    * then recovers.

@@ -34,6 +34,7 @@ final class RollInvariantChecker {
 
   private final SimKafkaCluster cluster;
   private final RollOutcomeChecker outcomeChecker;
+  private final TrialChecker trials;
 
   /** The nodes whose steps began and have yet to stop them. */
   private final Set<Integer> inMaintenance = new TreeSet<>();
@@ -50,6 +51,7 @@ final class RollInvariantChecker {
   RollInvariantChecker(SimKafkaCluster cluster, RollOutcomeChecker outcomeChecker) {
     this.cluster = cluster;
     this.outcomeChecker = outcomeChecker;
+    this.trials = new TrialChecker(cluster);
   }
 
   /** A rollback restarts nodes that never came back, and restores configs with new attempts. */
@@ -81,9 +83,12 @@ final class RollInvariantChecker {
     lastRestartReasons.clear();
     restartCompleted.clear();
     attempts.clear();
+    trials.reset();
   }
 
   void afterDecision(RollDecision decision) {
+    trials.afterDecision(decision);
+    cluster.startOrder.afterDecision(decision);
     for (NodeAssessment node : decision.nodes()) {
       if (!node.isChanging() && outcomeChecker.mayBeSuperseded(node.nodeId())) {
         // A correction may need a restart for the same key as the change that it corrects.
@@ -202,6 +207,7 @@ final class RollInvariantChecker {
       }
     }
     checkNoOtherRestartPending(action);
+    trials.beforeAction(action);
     if (!rollingBack) {
       cluster.clients.ifPresent(
           model -> model.beforeAction(action, outcomeChecker::hasUnverifiedRestart));
@@ -231,6 +237,8 @@ final class RollInvariantChecker {
       }
     }
     checkMinIsrDuringRestart();
+    trials.afterEvent();
+    cluster.startOrder.afterEvent();
     cluster.producers.afterEvent();
     cluster.clients.ifPresent(SimClients::afterEvent);
   }

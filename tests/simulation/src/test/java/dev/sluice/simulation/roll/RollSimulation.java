@@ -53,6 +53,12 @@ public final class RollSimulation implements Simulation {
   /** In one of this many seeds, the operator pauses {@code roll serve}. */
   private static final int PAUSE_SEED_INTERVAL = 3;
 
+  /** In one of this many seeds, topics allow unclean elections and lose all their brokers. */
+  private static final int UNCLEAN_ELECTION_SEED_INTERVAL = 20;
+
+  /** In one of this many seeds, the first dedicated brokers lead nothing. */
+  private static final int IDLE_BROKER_SEED_INTERVAL = 7;
+
   /** Each condition that needs an operator occurs in one of this many seeds. */
   private static final int HALT_SEED_INTERVAL = 50;
 
@@ -98,7 +104,13 @@ public final class RollSimulation implements Simulation {
     var outcomeChecker = new RollOutcomeChecker(cluster);
     checker = new RollInvariantChecker(cluster, outcomeChecker);
     commands = new SimCommands(cluster, serves || random.oneIn(3));
-    roller = new SimRoller(cluster, commands, planner, checker, outcomeChecker, onDecision, serves);
+    cluster.startOrder.hasPods = commands.hasPods();
+    var outages = new StaggeredOutages(cluster, new SeededRandom(-seed));
+    if (seed % UNCLEAN_ELECTION_SEED_INTERVAL == 6 && !serves) {
+      outages.start();
+    }
+    Consumer<RollDecision> listener = onDecision.andThen(outages::afterDecision);
+    roller = new SimRoller(cluster, commands, planner, checker, outcomeChecker, listener, serves);
     if (seed % CLIENT_SEED_INTERVAL == 2 || (faults.calm() && random.oneIn(2))) {
       cluster.clients = Optional.of(new SimClients(cluster, !random.oneIn(3)));
       roller.soakFor(Duration.ofSeconds(random.oneIn(3) ? 30 : 0));
@@ -139,6 +151,9 @@ public final class RollSimulation implements Simulation {
       cluster.nodes.stream()
           .filter(node -> node.broker)
           .forEach(node -> node.defectAtNextStart = defect);
+    }
+    if (seed % IDLE_BROKER_SEED_INTERVAL == 5) {
+      cluster.nodes.stream().filter(node -> !node.controller).limit(2).forEach(cluster::demote);
     }
     boolean badLeadersAmidTrouble = lastDigit == BAD_LEADERS && random.oneIn(2);
     if (onlyTrouble || badLeadersAmidTrouble || FAULTS_AMID_TROUBLE.contains(lastDigit)) {

@@ -36,6 +36,7 @@ final class SimKafkaCluster {
   final Trace trace;
   final SimReplication replication;
   final SimProducers producers;
+  final StartOrderChecker startOrder;
   Optional<SimConfigs> configs = Optional.empty();
   Optional<SimClients> clients = Optional.empty();
   boolean hasUnmanagedNode;
@@ -93,6 +94,7 @@ final class SimKafkaCluster {
     this.trace = trace;
     this.replication = new SimReplication(this);
     this.producers = new SimProducers(this);
+    this.startOrder = new StartOrderChecker(this);
     this.desiredSince = time.now();
     this.leaderlessSince = time.now();
     this.strictBrokers =
@@ -150,6 +152,48 @@ final class SimKafkaCluster {
             time.now());
     partitions.add(partition);
     setLeader(partition, preferredLeader);
+  }
+
+  /** Makes a broker the last choice of every replicated partition, so that it leads none. */
+  void demote(SimNode node) {
+    for (SimPartition partition : partitions) {
+      int others = partition.replicas & ~node.bit();
+      if (partition.preferredLeader == node.id && others != 0) {
+        partition.preferredLeader = Integer.numberOfTrailingZeros(Integer.highestOneBit(others));
+        setLeader(partition, partition.preferredLeader);
+      }
+    }
+  }
+
+  /** Returns whether the start of an out-of-sync replica would lead to an unclean election. */
+  boolean wouldLoseRecords(SimPartition partition) {
+    return partition.allowsUncleanElection
+        && (partition.isOffline() || (partition.isr & servingMask()) == 0);
+  }
+
+  /** Elects any serving replica of an offline partition, if its topic allows that. */
+  private void maybeElectUncleanly(SimPartition partition) {
+    if (!partition.isOffline() || !partition.allowsUncleanElection) {
+      return;
+    }
+    for (SimNode node : nodes) {
+      if (partition.hasReplica(node.id)
+          && node.isServing()
+          && !node.hasLost(partition)
+          && partition.adding != node.bit()) {
+        trace.append(time.now() + " unclean election of node " + node.id + " for " + partition);
+        startOrder.beforeUncleanElection(partition, node);
+        partition.joinIsr(node.id, time.now());
+        partition.isr = node.bit();
+        partition.elr = 0;
+        partition.changedAt = time.now();
+        setLeader(partition, node.id);
+        nodes.stream()
+            .filter(other -> other != node && partition.hasReplica(other.id))
+            .forEach(other -> scheduleReplicaCatchUp(other, other.epoch));
+        return;
+      }
+    }
   }
 
   /** The lock is stored in Kafka, so it needs a broker and the quorum. */
@@ -365,6 +409,10 @@ final class SimKafkaCluster {
 
   void startIfDown(SimNode node) {
     if (node.state == State.DOWN) {
+      boolean startedByHook = node.hookBeganAt.equals(time.now());
+      if (!startedByHook) {
+        startOrder.beforeStartCommand(node);
+      }
       node.staysDown = false;
       start(node);
     }
@@ -373,6 +421,7 @@ final class SimKafkaCluster {
   /** Restarts a node for the roller, which could take a baseline if the node was active. */
   void restartForRoll(SimNode node, boolean wasActive) {
     beforeStopForRoll(node, wasActive);
+    startOrder.beforeStartCommand(node);
     restart(node);
   }
 
@@ -389,6 +438,7 @@ final class SimKafkaCluster {
 
   private void beforeStopForRoll(SimNode node, boolean wasActive) {
     node.stoppedByRoll = true;
+    startOrder.forgetStart(node);
     for (SimPartition partition : partitions) {
       if (node.isServing() && partition.isInSync(node.id) && !partition.isOffline()) {
         partition.stoppedByRoll |= node.bit();
@@ -492,6 +542,7 @@ final class SimKafkaCluster {
         if (partition.isOffline() && partition.isInSync(node.id) && !node.hasLost(partition)) {
           setLeader(partition, node.id);
         }
+        maybeElectUncleanly(partition);
       }
       scheduleReplicaCatchUp(node, epoch);
     }
@@ -624,6 +675,7 @@ final class SimKafkaCluster {
       if (partition.leader == node.id) {
         int others = partition.isr & ~node.bit();
         setLeader(partition, others == 0 ? -1 : Integer.numberOfTrailingZeros(others));
+        maybeElectUncleanly(partition);
       }
     }
   }

@@ -18,6 +18,7 @@ final class SimPartition {
   final int topicMinIsr;
 
   final boolean hasWrites;
+  boolean allowsUncleanElection;
   int preferredLeader;
   int replicas;
   int isr;
