@@ -560,7 +560,9 @@ class BlameTest {
     var roll = begin(cluster.topic("b", 2, replicas(2, 3, 4), 2, 3, 4));
     cluster.fenced(true, 3, 4).isr("b", 2);
 
-    assertDoneAfterOneRestart(roll);
+    assertThat(roll.finish().haltReason()).isInstanceOf(HaltReason.ClusterDegraded.class);
+    assertThat(roll.remedies()).hasSize(1); // The outage needs no waiver.
+    assertThat(roll.restartOrder()).containsExactly(1);
     assertThat(unrelated(roll))
         .satisfiesExactly(
             message -> assertThat(message).startsWith("node 3, which this roll has not changed"),

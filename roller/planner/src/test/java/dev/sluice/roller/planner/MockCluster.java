@@ -695,11 +695,12 @@ public final class MockCluster {
   }
 
   /**
-   * Adds a broker without partitions, and returns a history in which it went first and passed, so
-   * that the other brokers can be batched. Call this after making nodes outdated.
+   * Adds a leader that shares no partition with the other brokers, and returns a history in which
+   * it went first and passed, so that they can be batched. Call this after making nodes outdated.
    */
   RollHistory passFirstBroker() {
-    brokers(FIRST_BROKER_ID);
+    int[] ownIds = {FIRST_BROKER_ID, FIRST_BROKER_ID - 1};
+    brokers(FIRST_BROKER_ID).topic("first", 1, ownIds, ownIds);
     var reason = new RestartReason.RevisionChanged("0", "1");
     var restart = new Restart(START, Optional.empty(), List.of(reason), true);
     var passed =

@@ -482,6 +482,7 @@ final class SimObserver {
                 partition.topic,
                 partition.minIsr(lenientMask == 0 ? servingMask : lenientMask),
                 partition.minIsr(servingMask))
+            .uncleanElections(partition.allowsUncleanElection)
             .partition(
                 0,
                 partition.leader,
