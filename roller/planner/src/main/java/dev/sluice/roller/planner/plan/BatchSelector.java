@@ -8,29 +8,19 @@ import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RollStage;
+import dev.sluice.roller.planner.pod.PodChecks;
 import dev.sluice.roller.planner.safety.PartitionSafety;
 import dev.sluice.roller.planner.safety.QuorumSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
-import dev.sluice.roller.planner.snapshot.StorageReport;
 import dev.sluice.roller.planner.verify.TrialRules;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Chooses which nodes of a stage are changed together. */
 record BatchSelector(
     ClusterAssessment cluster, QuorumSafety quorum, SafetyChecks safety, TrialRules trials) {
-  /** Half of the 1 MiB that a ConfigMap holds. One broker always fits. */
-  private static final int MAX_BATCH_BYTES = 500_000;
-
-  /** Estimates of a baseline's JSON without its logs, and of one log without its topic's name. */
-  private static final int BASELINE_BYTES = 5_000;
-
-  private static final int LOG_BYTES = 130;
-
   /**
    * Returns the next batch of a stage.
    *
@@ -120,42 +110,8 @@ record BatchSelector(
     }
     var constraints = partitions.get().batchConstraints(NodeAssessment.ids(allowed), batchLimit());
     int[] largestBatch = BatchSolver.solve(constraints).getFirst();
-    return limitToJournalSize(Arrays.stream(largestBatch).mapToObj(allowed::get).toList());
-  }
-
-  /**
-   * Shortens a batch of pods whose baselines would not fit into the journal's ConfigMap. Most of a
-   * baseline is the list of the logs that have no other in-sync replica.
-   */
-  private List<NodeAssessment> limitToJournalSize(List<NodeAssessment> batch) {
-    if (batch.getFirst().pod().isEmpty()) {
-      return batch;
-    }
-    Map<Integer, Integer> onlyCopyCounts = new HashMap<>();
-    Map<Integer, Integer> longestTopicNames = new HashMap<>();
-    cluster
-        .snapshot()
-        .knownPartitions()
-        .forEach(
-            partition -> {
-              if (partition.isrSize() == 1 && !partition.isOffline()) {
-                onlyCopyCounts.merge(partition.leaderId(), 1, Integer::sum);
-                longestTopicNames.merge(
-                    partition.leaderId(), partition.topic().length(), Math::max);
-              }
-            });
-    int size = 0;
-    int bytes = 0;
-    for (NodeAssessment node : batch) {
-      int logs =
-          Math.min(onlyCopyCounts.getOrDefault(node.nodeId(), 0), StorageReport.MAX_ONLY_COPIES);
-      bytes +=
-          BASELINE_BYTES + logs * (LOG_BYTES + longestTopicNames.getOrDefault(node.nodeId(), 0));
-      if (bytes <= MAX_BATCH_BYTES) {
-        size++;
-      }
-    }
-    return batch.subList(0, size);
+    List<NodeAssessment> batch = Arrays.stream(largestBatch).mapToObj(allowed::get).toList();
+    return PodChecks.limitToJournalSize(batch, cluster.snapshot().knownPartitions());
   }
 
   private static List<NodeAssessment> firstAlone(List<NodeAssessment> allowed) {
@@ -167,11 +123,7 @@ record BatchSelector(
     return hasOrderedBrokers() ? 1 : cluster.policy().maxParallel();
   }
 
-  /** Kubernetes would recreate such pods one by one, and none after one that does not come back. */
   boolean hasOrderedBrokers() {
-    return cluster.nodes().stream()
-        .filter(node -> !node.isController())
-        .flatMap(node -> node.pod().stream())
-        .anyMatch(pod -> !pod.predecessorIds().isEmpty());
+    return PodChecks.hasOrderedBrokers(cluster.nodes());
   }
 }

@@ -6,9 +6,13 @@ import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.WaitReason;
+import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.planner.snapshot.PodStatus.Phase;
+import dev.sluice.roller.planner.snapshot.StorageReport;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 
@@ -17,6 +21,14 @@ import java.util.StringJoiner;
  * back, and a roll waits for a pod that a drain or a node failure has taken away.
  */
 public final class PodChecks {
+  /** Half of the 1 MiB that a ConfigMap holds. One broker always fits. */
+  private static final int MAX_BATCH_BYTES = 500_000;
+
+  /** Estimates of a baseline's JSON without its logs, and of one log without its topic's name. */
+  private static final int BASELINE_BYTES = 5_000;
+
+  private static final int LOG_BYTES = 130;
+
   private PodChecks() {}
 
   /** Returns why Kubernetes would not replace the node's pod now, if it would not. */
@@ -81,5 +93,48 @@ public final class PodChecks {
       clauses.add(BlockedNode.summarize(others));
     }
     return new WaitReason.WaitsForKubernetes(clauses.toString());
+  }
+
+  /**
+   * Returns whether the brokers are OrderedReady pods. Kubernetes recreates those one by one, and
+   * none after one that does not come back.
+   */
+  public static boolean hasOrderedBrokers(List<NodeAssessment> nodes) {
+    return nodes.stream()
+        .filter(node -> !node.isController())
+        .flatMap(node -> node.pod().stream())
+        .anyMatch(pod -> !pod.predecessorIds().isEmpty());
+  }
+
+  /**
+   * Shortens a batch of pods whose baselines would not fit into the journal's ConfigMap. Most of a
+   * baseline is the list of the logs that have no other in-sync replica.
+   */
+  public static List<NodeAssessment> limitToJournalSize(
+      List<NodeAssessment> batch, PartitionTable partitions) {
+    if (batch.getFirst().pod().isEmpty()) {
+      return batch;
+    }
+    Map<Integer, Integer> onlyCopyCounts = new HashMap<>();
+    Map<Integer, Integer> longestTopicNames = new HashMap<>();
+    partitions.forEach(
+        partition -> {
+          if (partition.isrSize() == 1 && !partition.isOffline()) {
+            onlyCopyCounts.merge(partition.leaderId(), 1, Integer::sum);
+            longestTopicNames.merge(partition.leaderId(), partition.topic().length(), Math::max);
+          }
+        });
+    int size = 0;
+    int bytes = 0;
+    for (NodeAssessment node : batch) {
+      int logs =
+          Math.min(onlyCopyCounts.getOrDefault(node.nodeId(), 0), StorageReport.MAX_ONLY_COPIES);
+      bytes +=
+          BASELINE_BYTES + logs * (LOG_BYTES + longestTopicNames.getOrDefault(node.nodeId(), 0));
+      if (bytes <= MAX_BATCH_BYTES) {
+        size++;
+      }
+    }
+    return batch.subList(0, size);
   }
 }
