@@ -206,6 +206,17 @@ class StartOrderTest {
     }
 
     @Test
+    void shouldStartWithoutPartitionsOnlyIfKafkaRejectsSluiceAndOtherBrokersRun() {
+      cluster.partitionsUnavailable(true).permanentError("cannot authenticate");
+      decide(PARALLEL);
+      assertThat(history.forNode(1).change().steps().isRunning()).isFalse();
+
+      cluster.started(2);
+      decide(PARALLEL);
+      assertStarts();
+    }
+
+    @Test
     void shouldStartExemptNode() {
       decide(EXEMPT);
 

@@ -96,7 +96,8 @@ public sealed interface BlockReason {
           switch (obstacle) {
             case NOT_BACK_YET -> "The last leader (%s) must be back first".formatted(best);
             case CANNOT_BE_STARTED ->
-                "This roll cannot start the last leader, so start %s first".formatted(best);
+                "This roll cannot bring the last leader back, so start %s first, or repair it"
+                    .formatted(best);
             case OPPOSITE_ORDERS ->
                 "The last leader (%s) cannot start first either, because other partitions need the opposite order. Set unclean.leader.election.enable=false on these topics until all brokers are back"
                     .formatted(best);
@@ -106,7 +107,7 @@ public sealed interface BlockReason {
             case UNKNOWN ->
                 "Kafka does not name the last leader, so start the broker with the longest log yourself";
           };
-      return "could lose records of %s by starting now, because Kafka would elect it uncleanly. %s. %s"
+      return "could lose records of %s by starting now, because Kafka would elect it without them. %s. %s"
           .formatted(partitions.describe(), advice, offerExemptionFromStartOrder());
     }
   }

@@ -16,6 +16,7 @@ import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Observed.Missing;
 import dev.sluice.roller.planner.snapshot.PartitionCursor;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
+import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -167,6 +168,9 @@ public final class StartOrder {
     if (!(node.state() instanceof NodeState.NotRunning) || !anotherBrokerMayBeAhead(node)) {
       return Optional.empty();
     }
+    if (node.change().expectsDowntime() && onlySluiceIsLockedOut(node)) {
+      return Optional.empty();
+    }
     if (snapshot.partitions() instanceof Missing<PartitionTable>(String reason)) {
       return Optional.of(new BlockReason.StartOrderUnknown(reason));
     }
@@ -176,6 +180,24 @@ public final class StartOrder {
     }
     return Optional.of(
         new BlockReason.IncompleteVisibility("missing ACLs: " + String.join("; ", missingAcls)));
+  }
+
+  /**
+   * Returns whether Kafka rejects Sluice, as when its login has expired, while every other broker
+   * runs. The partitions could spare the node when the roll stopped it, and still have those
+   * brokers.
+   */
+  private boolean onlySluiceIsLockedOut(NodeAssessment stopped) {
+    for (NodeAssessment other : nodes.values()) {
+      boolean runs =
+          other.platform().filter(PlatformStatus::isRunning).isPresent() && !other.fenced();
+      boolean stoppedTogether =
+          other.nodeId() == stopped.nodeId() || other.change().expectsDowntime();
+      if (other.isBroker() && !runs && !stoppedTogether) {
+        return false;
+      }
+    }
+    return !snapshot.obstacles().permanentErrors().isEmpty();
   }
 
   /**

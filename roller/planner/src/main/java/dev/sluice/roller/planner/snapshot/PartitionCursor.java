@@ -139,10 +139,11 @@ public final class PartitionCursor {
   }
 
   /**
-   * Returns the IDs of the brokers that have every acknowledged record, or none if that is unknown.
-   * When a partition goes offline, its last leader stays in the ISR. With eligible leader replicas,
-   * the ISR is emptied, and Kafka notes that leader instead (PartitionChangeBuilder.build and
-   * maybeUpdateLastKnownLeader). The other eligible replicas may lack its {@code acks=1} writes.
+   * Returns the IDs of the brokers that had the longest log when the partition lost its leader, or
+   * none if that is unknown. When a partition goes offline, its last leader stays in the ISR. With
+   * eligible leader replicas, the ISR is emptied, and Kafka notes that leader instead
+   * (PartitionChangeBuilder.build and maybeUpdateLastKnownLeader). The other eligible replicas may
+   * lack its {@code acks=1} writes.
    */
   public List<Integer> bestCopyIds() {
     if (isrSize() == 0 && lastLeaderPosition >= 0) {
