@@ -3,6 +3,8 @@ package dev.sluice.roller.planner.plan;
 
 import dev.sluice.roller.planner.batching.BatchSolver;
 import dev.sluice.roller.planner.health.RegressionDetector;
+import dev.sluice.roller.planner.journal.HookDigests;
+import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
@@ -85,6 +87,11 @@ public final class RollPlanBuilder {
     }
     List<String> warnings = new ArrayList<>(new RegressionDetector(finder.cluster()).warnings());
     warnings.addAll(finder.hostChecks().warnings(stages.nodesToStop()));
+    RollHistory history = finder.cluster().history();
+    if (history.direction().isForward()) {
+      var otherHooks = HookDigests.findUnexpectedDifferences(history, finder.cluster().hosts());
+      warnings.addAll(HookDigests.describe(otherHooks, history));
+    }
     return new RollPlan(nextDecision, steps, blocked, hint, warnings);
   }
 

@@ -43,8 +43,9 @@ public final class RollPreview {
     JournalReplay journal = cluster.store().readReplay();
     RollHistory history =
         setup.historyOf(options, journal).withManagedConfigs(cluster.store().readManagedConfigs());
-    RollRequest scope =
-        setup.selector().withWholeHosts(setup.selectNodes(options, journal, history), history);
+    RollRequest request = setup.selectNodes(options, journal, history);
+    history = setup.withHookDigests(history, request);
+    RollRequest scope = setup.selector().withWholeHosts(request, history);
     try (var nodes = new ClusterObserver(cluster.context().withRequest(scope), cluster.clock());
         var observer = setup.withChecks(nodes, /* changesNodes= */ false)) {
       var policy = setup.effectivePolicy(scope, options);
