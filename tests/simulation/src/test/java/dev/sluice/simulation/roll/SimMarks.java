@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.simulation.roll;
 
+import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.snapshot.OtherRoll;
@@ -54,10 +55,10 @@ final class SimMarks implements KafkaRollLock.Entries {
         });
   }
 
-  void endRun(RollHistory left) {
+  void endRun(JournalReplay journal) {
     send(
         () -> {
-          marker.end(left);
+          marker.end(journal);
           return true;
         });
     locked = false;

@@ -260,7 +260,7 @@ final class SimRoller {
 
   private void endRun(String result) {
     journal.accept(new JournalEntry.Outcome(time.now(), result, ""));
-    marks.endRun(journal.latestHistory());
+    marks.endRun(journal);
     running = false;
     boolean isUnverified =
         cluster.nodes.stream().anyMatch(node -> outcomeChecker.hasUnverifiedChange(node.id));

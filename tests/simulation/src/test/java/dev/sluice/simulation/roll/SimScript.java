@@ -62,7 +62,7 @@ final class SimScript {
         cluster.nodes.stream().noneMatch(other -> outcomeChecker.hasUnverifiedChange(other.id));
     RollInvariant.CHECK_KNOWS_ROLL.require(
         othersAreVerified
-            || roller.marks().marks().stream().anyMatch(mark -> mark.nodeIds().contains(node.id)),
+            || roller.marks().marks().stream().anyMatch(mark -> mark.failedIds().contains(node.id)),
         () -> "approved " + node + " before the roll had verified its change");
     cluster.restartByHand(node);
   }

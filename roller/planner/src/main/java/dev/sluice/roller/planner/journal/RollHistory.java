@@ -275,6 +275,27 @@ public record RollHistory(
     return ids;
   }
 
+  /**
+   * Returns the nodes whose change has failed, is unverified or has had a part in an incident. A
+   * node that has only run its beforeStop hook is not among them, because it lacks the change.
+   */
+  public SortedSet<Integer> suspectNodeIds() {
+    SortedSet<Integer> ids = new TreeSet<>(direction.rollbackCauses().keySet());
+    for (var node : nodes.entrySet()) {
+      NodeChange state = node.getValue().change();
+      boolean inIncident =
+          health.incidents().stream()
+              .anyMatch(incident -> incident.nodeIds().contains(node.getKey()));
+      boolean restarted = node.getValue().lastRestart().isPresent();
+      if (state.unaccepted().isPresent()
+          || state instanceof NodeChange.Finishing
+          || (inIncident && restarted)) {
+        ids.add(node.getKey());
+      }
+    }
+    return ids;
+  }
+
   /** Returns whether a run without this history could spread a failure, or miss one. */
   public boolean hasUnresolved() {
     return !unresolvedNodeIds().isEmpty()

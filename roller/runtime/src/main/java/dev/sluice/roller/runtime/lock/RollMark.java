@@ -27,6 +27,8 @@ import java.util.regex.Pattern;
  * @param journal tells the operator where that journal is
  * @param reason the reason of the roll; empty if it has none
  * @param nodeIds the nodes that the roll was changing, has left unresolved or has rolled back last
+ * @param failedIds the nodes that a script may stop, because they have had the change or are next
+ *     to get it
  * @param revertedIds see {@link RollHistory#revertedIds}
  * @param rolledBack whether a completed rollback is all that the mark stands for
  * @param time when the mark was last written, by the roller's clock
@@ -36,11 +38,12 @@ public record RollMark(
     String journal,
     String reason,
     List<Integer> nodeIds,
+    List<Integer> failedIds,
     List<Integer> revertedIds,
     boolean rolledBack,
     Instant time) {
 
-  /** Every later version must keep the field "id". Version 1 lacks the fields about rollbacks. */
+  /** Every later version must keep the field "id". Version 1 ends with "nodeIds". */
   private static final int VERSION = 2;
 
   /** A random part, and then the number of runs since that part was chosen. */
@@ -96,10 +99,15 @@ public record RollMark(
         printable(json.path("id").asText("mark-%08x".formatted(name.hashCode()))),
         printable(json.path("journal").asText("an unknown place")),
         printable(json.path("reason").asText()),
-        json.path("nodeIds").valueStream().map(JsonNode::asInt).toList(),
-        json.path("revertedIds").valueStream().map(JsonNode::asInt).toList(),
+        ids(json.path("nodeIds")),
+        ids(json.path(json.has("failedIds") ? "failedIds" : "nodeIds")),
+        ids(json.path("revertedIds")),
         json.path("rolledBack").asBoolean(),
         time);
+  }
+
+  private static List<Integer> ids(JsonNode array) {
+    return array.valueStream().map(JsonNode::asInt).toList();
   }
 
   private static String printable(String text) {
@@ -112,6 +120,7 @@ public record RollMark(
     int[] kept = reason.codePoints().limit(MAX_REASON_CHARS).toArray();
     json.put("reason", new String(kept, 0, kept.length));
     nodeIds.forEach(json.putArray("nodeIds")::add);
+    failedIds.forEach(json.putArray("failedIds")::add);
     revertedIds.forEach(json.putArray("revertedIds")::add);
     return json.put("rolledBack", rolledBack).toString();
   }
@@ -143,6 +152,6 @@ public record RollMark(
     String description =
         "it could come back with a bad change. %s %s 'sluice roll run' with --waive %s"
             .formatted(describe(), wayOut, id);
-    return new OtherRoll.MayBeUnresolved(description, Set.copyOf(nodeIds));
+    return new OtherRoll.MayBeUnresolved(description, Set.copyOf(failedIds));
   }
 }

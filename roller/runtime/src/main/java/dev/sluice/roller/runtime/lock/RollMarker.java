@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.lock;
 
+import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.runtime.RemedyFormat;
@@ -136,16 +137,21 @@ public final class RollMarker {
   /** Writes the mark for a batch. If that fails, {@link #failure} says why. */
   public void mark(Collection<Integer> changedIds, RollHistory history)
       throws ForeignMarkException, InterruptedException {
-    wanted = Optional.of(newMark(changedIds, history, /* rolledBack= */ false));
+    wanted = Optional.of(newMark(changedIds, changedIds, history, /* rolledBack= */ false));
     sync();
   }
 
-  private RollMark newMark(Collection<Integer> nodeIds, RollHistory history, boolean rolledBack) {
+  private RollMark newMark(
+      Collection<Integer> nodeIds,
+      Collection<Integer> failedIds,
+      RollHistory history,
+      boolean rolledBack) {
     return new RollMark(
         id,
         journal,
         reason,
         List.copyOf(nodeIds),
+        List.copyOf(failedIds),
         history.revertedIds(),
         rolledBack,
         Instant.now());
@@ -233,14 +239,26 @@ public final class RollMarker {
    * Leaves the mark if the journal holds something unresolved or a rollback, and removes it
    * otherwise.
    *
-   * @param history what the journal holds at the end of the run
+   * @param replay the journal at the end of the run
    */
-  public void end(RollHistory history) throws InterruptedException {
+  public void end(JournalReplay replay) throws InterruptedException {
+    RollHistory history = replay.latestHistory();
+    boolean rollEnded = replay.unfinishedRoll().isEmpty();
     try {
       if (history.hasUnresolved()) {
-        write(newMark(history.unresolvedNodeIds(), history, /* rolledBack= */ false));
+        write(
+            newMark(
+                history.unresolvedNodeIds(),
+                history.suspectNodeIds(),
+                history,
+                /* rolledBack= */ false));
       } else if (history.hasUnwaivedRollback()) {
-        write(newMark(history.rolledBackIds(), history, /* rolledBack= */ true));
+        write(
+            newMark(
+                history.rolledBackIds(), history.rolledBackIds(), history, /* rolledBack= */ true));
+      } else if (!rollEnded && !waivedIds.isEmpty() && !history.revertedIds().isEmpty()) {
+        // The waiver was for this roll. Its next run may have yet another journal.
+        write(newMark(history.revertedIds(), List.of(), history, /* rolledBack= */ true));
       } else {
         removeOwnEntries(Set.of());
       }

@@ -353,7 +353,7 @@ public final class CommandPlatform implements Platform {
         if (command == null) {
           digests.put(step, HookCommands.NO_COMMAND);
         } else if (step == MaintenanceStep.REBOOT) {
-          digests.put(step, "reboot"); // A new boot ID has the same effect, whatever caused it.
+          digests.put(step, "reboot"); // Any reboot command counts as the same hook.
         } else {
           String script =
               command.template().identifyScript(node, variables.getOrDefault(node.id(), Map.of()));

@@ -113,7 +113,7 @@ public final class RollRunner {
     }
   }
 
-  /** Like {@link #run}, for a caller that already holds the lock of the cluster.store(). */
+  /** Like {@link #run}, for a caller that already holds the lock of the store. */
   public RollOutcome runLocked(
       RollOptions options,
       RollListener listener,
@@ -243,8 +243,8 @@ public final class RollRunner {
         marker.sync();
       }
       RollOutcome outcome = loop.run(history, policy);
+      marker.end(journal.replay());
       RollHistory left = journal.replay().latestHistory();
-      marker.end(left);
       if (outcome instanceof RollOutcome.Finished && left.hasUnwaivedRollback()) {
         notices.accept(
             "The mark of the rollback of %s stays, so 'roll check' and runs with other journals refuse. %s"

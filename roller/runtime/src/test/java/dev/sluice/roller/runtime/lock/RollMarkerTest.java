@@ -56,10 +56,10 @@ class RollMarkerTest {
     assertThat(marker(Optional.of(nextId)).findRefusal())
         .as("after a crash before its first mark")
         .isEmpty();
-    resumed.end(UNRESOLVED);
+    resumed.end(unfinished(UNRESOLVED));
     assertThat(marker(Optional.of(id)).findRefusal()).as("a copy from before this run").isPresent();
     assertThat(marker(Optional.empty()).findRefusal()).isPresent();
-    resumed.end(RollHistory.EMPTY);
+    resumed.end(unfinished(RollHistory.EMPTY));
     assertThat(quotas).isEmpty();
   }
 
@@ -68,7 +68,7 @@ class RollMarkerTest {
     Optional<String> cachedId = Optional.of(begin(marker(Optional.empty()), Optional.empty()));
     var halted = marker(cachedId);
     halted.begin(Optional.empty(), RollHistory.EMPTY);
-    halted.end(UNRESOLVED);
+    halted.end(unfinished(UNRESOLVED));
 
     assertThat(marker(cachedId).findRefusal()).isPresent();
   }
@@ -128,7 +128,7 @@ class RollMarkerTest {
       var marker = marker(before.markId(), id);
       RollHistory history = marker.begin(Optional.empty(), before);
       marker.sync();
-      marker.end(history);
+      end(new JournalReplay(), marker, Set.of(), history, JournalEntry.Outcome.FINISHED);
 
       assertThat(history.revertedIds()).containsExactly(2);
       assertThat(marker.waivedIds()).containsExactly(id);
@@ -145,6 +145,39 @@ class RollMarkerTest {
 
     assertThatThrownBy(marker::sync).hasMessageContaining("Run the same command again");
     assertThat(quotas).hasSize(1);
+  }
+
+  @Test
+  void shouldLeaveMarkOfRollbackAgainIfRollThatWaivedItIsUnfinished() throws Exception {
+    var marker = marker(Optional.empty(), rollBackNode2().latestHistory().markId().orElseThrow());
+    RollHistory history = marker.begin(Optional.empty(), RollHistory.EMPTY);
+    marker.sync();
+
+    marker.end(unfinished(history));
+
+    assertThat(marker(Optional.empty()).findRefusal().orElseThrow())
+        .hasMessageContaining("rollback of node 2");
+  }
+
+  @Test
+  void shouldNotLetScriptStopNodeThatHasOnlyRunItsFirstHook() throws Exception {
+    marker(Optional.empty())
+        .end(
+            unfinished(
+                UNRESOLVED.after(1, new NodeEvent.UpdateBegan(Instant.EPOCH, Baseline.NONE))));
+
+    RollMark mark = RollMark.parse(quotas.keySet().iterator().next(), Instant.EPOCH);
+
+    assertThat(mark.nodeIds()).containsExactly(1, 2);
+    assertThat(mark.failedIds()).containsExactly(1);
+  }
+
+  private static JournalReplay unfinished(RollHistory history) {
+    var journal = new JournalReplay();
+    journal.accept(
+        JournalEntry.Request.of(
+            new RollRequest(Instant.EPOCH, Optional.empty(), Set.of()), history));
+    return journal;
   }
 
   private JournalReplay rollBackNode2() throws Exception {
@@ -183,7 +216,7 @@ class RollMarkerTest {
         JournalEntry.Request.of(
             new RollRequest(Instant.EPOCH, Optional.empty(), selectedIds), history));
     journal.accept(new JournalEntry.Outcome(Instant.EPOCH, result, ""));
-    marker.end(journal.latestHistory());
+    marker.end(journal);
   }
 
   private static RollHistory afterRestart(RollHistory history, int nodeId) {

@@ -11,7 +11,6 @@ import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.snapshot.NodeRole;
 import dev.sluice.roller.runtime.StepExecutor;
-import dev.sluice.roller.runtime.journal.FileRollStore;
 import dev.sluice.roller.runtime.model.RollNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,19 +50,16 @@ class CommandStepExecutorTest {
   @ParameterizedTest
   @MethodSource("dev.sluice.roller.runtime.StoredFormats#folders")
   void shouldReadResultOfCommandThatEarlierBuildRan(Path folder) throws Exception {
-    var history =
-        new FileRollStore(folder, "failed-hook").readUnfinishedRoll().orElseThrow().history();
-    Steps failed = history.forNode(1).change().steps();
+    MaintenanceStep hook = MaintenanceStep.WHILE_STOPPED;
     Path commands = folder.resolve("failed-hook");
     String runId = Files.readAllLines(commands.resolve("node-1/run")).getFirst();
     Instant startedAt = Instant.parse(runId.substring(runId.indexOf(' ') + 1));
     var command = new StepCommand(new CommandTemplate(List.of("unused")), Duration.ofMinutes(1));
     var executor =
         new CommandStepExecutor(
-            Map.of(failed.current(), command), (_, _) -> List.of(), commands, () -> startedAt);
+            Map.of(hook, command), (_, _) -> List.of(), commands, () -> startedAt);
 
-    var result =
-        executor.poll(1, new Steps(failed.remaining(), Steps.Status.RUNNING, startedAt, ""));
+    var result = executor.poll(1, new Steps(List.of(hook), Steps.Status.RUNNING, startedAt, ""));
 
     assertThat(result.orElseThrow().message()).contains("exited with status 1");
   }
