@@ -305,6 +305,9 @@ final class HostSimulation implements Simulation {
           () -> {
             if (!random.oneIn(3)) {
               hosts.repair();
+              if (cluster.servingMask() == 0) {
+                hosts.startCrashedNodes(); // Without a broker, the order of starts is unknown.
+              }
               if (halt.reason() instanceof HaltReason.RollbackIncomplete) {
                 hosts.startCrashedNodes();
                 if (halt.reason().condition() instanceof HaltReason.ClusterDegraded) {
