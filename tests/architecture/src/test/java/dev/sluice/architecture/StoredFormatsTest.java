@@ -27,6 +27,8 @@ class StoredFormatsTest {
           "98267959",
           "04-5d96e1bd",
           "32cb25ae",
+          "05-b07b97a8",
+          "e14e8e81",
           "revisions-1",
           "6824b975");
 
