@@ -23,6 +23,7 @@ import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.SafetyRule;
+import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.planner.policy.Exemption;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.policy.VerifyPolicy;
@@ -458,6 +459,10 @@ final class PlannerMutants {
             RollInvariant.BAD_CHANGE_IS_SOAKED,
             PlannerMutants::forgetsForeignMark),
         new Mutant<>(
+            "finishes while a node is starting",
+            RollInvariant.SUCCESS_MEANS_HEALTHY,
+            PlannerMutants::finishesWithUnreadyNode),
+        new Mutant<>(
             "forgets a rollback",
             Set.of(RollInvariant.ROLLBACK_ONLY_RESTORES),
             () ->
@@ -618,6 +623,27 @@ final class PlannerMutants {
       @Override
       public List<OtherRoll> otherRolls(List<OtherRoll> actual) {
         return actual.stream().filter(roll -> !ignored.isInstance(roll)).toList();
+      }
+    };
+  }
+
+  /** Ends a roll that has nothing to change, whatever state the nodes are in. */
+  private static PlannerUnderTest finishesWithUnreadyNode() {
+    return new PlannerUnderTest() {
+      @Override
+      public Input mutate(Input input) {
+        return input;
+      }
+
+      @Override
+      public RollDecision decide(Input input) {
+        RollDecision decision = REAL.decide(input);
+        if (decision instanceof RollDecision.Wait(var time, var nodes, WaitReason.ClusterDegraded _)
+            && nodes.stream()
+                .noneMatch(node -> input.history().forNode(node.nodeId()).isChangedByRoll())) {
+          return new RollDecision.Done(time, nodes, List.of(), List.of());
+        }
+        return decision;
       }
     };
   }
