@@ -327,6 +327,10 @@ public final class RollProgressPrinter implements RollListener {
         println("WARNING: " + warning.get());
       }
       warnedOfUnsafeStop = warning.isPresent();
+      if (!maintenance.heldStarts().isEmpty()) {
+        printWaitReason(wait); // The node's status would say that its start command is running.
+        return;
+      }
     }
     boolean podFailsToStart =
         wait.reason() instanceof WaitReason.RestartInProgress restart
@@ -411,7 +415,7 @@ public final class RollProgressPrinter implements RollListener {
     // A start command may block until log recovery ends. Show the progress of the recovery then,
     // which is more useful than "running the start command".
     boolean recovering = node.state() instanceof NodeState.Recovering;
-    if (!recovering && reason instanceof WaitReason.MaintenanceInProgress(var steps, _)) {
+    if (!recovering && reason instanceof WaitReason.MaintenanceInProgress(var steps, _, _)) {
       MaintenanceStep step = steps.get(node.nodeId());
       if (step == MaintenanceStep.REBOOT) {
         return "waiting for its host to reboot";

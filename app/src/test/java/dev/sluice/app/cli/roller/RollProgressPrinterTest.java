@@ -246,7 +246,7 @@ class RollProgressPrinterTest {
     var unsafe = List.of(new BlockedNode(1, new BlockReason.InsufficientVoters(List.of(1, 3), 3)));
     var reason =
         new WaitReason.MaintenanceInProgress(
-            new TreeMap<>(Map.of(1, MaintenanceStep.RESTART)), unsafe);
+            new TreeMap<>(Map.of(1, MaintenanceStep.RESTART)), unsafe, List.of());
 
     for (int second = 1; second < 4; second++) {
       printer.onDecision(

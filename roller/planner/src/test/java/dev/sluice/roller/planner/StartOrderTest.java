@@ -185,7 +185,9 @@ class StartOrderTest {
 
     @Test
     void shouldHaltWithoutRollbackAndStartOnceLastLeaderIsBack() {
-      assertThat(decide(PARALLEL)).isInstanceOf(RollDecision.Wait.class);
+      assertThat(decide(PARALLEL).message())
+          .startsWith("waiting")
+          .contains("node 1 could lose records");
       cluster.advanceTime(Duration.ofMinutes(1));
 
       assertThat(decide(PARALLEL).message()).startsWith("halted").contains("start node 2 first");

@@ -36,7 +36,7 @@ public sealed interface RollState {
       case RollDecision.Halt(_, _, HaltReason reason, _) -> new Halted(reason);
       case RollDecision.Wait(_, _, WaitReason.RestartInProgress(List<NodeAssessment> restarting)) ->
           new Rolling(restarting.stream().map(NodeAssessment::nodeId).toList());
-      case RollDecision.Wait(_, _, WaitReason.MaintenanceInProgress(var steps, _)) ->
+      case RollDecision.Wait(_, _, WaitReason.MaintenanceInProgress(var steps, _, _)) ->
           new Rolling(List.copyOf(steps.keySet()));
       case RollDecision.Wait(_, _, WaitReason.OutOfWindow reason) -> new OutOfWindow(reason);
       case RollDecision.Wait(_, _, WaitReason.Paused _) -> new Paused();

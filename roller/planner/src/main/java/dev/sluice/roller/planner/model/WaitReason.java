@@ -50,12 +50,17 @@ public sealed interface WaitReason {
    * Nodes are in the given maintenance steps.
    *
    * @param unsafe the nodes that still serve, and that a running command can no longer stop safely
+   * @param heldStarts the stopped nodes whose start command waits for another broker
    */
-  record MaintenanceInProgress(SortedMap<Integer, MaintenanceStep> steps, List<BlockedNode> unsafe)
+  record MaintenanceInProgress(
+      SortedMap<Integer, MaintenanceStep> steps,
+      List<BlockedNode> unsafe,
+      List<BlockedNode> heldStarts)
       implements WaitReason {
     public MaintenanceInProgress {
       steps = Collections.unmodifiableSortedMap(new TreeMap<>(steps));
       unsafe = List.copyOf(unsafe);
+      heldStarts = List.copyOf(heldStarts);
     }
 
     /** Returns a warning if a running command is about to stop a node unsafely. */
@@ -73,6 +78,7 @@ public sealed interface WaitReason {
       return steps.entrySet().stream()
               .map(entry -> entry.getValue().description() + " of node " + entry.getKey())
               .collect(Collectors.joining(", "))
+          + BlockedNode.formatSuffix(heldStarts)
           + warning().map(warning -> "; " + warning).orElse("");
     }
   }

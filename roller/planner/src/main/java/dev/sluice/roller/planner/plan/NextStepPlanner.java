@@ -5,6 +5,7 @@ import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.classify.ClusterAssessment;
 import dev.sluice.roller.planner.health.ReadinessCheck;
 import dev.sluice.roller.planner.health.RegressionDetector;
@@ -128,7 +129,24 @@ public final class NextStepPlanner {
       return Optional.empty();
     }
     List<BlockedNode> unsafe = new StopChecker(cluster, batches.safety()).findUnsafeStops();
-    return Optional.of(waitFor(new WaitReason.MaintenanceInProgress(steps, unsafe)));
+    return Optional.of(
+        waitFor(new WaitReason.MaintenanceInProgress(steps, unsafe, findHeldStarts())));
+  }
+
+  private List<BlockedNode> findHeldStarts() {
+    List<BlockedNode> held = new ArrayList<>();
+    for (NodeAssessment node : nodes) {
+      Steps steps = node.change().steps();
+      if (!steps.isEmpty()
+          && steps.status() == Steps.Status.PENDING
+          && steps.current().isStartCommand()) {
+        batches
+            .actionChecks()
+            .checkStart(node)
+            .ifPresent(reason -> held.add(new BlockedNode(node.nodeId(), reason)));
+      }
+    }
+    return policy.withoutExempt(held);
   }
 
   /** Halts if a node has failed a step or a check, is down, or has used up its attempts. */
