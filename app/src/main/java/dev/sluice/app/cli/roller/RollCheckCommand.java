@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "check",
     description = {
-      "Check whether nodes can be stopped together now. Changes nothing and takes no lock. Says no while a roll is running, or has left a mark.",
+      "Check whether nodes can be stopped together now. Changes nothing and takes no lock. Says no while a roll is running, and for unchanged nodes after a halt or rollback.",
       "Exit status: 0 if it is safe, 3 if it is unsafe or cannot be verified, 1 if the check failed."
     },
     footer = {

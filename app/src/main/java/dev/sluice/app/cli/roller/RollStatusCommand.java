@@ -288,7 +288,7 @@ final class RollStatusCommand implements Callable<Integer> {
         lines.add(mark.path("message").asText() + " Its mark in Kafka is " + id + ".");
       } else if (status.path("runEnded").asBoolean()) {
         lines.add(
-            "This roll has left %s in Kafka, so 'roll check' and a run with another journal refuse."
+            "This roll has left %s in Kafka, so a run with another journal refuses, and 'roll check' approves no unchanged node."
                 .formatted(id));
       }
     }

@@ -147,10 +147,10 @@ public record RollMark(
         "Continue that roll with its own command and journal. If that journal is gone, check the nodes yourself, and run";
     if (rolledBack) {
       wayOut =
-          "Correct the change, and roll all nodes with that journal. To give the change up, restore the other nodes' files, and run";
+          "Correct the change, and finish a roll of all nodes with that journal. To give the change up, restore the other nodes' files, and run";
     }
     String description =
-        "it could come back with a bad change. %s %s 'sluice roll run' with --waive %s"
+        "it could come back with a change that no roll has verified. %s %s 'sluice roll run' with --waive %s"
             .formatted(describe(), wayOut, id);
     return new OtherRoll.MayBeUnresolved(description, Set.copyOf(failedIds));
   }

@@ -43,6 +43,9 @@ public final class RollMarker {
   private String id;
   private String reason = "";
 
+  /** Whether this run has waived the mark of another journal that names rolled-back nodes. */
+  private boolean inheritsRollback;
+
   /** The mark that Kafka must hold, or empty while this run needs no mark. */
   private Optional<RollMark> wanted = Optional.empty();
 
@@ -103,6 +106,7 @@ public final class RollMarker {
       for (RollMark mark : readMarks().values()) {
         if (!mark.belongsTo(id)) {
           history = history.withReverted(mark.revertedIds());
+          inheritsRollback |= !mark.revertedIds().isEmpty();
           waivedIds.add(mark.id());
         } else if (waivers.contains(mark.id())) {
           history = waiveOwn(mark.id(), history);
@@ -256,9 +260,11 @@ public final class RollMarker {
         write(
             newMark(
                 history.rolledBackIds(), history.rolledBackIds(), history, /* rolledBack= */ true));
-      } else if (!rollEnded && !waivedIds.isEmpty() && !history.revertedIds().isEmpty()) {
+      } else if (!rollEnded && inheritsRollback && !history.revertedIds().isEmpty()) {
         // The waiver was for this roll. Its next run may have yet another journal.
         write(newMark(history.revertedIds(), List.of(), history, /* rolledBack= */ true));
+        notices.accept(
+            "This roll is unfinished, so it leaves %s in place of the waived mark.".formatted(id));
       } else {
         removeOwnEntries(Set.of());
       }

@@ -247,7 +247,7 @@ public final class RollRunner {
       RollHistory left = journal.replay().latestHistory();
       if (outcome instanceof RollOutcome.Finished && left.hasUnwaivedRollback()) {
         notices.accept(
-            "The mark of the rollback of %s stays, so 'roll check' and runs with other journals refuse. %s"
+            "The mark of the rollback of %s stays, so runs with other journals refuse, and 'roll check' approves no other node. %s"
                 .formatted(
                     PlannerMessageFormat.nodes(left.revertedIds()),
                     config
