@@ -39,6 +39,7 @@ record KubectlRemedies(String namespace, String journal, IntFunction<String> pod
                   ids.stream().map(podNames::apply).collect(Collectors.joining(" ")),
                   namespace,
                   Annotations.RESTART);
+      case Remedy.StartInOrder _ -> ""; // Kubernetes decides when a pod starts.
       case Remedy.NewRoll _, Remedy.GiveUpChange _ -> ""; // Only a roll on hosts has a rollback.
       case Remedy.RepairLeaders(List<Integer> ids) ->
           "If followers cannot fetch from %s because of the change, undo the change, and run 'kubectl delete pod -n %s POD' for %s. %s"

@@ -10,6 +10,7 @@ import dev.sluice.roller.planner.change.StepResult;
 import dev.sluice.roller.planner.change.Steps;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockedNode;
+import dev.sluice.roller.planner.model.Remedy;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.RollPlan;
 import dev.sluice.roller.planner.model.SafetyRule;
@@ -130,6 +131,22 @@ class StartOrderTest {
     var ephemeral = new VerifyPolicy(Duration.ZERO, Set.of(), true);
 
     assertBlocked(TestPolicies.withVerify(PARALLEL, ephemeral), "(node 2) may come back empty");
+  }
+
+  @Test
+  void shouldNameOrderIfOperatorMustStartBrokersByHand() {
+    offline("a", 2, 1, 2).upToDate(1, 2).notRunning("stopped", 1, 2).unresponsive(1, 2);
+
+    RollPlan plan = plan(PARALLEL);
+
+    var halt = (RollDecision.Halt) plan.nextDecision();
+    var order = (Remedy.StartInOrder) halt.remedies().getFirst();
+    assertThat(order.risks())
+        .singleElement()
+        .asString()
+        .startsWith("node 1 could lose records")
+        .contains("start node 2 first");
+    assertThat(plan.warnings()).containsAll(order.risks());
   }
 
   @Test

@@ -37,8 +37,10 @@ public interface RemedyFormat {
             case Remedy.NewRoll _ ->
                 "To give up the rollback and apply the desired state instead, add --no-resume.";
             case Remedy.GiveUpChange(String markId) ->
-                "To try again, correct the change, and run a roll of all nodes. To give the change up, restore the other nodes' files, and run with --waive %s, but without --reason and the options that need it."
+                "To try again, correct the change, and run a roll of all nodes. To give the change up, restore the other nodes' files, and run with --waive %s, but without --reason, --reboot, --only-if and the hooks of a restart."
                     .formatted(markId);
+            case Remedy.StartInOrder(List<String> risks) ->
+                "Mind the order of starts: " + String.join("; ", risks) + ".";
             case Remedy.RepairLeaders(List<Integer> ids) ->
                 "If followers cannot fetch from %1$s because of the change, undo the change there, restart %1$s yourself, and run the same command again. %2$s"
                     .formatted(PlannerMessageFormat.nodes(ids), MANUAL_RESTART_RISK);

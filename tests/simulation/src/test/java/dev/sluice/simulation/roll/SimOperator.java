@@ -60,6 +60,7 @@ final class SimOperator {
       }
       case Remedy.EndCause _,
           Remedy.NewRoll _,
+          Remedy.StartInOrder _,
           Remedy.GiveUpChange _,
           Remedy.SelectNode _,
           Remedy.RequestRestart _ ->

@@ -595,6 +595,7 @@ final class SimRoller {
     List<Remedy> remedies =
         planner.remedies(halt).stream()
             .filter(named -> !(named instanceof Remedy.RepairLeaders))
+            .filter(named -> !(named instanceof Remedy.StartInOrder))
             // A server that has halted asks only once, and endCause has already done what it can.
             .filter(named -> !(serves && named instanceof Remedy.EndCause))
             .filter(named -> finalRoll || !(onlyRepeats || named instanceof Remedy.Correct))

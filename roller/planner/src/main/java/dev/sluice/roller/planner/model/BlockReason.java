@@ -91,6 +91,11 @@ public sealed interface BlockReason {
 
     @Override
     public String message() {
+      return describeRisk() + ". " + offerExemptionFromStartOrder();
+    }
+
+    /** Returns the risk and the safe order, in a clause to print after the node's name. */
+    public String describeRisk() {
       String best = PlannerMessageFormat.nodes(bestCopyIds);
       String advice =
           switch (obstacle) {
@@ -107,8 +112,8 @@ public sealed interface BlockReason {
             case UNKNOWN ->
                 "Kafka does not name the last leader, so start the broker with the longest log yourself";
           };
-      return "could lose records of %s by starting now, because Kafka would elect it without them. %s. %s"
-          .formatted(partitions.describe(), advice, offerExemptionFromStartOrder());
+      return "could lose records of %s by starting now, because Kafka would elect it without them. %s"
+          .formatted(partitions.describe(), advice);
     }
   }
 

@@ -42,6 +42,9 @@ public sealed interface Remedy {
   /** After a rollback, the operator can give the change up, and remove the mark with this ID. */
   record GiveUpChange(String markId) implements Remedy {}
 
+  /** Brokers that the operator starts by hand must start in a certain order. */
+  record StartInOrder(List<String> risks) implements Remedy {}
+
   /** The change may keep followers from fetching from these leaders, which the roll cannot tell. */
   record RepairLeaders(List<Integer> nodeIds) implements Remedy {}
 

@@ -102,6 +102,25 @@ record BatchFinder(
     return new BatchSearch(Optional.empty(), blocked, deferred);
   }
 
+  /**
+   * Warns of each stopped broker that must not start first, and that the roll has no reason to
+   * start. The operator will start it by hand, which no rule can hold back.
+   */
+  List<String> describeUnsafeManualStarts() {
+    List<String> risks = new ArrayList<>();
+    for (NodeAssessment node : cluster.nodes()) {
+      boolean rollStartsIt = node.selected() && (node.needsRestart() || node.isChanging());
+      if (!node.servesRequests()
+          && !rollStartsIt
+          && !StartOrder.isStarting(node)
+          && actionChecks.checkStart(node).orElse(null)
+              instanceof BlockReason.BestCopyFirst order) {
+        risks.add("node " + node.nodeId() + " " + order.describeRisk());
+      }
+    }
+    return risks;
+  }
+
   /** Returns what keeps each candidate from being changed alone, or with its host. */
   List<BlockedNode> findBlocked(RollStage stage, List<NodeAssessment> candidates) {
     return cluster.policy().withoutExempt(actionChecks.checkEach(stage, candidates));

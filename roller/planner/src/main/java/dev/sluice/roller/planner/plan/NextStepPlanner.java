@@ -518,6 +518,11 @@ public final class NextStepPlanner {
     }
     reason = history.direction().explain(reason);
     var remedies = new RemedyFinder(cluster, batches.findNextBatch().blocked());
-    return new RollDecision.Halt(snapshot.now(), nodes, reason, remedies.find(reason));
+    List<Remedy> waysOut = new ArrayList<>(remedies.find(reason));
+    List<String> risks = batches.describeUnsafeManualStarts();
+    if (!risks.isEmpty()) {
+      waysOut.addFirst(new Remedy.StartInOrder(risks));
+    }
+    return new RollDecision.Halt(snapshot.now(), nodes, reason, waysOut);
   }
 }

@@ -87,6 +87,7 @@ public final class RollPlanBuilder {
     }
     List<String> warnings = new ArrayList<>(new RegressionDetector(finder.cluster()).warnings());
     warnings.addAll(finder.hostChecks().warnings(stages.nodesToStop()));
+    warnings.addAll(finder.describeUnsafeManualStarts());
     RollHistory history = finder.cluster().history();
     if (history.direction().isForward()) {
       var otherHooks = HookDigests.findUnexpectedDifferences(history, finder.cluster().hosts());
