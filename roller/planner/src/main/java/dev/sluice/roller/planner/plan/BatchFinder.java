@@ -65,7 +65,8 @@ record BatchFinder(
     var stages = new StageAssigner(cluster, quorum, trials);
     var hosts = new HostChecks(cluster.groups(), byId, quorum, safety, stages::candidatesFor);
     var order =
-        new StartOrder(cluster.snapshot(), cluster.history(), byId, quorum, cluster.policy());
+        new StartOrder(
+            cluster.snapshot(), cluster.history().steps(), byId, quorum, cluster.policy());
     var actions = new ActionChecks(cluster, quorum, safety, stages, hosts, order, Set.of());
     var selector = new BatchSelector(cluster, quorum, safety, trials);
     return new BatchFinder(cluster, quorum, safety, stages, hosts, actions, selector);

@@ -3,7 +3,6 @@ package dev.sluice.roller.planner.safety;
 
 import dev.sluice.roller.planner.change.Change;
 import dev.sluice.roller.planner.change.MaintenanceStep;
-import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.BlockReason.BestCopyFirst;
 import dev.sluice.roller.planner.model.BlockReason.BestCopyFirst.Obstacle;
@@ -68,7 +67,7 @@ public final class StartOrder {
 
   public StartOrder(
       ClusterSnapshot snapshot,
-      RollHistory history,
+      List<MaintenanceStep> steps,
       Map<Integer, NodeAssessment> nodes,
       QuorumSafety quorum,
       RollPolicy policy) {
@@ -76,7 +75,7 @@ public final class StartOrder {
     this.nodes = nodes;
     this.quorum = quorum;
     this.policy = policy;
-    this.replacesPods = history.steps().contains(MaintenanceStep.REPLACE_POD);
+    this.replacesPods = steps.contains(MaintenanceStep.REPLACE_POD);
     if (snapshot.knownPartitions().allowsUncleanElections()) {
       snapshot.knownPartitions().forEach(this::addIfLeaderless);
     }

@@ -55,7 +55,7 @@ public final class StepScheduler {
     Map<Integer, NodeAssessment> nodes =
         planner.nodes().stream().collect(Collectors.toMap(NodeAssessment::nodeId, node -> node));
     var quorum = new QuorumSafety(planner.snapshot().quorum(), nodes);
-    this.startOrder = new StartOrder(planner.snapshot(), history, nodes, quorum, policy);
+    this.startOrder = new StartOrder(planner.snapshot(), history.steps(), nodes, quorum, policy);
   }
 
   /** Returns the next event for a pending step of any node, or else a rollback that is due. */
