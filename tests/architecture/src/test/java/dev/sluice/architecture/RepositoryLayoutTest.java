@@ -45,10 +45,11 @@ class RepositoryLayoutTest {
         .doesNotContainAnyElementsOf(select("tools/", "/project"));
   }
 
+  /** The roller's runtime has pure rules too. The simulations' POM bans its libraries for I/O. */
   @Test
-  void shouldSimulateOnlyPureModules() throws Exception {
+  void shouldSimulateOnlyPureCode() throws Exception {
     assertThat(select("tests/simulation", DEPENDENCIES))
-        .containsOnly("sluice-proxy-lifecycle", "sluice-roller-planner");
+        .containsOnly("sluice-proxy-lifecycle", "sluice-roller-planner", "sluice-roller-runtime");
   }
 
   @ParameterizedTest
