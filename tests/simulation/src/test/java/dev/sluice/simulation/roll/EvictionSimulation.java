@@ -319,6 +319,16 @@ final class EvictionSimulation implements Simulation {
     time.schedule(random.durationMs(1, faultsEnabled && random.oneIn(8) ? maxStallMs : 300), step);
   }
 
+  /**
+   * The wait for the roll's verdict closes most races between a roll and a drain too. The mutations
+   * of the roll's approvals run without it, or it would take thousands of seeds to detect them.
+   */
+  private boolean testsRollsApprovalsAlone() {
+    return mutation == Mutation.ROLL_DOES_NOT_RECORD_RESTARTS
+        || mutation == Mutation.ROLL_IGNORES_EVICTIONS
+        || mutation == Mutation.ROLL_IGNORES_RELEASED_EVICTIONS;
+  }
+
   private boolean crashes() {
     return faultsEnabled && random.oneIn(15);
   }
@@ -495,7 +505,10 @@ final class EvictionSimulation implements Simulation {
                     && pod.node.stateChangedAt.isBefore(observedAt.minusSeconds(30));
             require(
                 "DRAIN_WAITS_FOR_VERDICT",
-                !servedThroughout || unverifiedIds.isEmpty() || unverifiedIds.contains(pod.node.id),
+                testsRollsApprovalsAlone()
+                    || !servedThroughout
+                    || unverifiedIds.isEmpty()
+                    || unverifiedIds.contains(pod.node.id),
                 () -> "evicted " + pod.node + " before " + unverifiedIds + " had passed");
             afterDelay(
                 120_000,
@@ -520,7 +533,9 @@ final class EvictionSimulation implements Simulation {
               : Optional.empty();
       var request = new RollRequest(Instant.EPOCH, Optional.empty(), Set.of());
       RollHistory history =
-          mutation == Mutation.WEBHOOK_FORGETS_ROLL ? RollHistory.EMPTY : roller.history;
+          mutation == Mutation.WEBHOOK_FORGETS_ROLL || testsRollsApprovalsAlone()
+              ? RollHistory.EMPTY
+              : roller.history;
       var roll = new UnfinishedRoll(request, history, time.now(), Optional.empty());
       return new PodReplacementRules(
           pods, new PodRollJournal.Read(revisions, Optional.of(roll), standstill));
