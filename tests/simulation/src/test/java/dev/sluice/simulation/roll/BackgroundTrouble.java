@@ -62,6 +62,9 @@ final class BackgroundTrouble {
   }
 
   private void expireLogin() {
+    if (cluster.nodes.stream().filter(node -> node.broker).count() < 2) {
+      return; // Without a control, a login that has expired looks like a fault of the node.
+    }
     cluster.trace.append(time.now() + " " + sharedFault);
     for (SimNode node : cluster.nodes) {
       if (sharedFault == SharedFault.ROLLER_LOGIN_EXPIRES) {

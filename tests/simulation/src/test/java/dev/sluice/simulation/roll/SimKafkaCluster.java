@@ -428,6 +428,9 @@ final class SimKafkaCluster {
   /** Like {@link #restartForRoll}, but leaves the node down. */
   void stopForRoll(SimNode node, boolean wasActive) {
     beforeStopForRoll(node, wasActive);
+    if (!node.stoppedByCommand) {
+      node.wasDownBeforeStop = node.state == State.DOWN;
+    }
     node.stoppedByCommand = true;
     node.staysDown &= !hasOnlyBackgroundTrouble; // Its start is now up to the roll.
 

@@ -99,6 +99,9 @@ final class SimNode {
   /** Whether the roll's stop command keeps the service manager from starting it again. */
   boolean stoppedByCommand;
 
+  /** Whether the node was already down when that command ran. */
+  boolean wasDownBeforeStop;
+
   /** The dynamic update that it has, by name. */
   String appliedUpdate = "u0";
 

@@ -86,6 +86,13 @@ final class SimOperator {
     if (reason instanceof HaltReason.OutageForbidden(List<BlockedNode> blocked)) {
       blocked.forEach(node -> exemptions.add(new Exemption(node.nodeId(), SafetyRule.OUTAGE)));
     }
+    if (reason instanceof HaltReason.UpToDateNodeDown(int nodeId, _)) {
+      // A new roll need not start a node that was down before the abandoned roll began with it.
+      SimNode node = cluster.nodes.get(nodeId);
+      if (node.stoppedByCommand && node.wasDownBeforeStop && node.state == SimNode.State.DOWN) {
+        cluster.restartByHand(node);
+      }
+    }
     exemptions.removeIf(
         exemption ->
             exemption.rule() != SafetyRule.OUTAGE
