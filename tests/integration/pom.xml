@@ -17,6 +17,8 @@
     <tests.heap>2g</tests.heap>
     <!-- A regular expression for the packages whose tests run. -->
     <shard.packages>\w+</shard.packages>
+    <!-- How many test classes run at once. -->
+    <shard.parallelism>2</shard.parallelism>
   </properties>
 
   <dependencies>
@@ -294,6 +296,7 @@
           </includes>
           <systemPropertyVariables>
             <sluice.localcluster.classDataDir>${project.build.directory}</sluice.localcluster.classDataDir>
+            <junit.jupiter.execution.parallel.config.fixed.parallelism>${shard.parallelism}</junit.jupiter.execution.parallel.config.fixed.parallelism>
           </systemPropertyVariables>
           <environmentVariables>
             <!-- Applies to the sluice processes that the tests start. -->
@@ -473,6 +476,19 @@
       </activation>
       <properties>
         <shard.packages>security|login|filter|tenant</shard.packages>
+      </properties>
+    </profile>
+    <profile>
+      <id>shard-hosts</id>
+      <activation>
+        <property>
+          <name>shard</name>
+          <value>hosts</value>
+        </property>
+      </activation>
+      <properties>
+        <!-- These tests spend much of their time waiting for a broker's session or a host's boot. -->
+        <shard.parallelism>3</shard.parallelism>
       </properties>
     </profile>
     <profile>

@@ -90,6 +90,7 @@ final class HostCluster implements AutoCloseable {
   static HostCluster start(
       String release, KafkaVersion version, List<HostNode> nodes, String... properties)
       throws Exception {
+    warmUp();
     var hosts =
         TestHosts.boot(
             release,
@@ -156,6 +157,13 @@ final class HostCluster implements AutoCloseable {
     return operator().callInNetwork(() -> clients().admin());
   }
 
+  /** Returns whether every replica of {@link #TOPIC} is in sync. */
+  static boolean isInSync(Admin admin) throws Exception {
+    return admin.describeTopics(List.of(TOPIC)).allTopicNames().get().values().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .allMatch(partition -> partition.isr().size() == partition.replicas().size());
+  }
+
   /** Creates a producer for a super user. */
   KafkaProducer<String, String> producer(Map<String, Object> overrides) throws Exception {
     return operator().callInNetwork(() -> clients().producer(overrides));
@@ -192,6 +200,16 @@ final class HostCluster implements AutoCloseable {
   void installCertificate(HostNode node, Duration validity) throws InterruptedException {
     var certificate = authority.issueValidFor(validity, node.hostName(), "dns:" + node.hostName());
     host(node.id()).write(KEY_STORE, certificate.privateKeyToPem() + certificate.toPem());
+  }
+
+  /**
+   * Halves the CPU time with which each of the tests' many commands starts. Only the first call
+   * takes long.
+   */
+  private static synchronized void warmUp() throws Exception {
+    try (var warmUp = SluiceProcess.start(SluiceProcess.home().resolve("bin/warm-up"))) {
+      assertThat(warmUp.awaitExit()).as(warmUp::output).isZero();
+    }
   }
 
   private void install(HostNode node, String extraProperties) throws Exception {

@@ -3,6 +3,7 @@ package dev.sluice.integration.hosts;
 
 import static dev.sluice.integration.hosts.UnitKind.SIMPLE;
 import static java.util.Objects.requireNonNull;
+import static org.apache.kafka.clients.admin.ConfigEntry.ConfigSource.DYNAMIC_BROKER_CONFIG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * under writes with acks=all.
  */
 @OnHosts
+@Order(2)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HostInspectionIT {
   private static final int HALTED = 3;
@@ -87,7 +90,7 @@ class HostInspectionIT {
   @BeforeEach
   void awaitHealthyCluster() throws Exception {
     cluster.forgetRolls();
-    await().atMost(HostCluster.TIMEOUT).ignoreExceptions().until(this::isInSync);
+    awaitInSync();
     host.run("cp " + FILE + " /var/saved");
     initialStarts = cluster.startCounts();
   }
@@ -120,28 +123,93 @@ class HostInspectionIT {
   }
 
   @Test
-  void shouldNotStartWithEditOfHookInAnyRunUntilItIsUndone() throws Exception {
+  void shouldNeitherRebootNorStartWithEditOfHookInAnyRunUntilApproved() throws Exception {
     // Only broker 2 has a host to itself. Its file is found through the process alone.
     HostShell other = cluster.host(2);
     other.write(
         "/usr/local/bin/start", "#!/bin/sh\nexec " + RUN_KAFKA + " --override num.partitions=2\n");
     other.write(DROP_IN, "[Service]\nExecStart=\nExecStart=/bin/sh /usr/local/bin/start\n");
     other.run("chown sluice " + FILE + "; systemctl daemon-reload");
+    String edit = "log.retention.ms=86400000";
     String command =
         RUN.replace("--node 1", "--node 2")
-            + " --while-stopped 'echo log.retention.ms=1 >> "
-            + FILE
-            + "'";
+            + " --reboot --while-stopped 'echo %s >> %s'".formatted(edit, FILE);
+    int boots = other.bootCount();
     try {
       assertThat(operator.run(command, HALTED))
-          .contains("to 1, which can delete data", "left stopped");
-      assertThat(operator.run(command, HALTED)).contains("to 1, which can delete data");
+          .contains("to 86400000, which can delete data", "reboot command of node 2 cannot run");
+      assertThat(operator.run(command, HALTED)).contains("to 86400000, which can delete data");
       assertThat(starts()).isEmpty();
+      assertThat(other.bootCount()).isEqualTo(boots);
+
+      assertThat(operator.run(command + " --allow-destructive-config " + edit))
+          .contains("OK in")
+          .doesNotContain("Not verified: the config");
+      assertThat(other.bootCount()).isEqualTo(boots + 1);
     } finally {
-      other.run("sed -i /log.retention.ms/d " + FILE);
+      other.run("systemctl start kafka");
     }
-    assertThat(operator.run(command)).doesNotContain("Not verified: the config");
     assertThat(operator.run(PLAN.replace("--node 1", "--node 2"))).doesNotContain("num.partitions");
+  }
+
+  @Test
+  void shouldUndoNewAuthorizerWithoutApproval() throws Exception {
+    HostShell other = cluster.host(3);
+    String removeAuthorizer = "sed -i /^authorizer.class.name/d " + FILE;
+    String command =
+        RUN.replace("--node 1", "--node 3").replace("roll.yaml", "short.yaml")
+            + " --verify-command 'ssh {host} test ! -s /run/authorizer'";
+    // The check fails for as long as the broker runs with an authorizer.
+    other.write(
+        DROP_IN,
+        "[Service]\nExecStartPre=+/bin/sh -c 'sed -n /^authorizer/p "
+            + FILE
+            + " > /run/authorizer'\n");
+    operator.write("short.yaml", RollTestHarness.policyWith("observationTimeout: 5s"));
+    other.run(
+        "cp %s /var/saved; %s; systemctl daemon-reload; systemctl restart kafka"
+            .formatted(FILE, removeAuthorizer));
+    awaitInSync();
+
+    other.run("cat /var/saved > " + FILE);
+    assertThat(operator.run(command, HALTED)).contains("node 3 failed");
+
+    other.run(removeAuthorizer);
+    assertThat(operator.run(command)).contains("OK in");
+    assertThat(starts()).isEqualTo(Map.of(3, 3));
+  }
+
+  @Test
+  void shouldRollWithBrokerIdPlaceholderAndOwnOverrideOfLongerRetention() throws Exception {
+    try {
+      operator.write(
+          "desired.properties", host.run("cat " + FILE) + "\n" + RETENTION + "=1209600000\n");
+      operator.write(
+          "desired.yaml",
+          RollTestHarness.POLICY
+              + "configuration: { file: desired.properties, ignored: [listener.name., super.users, zookeeper.] }\n");
+      operator.run(RUN.replace("roll.yaml", "desired.yaml").replace(" --reason test", ""));
+      assertThat(describe(RETENTION).source()).isEqualTo(DYNAMIC_BROKER_CONFIG);
+
+      host.write(DROP_IN, "[Service]\nEnvironment=MINUTES=10080\n");
+      host.write(
+          FILE,
+          host.run("sed s/^node.id/broker.id/ " + FILE)
+              + """
+
+              config.providers=env
+              config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider
+              offsets.retention.minutes=${env:MINUTES}
+              """);
+      host.run("systemctl daemon-reload");
+
+      assertThat(operator.run(RUN)).contains("OK in");
+      assertThat(operator.run(PLAN)).doesNotContain("offsets.retention.minutes");
+      assertThat(starts()).isEqualTo(Map.of(1, 1));
+    } finally {
+      restoreFile();
+      setDynamic(RETENTION, null);
+    }
   }
 
   @Test
@@ -193,7 +261,7 @@ class HostInspectionIT {
     await()
         .atMost(HostCluster.TIMEOUT)
         .ignoreExceptions()
-        .until(() -> valueOf("log.dirs").contains("first") && isInSync());
+        .until(() -> valueOf("log.dirs").contains("first") && HostCluster.isInSync(admin));
     setDynamic("cordoned.log.dirs", "/var/lib/first");
     restoreFile();
     String command = RUN + " --allow-destructive-config log.dirs=/var/lib/kafka";
@@ -260,7 +328,7 @@ class HostInspectionIT {
       assertThat(operator.run("sluice roll check --node 101" + HostCluster.KAFKA_OPTIONS, HALTED))
           .contains("shares its host with node 1");
       cluster.host(2).run("systemctl start kafka");
-      await().atMost(HostCluster.TIMEOUT).ignoreExceptions().until(this::isInSync);
+      awaitInSync();
 
       assertThat(operator.run(command, HALTED))
           .contains("node 1 stopped serving during the restart of node 101");
@@ -294,7 +362,7 @@ class HostInspectionIT {
             + "\n");
     try {
       host.run("systemctl daemon-reload; systemctl start kafka");
-      await().atMost(HostCluster.TIMEOUT).ignoreExceptions().until(this::isInSync);
+      awaitInSync();
       operator.write("short.yaml", RollTestHarness.policyWith("blockedTimeout: 20s"));
 
       assertThat(operator.run(RUN.replace("roll.yaml", "short.yaml")))
@@ -340,15 +408,8 @@ class HostInspectionIT {
     return cluster.startsSince(initialStarts);
   }
 
-  private boolean isInSync() throws Exception {
-    var topic =
-        admin
-            .describeTopics(List.of(HostCluster.TOPIC))
-            .allTopicNames()
-            .get()
-            .get(HostCluster.TOPIC);
-    return requireNonNull(topic).partitions().stream()
-        .allMatch(partition -> partition.isr().size() == 3);
+  private void awaitInSync() {
+    await().atMost(HostCluster.TIMEOUT).ignoreExceptions().until(() -> HostCluster.isInSync(admin));
   }
 
   private String valueOf(String key) throws Exception {
@@ -374,7 +435,7 @@ class HostInspectionIT {
         .until(
             () -> {
               var source = describe(key).source();
-              return (source == ConfigEntry.ConfigSource.DYNAMIC_BROKER_CONFIG) == (value != null);
+              return (source == DYNAMIC_BROKER_CONFIG) == (value != null);
             });
   }
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the roller's guides on one cluster, with only the documented sudo rights and ACLs. */
 @OnHosts
-@Order(1)
+@Order(3)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RollGuideIT {
 

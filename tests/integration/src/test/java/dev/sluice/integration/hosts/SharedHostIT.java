@@ -30,7 +30,7 @@ import org.junit.jupiter.api.TestInstance;
  * with acks=all.
  */
 @OnHosts
-@Order(2)
+@Order(1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SharedHostIT {
   private static final int HALTED = 3;

@@ -12,10 +12,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 
 /** Breaks one broker, or the operator's rights on its host, in ways that only the host reveals. */
 @OnHosts
+@Order(4)
 class SystemdFaultsIT {
 
   private static final int NODE_ID = 2;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.TestInstance;
 
 /** Follows the guide "Patch hosts every week" with real apt, under writes with acks=all. */
 @OnHosts
-@Order(3)
+@Order(5)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class WeeklyPatchingIT {
   private static final String GUIDE = HostCluster.WEEKLY_PATCHING;
@@ -51,7 +51,7 @@ class WeeklyPatchingIT {
 
     try (var writes = new SteadyWrites(cluster)) {
       followGuide();
-      notifyAtDeadlineWithoutProgress();
+      notifyAtDeadlineWhileBrokerLags();
       patchOneHostAndThenNone();
       failWithoutSudoRight();
       haltAtFirstHostAndFinishAfterUndo();
@@ -82,9 +82,16 @@ class WeeklyPatchingIT {
   }
 
   /** Host 2 is the only one with updates, and its download lasts until the deadline has passed. */
-  private void notifyAtDeadlineWithoutProgress() throws Exception {
-    assertThat(rollUntilDownloadOf(2))
-        .contains("stopped: reached the deadline", "finished no node");
+  private void notifyAtDeadlineWhileBrokerLags() throws Exception {
+    String cutReplication = "ip rule add dport 9094 prohibit";
+    cluster.host(2).run(cutReplication);
+    try (var admin = cluster.admin()) {
+      await().atMost(HostCluster.TIMEOUT).until(() -> !HostCluster.isInSync(admin));
+      assertThat(rollUntilDownloadOf(2))
+          .contains("stopped: reached the deadline", "node 2 is out of sync", "finished no node");
+    } finally {
+      cluster.host(2).run(cutReplication.replace("add", "delete"));
+    }
     assertThat(bootCounts()).containsExactly(1, 1, 1);
     assertThat(cluster.operator().run("sluice roll status -c /etc/sluice/roll.yaml"))
         .doesNotContain("mark-");
