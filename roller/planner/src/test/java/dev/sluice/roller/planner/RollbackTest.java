@@ -48,6 +48,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -116,6 +117,21 @@ class RollbackTest {
     assertThat(commands.subList(0, 4)).isEqualTo(FAILED_RESTART);
     assertThat(commands.subList(4, commands.size()))
         .containsExactly("ROLLBACK 1", "STOP 1", "START 1", "AFTER_READY 1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PT1M, 1", "P7D, 2"})
+  void shouldRepeatBeforeStopHookOnlyAfterLongPause(Duration pause, int expectedRuns) {
+    effects.put("BEFORE_STOP 1", () -> cluster.shrinkIsr("a", 2));
+    halt();
+    effects.clear();
+    cluster.expandIsr("a", 2).advanceTime(pause);
+
+    assertThat(run()).isInstanceOf(RollDecision.Done.class);
+
+    assertThat(commands.subList(0, commands.indexOf("STOP 1")))
+        .filteredOn("BEFORE_STOP 1"::equals)
+        .hasSize(expectedRuns);
   }
 
   @Test

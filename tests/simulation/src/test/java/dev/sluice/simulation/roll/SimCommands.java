@@ -12,6 +12,7 @@ import static dev.sluice.roller.planner.change.MaintenanceStep.WHILE_STOPPED;
 
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.StepResult;
+import dev.sluice.roller.planner.journal.RestartSteps;
 import dev.sluice.simulation.SeededRandom;
 import dev.sluice.simulation.roll.SimNode.State;
 import java.time.Instant;
@@ -48,6 +49,8 @@ final class SimCommands {
 
     /** Whether the next stop belongs to the restart that the last beforeStop hook prepared. */
     boolean prepared;
+
+    Instant preparedAt = Instant.EPOCH;
   }
 
   SimCommands(SimKafkaCluster cluster, boolean pods) {
@@ -157,6 +160,7 @@ final class SimCommands {
     }
     host.rolledBack |= step == ROLLBACK;
     host.prepared = step == BEFORE_STOP;
+    host.preparedAt = cluster.time.now();
     if (step == AFTER_READY) {
       host.hooks.clear();
     } else if (step.isHook()) {
@@ -191,7 +195,9 @@ final class SimCommands {
         node.stateChangedAt.plus(SimObserver.MAX_TORN_DURATION).isBefore(cluster.time.now());
     boolean inOrder =
         switch (step) {
-          case BEFORE_STOP -> !host.prepared;
+          case BEFORE_STOP ->
+              !host.prepared
+                  || host.preparedAt.plus(RestartSteps.HOOK_VALIDITY).isBefore(cluster.time.now());
           case STOP, RESTART, REPLACE_POD ->
               host.rollbackBegan
                   || !steps.contains(BEFORE_STOP)

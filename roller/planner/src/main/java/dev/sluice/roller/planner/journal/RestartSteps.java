@@ -9,6 +9,8 @@ import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.NodeState;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollDecision;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -21,6 +23,12 @@ import java.util.TreeSet;
  * @param configured the steps that the platform has
  */
 public record RestartSteps(List<MaintenanceStep> configured, RollDirection direction) {
+
+  /**
+   * How long the work of a beforeStop hook lasts. A silence of alerts expires, and patch-host uses
+   * its downloads only for an hour.
+   */
+  public static final Duration HOOK_VALIDITY = Duration.ofMinutes(45);
 
   /** Returns the steps with which the given action restarts the node, in order. */
   List<MaintenanceStep> of(NodeAssessment node, RequiredAction action) {
@@ -40,6 +48,24 @@ public record RestartSteps(List<MaintenanceStep> configured, RollDirection direc
     steps.removeIf(MaintenanceStep::affectsHost);
     host.ifPresent(restart -> steps.addAll(restart.steps()));
     return List.copyOf(steps);
+  }
+
+  /**
+   * Returns whether the batch must repeat its beforeStop hooks, as after a week's pause. The latest
+   * hook counts for all, or two slow hooks could take turns at expiring.
+   */
+  boolean hasStaleHooks(RollDecision.Execute batch) {
+    Instant oldestValid = batch.time().minus(HOOK_VALIDITY);
+    return configured.contains(MaintenanceStep.BEFORE_STOP)
+        && batch.nodes().stream()
+            .filter(node -> batch.targets().containsKey(node.nodeId()) && hasRunHook(node))
+            .allMatch(node -> node.change().steps().since().isBefore(oldestValid));
+  }
+
+  /** Returns whether the node's beforeStop hook has succeeded, and nothing has followed it. */
+  static boolean hasRunHook(NodeAssessment node) {
+    return node.change().isOnlyPrepared()
+        && !node.change().steps().remaining().contains(MaintenanceStep.BEFORE_STOP);
   }
 
   /**

@@ -398,9 +398,13 @@ public record RollHistory(
    */
   public SortedMap<Integer, NodeEvent> hooksBefore(RollDecision.Execute batch) {
     SortedMap<Integer, NodeEvent> hooks = new TreeMap<>();
+    boolean repeatsHooks = restartSteps().hasStaleHooks(batch);
     for (NodeAssessment node : batch.nodes()) {
       if (batch.targets().get(node.nodeId()) instanceof RequiredAction.Restart restart) {
-        List<MaintenanceStep> nodeSteps = restartSteps().of(node, restart);
+        List<MaintenanceStep> nodeSteps = new ArrayList<>(restartSteps().of(node, restart));
+        if (repeatsHooks && RestartSteps.hasRunHook(node)) {
+          nodeSteps.addFirst(MaintenanceStep.BEFORE_STOP);
+        }
         if (nodeSteps.contains(MaintenanceStep.BEFORE_STOP)) {
           hooks.put(node.nodeId(), new NodeEvent.HookBegan(batch.time(), nodeSteps));
         }
