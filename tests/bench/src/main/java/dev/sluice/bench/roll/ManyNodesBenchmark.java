@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -21,6 +22,8 @@ import org.apache.kafka.common.utils.Utils;
  */
 final class ManyNodesBenchmark {
 
+  private static final int MOST_NODES = 100;
+  private static final int ROUNDS = 3;
   private static final int PARTITIONS_PER_NODE = 100;
   private static final int MAX_OBSERVATION_AGE_SECONDS = 30;
   private static final int MAX_LOGINS_PER_HOST = 6;
@@ -46,25 +49,66 @@ final class ManyNodesBenchmark {
         -o KexAlgorithms=curve25519-sha256 -o "SetEnv=PATH=$dir:/usr/bin:/bin HOME=$dir"
       """;
 
+  private record Cost(double cpuSeconds, long observations, double slowestSeconds, long logins) {
+    String describe() {
+      return "%.2f s of CPU time for each of %d observations, slowest observation %.1f s, %d logins to the restarted host"
+          .formatted(cpuSeconds, observations, slowestSeconds, logins);
+    }
+  }
+
   private ManyNodesBenchmark() {}
 
-  /** Takes the path of {@code bin/sluice}. Exits with status 1 if a target is missed. */
+  /**
+   * Takes the path of {@code bin/sluice}, and optionally that of an earlier build to compare with.
+   * Exits with status 1 if a target is missed.
+   */
   static void main(String[] args) throws IOException, InterruptedException {
     var cli = new RollCli(Path.of(args[0]), "");
     var targets = new TargetReport();
     System.out.println("Load average before: " + MachineInfo.loadAverages());
-    for (int nodes : List.of(3, 30, 100)) {
-      Path dir = Files.createTempDirectory("sluice-bench");
-      try (var cluster =
-          new StubCluster(
-              ApiProfile.KAFKA_4_4, nodes, Collections.nCopies(nodes, PARTITIONS_PER_NODE))) {
-        createHosts(cluster, dir);
-        measure(cli, cluster, dir, targets);
-      } finally {
-        Utils.delete(dir.toFile());
+    if (args.length > 1) {
+      compare(cli, new RollCli(Path.of(args[1]), ""), targets);
+    } else {
+      for (int nodes : List.of(3, 30, MOST_NODES)) {
+        Cost cost = measure(cli, nodes);
+        targets.add(
+            nodes + " brokers: " + cost.describe(),
+            cost.slowestSeconds() < MAX_OBSERVATION_AGE_SECONDS
+                && cost.logins() <= MAX_LOGINS_PER_HOST);
       }
     }
     System.exit(targets.exitStatus());
+  }
+
+  /** The builds take turns, because the speed of a shared machine drifts. */
+  private static void compare(RollCli cli, RollCli baseline, TargetReport targets)
+      throws IOException, InterruptedException {
+    var ratios = new ArrayList<Double>();
+    for (int round = 0; round < ROUNDS; round++) {
+      Cost before = measure(baseline, MOST_NODES);
+      Cost after = measure(cli, MOST_NODES);
+      System.out.println("Baseline:   " + before.describe());
+      System.out.println("This build: " + after.describe());
+      ratios.add(after.slowestSeconds() / before.slowestSeconds());
+    }
+    Collections.sort(ratios);
+    double median = ratios.get(ROUNDS / 2);
+    targets.add(
+        "%d brokers: the slowest observation takes %.2f times as long as the baseline's"
+            .formatted(MOST_NODES, median),
+        median <= 1);
+  }
+
+  private static Cost measure(RollCli cli, int nodes) throws IOException, InterruptedException {
+    Path dir = Files.createTempDirectory("sluice-bench");
+    try (var cluster =
+        new StubCluster(
+            ApiProfile.KAFKA_4_4, nodes, Collections.nCopies(nodes, PARTITIONS_PER_NODE))) {
+      createHosts(cluster, dir);
+      return roll(cli, cluster, dir);
+    } finally {
+      Utils.delete(dir.toFile());
+    }
   }
 
   private static void createHosts(StubCluster cluster, Path dir)
@@ -101,7 +145,7 @@ final class ManyNodesBenchmark {
         Files.writeString(file, script), PosixFilePermissions.fromString("rwx------"));
   }
 
-  private static void measure(RollCli cli, StubCluster cluster, Path dir, TargetReport targets)
+  private static Cost roll(RollCli cli, StubCluster cluster, Path dir)
       throws IOException, InterruptedException {
     int brokerId = cluster.brokerIds().getFirst();
     double cpuSecondsBefore = cpuSecondsOfChildren();
@@ -126,15 +170,7 @@ final class ManyNodesBenchmark {
     long observations = Files.size(dir.resolve("kafka-" + brokerId + ".observations"));
     long logins = Files.size(dir.resolve("kafka-" + brokerId + ".logins"));
     double slowestSeconds = result.output().requiredAt("/report/maxObservationSeconds").asDouble();
-    targets.add(
-        "%d brokers: %.2f s of CPU time for each of %d observations, slowest observation %.1f s, %d logins to the restarted host"
-            .formatted(
-                cluster.brokerIds().size(),
-                cpuSeconds / observations,
-                observations,
-                slowestSeconds,
-                logins),
-        slowestSeconds < MAX_OBSERVATION_AGE_SECONDS && logins <= MAX_LOGINS_PER_HOST);
+    return new Cost(cpuSeconds / observations, observations, slowestSeconds, logins);
   }
 
   /** Includes the roller's ssh clients, but not the shared connections, which detach from it. */
