@@ -15,14 +15,14 @@ as_root() {
 }
 
 # The properties that list the units to which systemd passes on a stop (UNIT_ATOM_PROPAGATE_STOP).
-stops_with='RequiredBy|RequisiteOf|BoundBy|ConsistsOf|PropagatesStopTo'
+stops_with=RequiredBy,RequisiteOf,BoundBy,ConsistsOf,PropagatesStopTo
 # The properties that list the units which a stop can leave unneeded (UNIT_ATOM_ADD_STOP_WHEN_UNNEEDED_QUEUE).
-pulls_in='Requires|Requisite|Wants|BindsTo|Upholds'
-dependencies=$(echo "$stops_with|$pulls_in" | tr '|' ,)
+pulls_in=Requires,Requisite,Wants,BindsTo,Upholds
+dependencies=$stops_with,$pulls_in
 # The properties that list the units whose start also starts a unit (UNIT_ATOM_PULL_IN_START).
-starts_with='RequiredBy|WantedBy|BoundBy|UpheldBy'
+starts_with=RequiredBy,WantedBy,BoundBy,UpheldBy
 # A unit is unneeded only after the units that require it have stopped (unit_is_unneeded), so its stop cannot affect those.
-dependencies_of_unneeded=$(echo "ConsistsOf|PropagatesStopTo|$pulls_in" | tr '|' ,)
+dependencies_of_unneeded=ConsistsOf,PropagatesStopTo,$pulls_in
 
 status() {
   properties=$(systemctl show "$unit" -p Id,LoadState,ActiveState,SubState,Result,MainPID,ControlGroup \
@@ -55,8 +55,19 @@ status() {
 }
 
 property() {
-  printf '%s\n' "$properties" | sed -n "s/^$1=//p"
+  values "$1" "$properties"
 }
+
+# Takes a list of properties and the output of `systemctl show`, and prints the values of those properties.
+# It starts no program, because each observation calls it several times.
+values() (
+  set -f
+  IFS='
+'
+  for line in $2; do
+    case ,$1, in *,"${line%%=*}",*) printf '%s\n' "${line#*=}" ;; esac
+  done
+)
 
 # Prints the running services that a stop of the unit can stop too, directly or through other units.
 dependents() (
@@ -84,17 +95,16 @@ starters() (
   set -f
   found= new=$1
   while [ -n "$new" ]; do
-    shown=$(show "$(echo "$starts_with" | tr '|' ,)" $new) || exit
+    shown=$(show "$starts_with" $new) || exit
     new=$(except "$found" $(unit_names "$starts_with" "$shown"))
     found="$found $new"
   done
   printf '%s\n' "$found"
 )
 
-# Takes a pattern of properties and the output of `systemctl show`, and prints the units that those properties list.
-# systemctl quotes a name that has a backslash.
+# Like values, for properties that list units. systemctl quotes a name that has a backslash.
 unit_names() {
-  printf '%s\n' "$2" | sed -n -E "s/^($1)=//p" | sed 's/"//g; s/\\\\/\\/g'
+  values "$1" "$2" | sed 's/"//g; s/\\\\/\\/g'
 }
 
 # Takes a list of known units and more units, and prints each unit that is not known, once.
@@ -119,6 +129,7 @@ show() (
 # needs them, because Sluice may stop that unit at the same time.
 stopping_when_unneeded() {
   settings=$(show Id,StopWhenUnneeded "$@") || return
+  case $settings in *StopWhenUnneeded=yes*) ;; *) return 0 ;; esac
   # An empty line separates the units.
   printf '%s\n' "$settings" | awk -v RS= '/StopWhenUnneeded=yes/' | sed -n 's/^Id=//p'
 }
