@@ -74,7 +74,8 @@ final class CommandPreflightCheck {
     }
     return ("Check that the status command works without a prompt; for SSH, try 'ssh %2$s true'."
             + " If a roll has rebooted the host, wait until it is back."
-            + " To roll without node %1$d, add { id: %1$d, skip: true } under 'nodes', or select the other nodes with --node."
+            + " To roll without node %1$d, add { id: %1$d, skip: true } under 'nodes'."
+            + " A new roll can instead select the other nodes with --node."
             + " If it has left the cluster for good, see 'sluice roll forget --help'.")
         .formatted(node.id(), node.host().orElse("HOST"));
   }

@@ -38,10 +38,13 @@ final class RollSetup {
     this.cluster = cluster;
   }
 
+  /** A resumed roll must repeat its {@code --node}, so it may skip one of those nodes. */
   void checkNodeIds(RollOptions options) throws IOException {
     cluster.checkNodesExist(options.nodeIds());
     for (var id : options.nodeIds()) {
-      if (cluster.policy().skippedNodes().contains(id)) {
+      if (cluster.policy().skippedNodes().contains(id)
+          && ResumeRules.rollToResume(cluster.store().readReplay().unfinishedRoll(), options)
+              .isEmpty()) {
         throw new IOException(
             "Node %d is in --node, but the configuration skips it.".formatted(id));
       }

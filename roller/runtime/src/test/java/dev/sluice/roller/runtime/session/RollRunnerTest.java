@@ -82,13 +82,34 @@ class RollRunnerTest {
     assertStart(store, reason, resume, expected);
   }
 
+  @ParameterizedTest
+  @CsvSource({"patch, resumed", "upgrade, Node 1 is in --node"})
+  void shouldSkipSelectedNodeOnlyInResumedRoll(String reason, String expected) throws Exception {
+    var store = new FileRollStore(dir, "cluster");
+    try (var journal = store.openJournal()) {
+      journal.append(
+          new JournalEntry.Request(
+              Instant.now(), Optional.of("patch"), Set.of(1), Optional.empty(), Optional.empty()));
+    }
+    assertStart(
+        store,
+        RollOptions.of(Optional.of(reason), Set.of(1)).withNoLock(true),
+        RollPolicy.DEFAULT.withSkippedNodes(Set.of(1)),
+        expected);
+  }
+
   private static void assertStart(
       FileRollStore store, String reason, RollOptions.Resume resume, String expected)
       throws Exception {
     var options =
         new RollOptions(
             Optional.of(reason), Set.of(), Optional.empty(), Optional.empty(), resume, true);
+    assertStart(store, options, RollPolicy.DEFAULT, expected);
+  }
 
+  private static void assertStart(
+      FileRollStore store, RollOptions options, RollPolicy policy, String expected)
+      throws Exception {
     try (var server = new SyntheticClusterServer(1, 1);
         var clients = TestAdminClients.plaintext(server.address(), Optional.empty())) {
       var context =
@@ -105,9 +126,7 @@ class RollRunnerTest {
               new VerifySettings(List.of(), Optional.empty(), Optional.empty()));
       var runner =
           new RollRunner(
-              new ManagedCluster(() -> context, store, RollPolicy.DEFAULT),
-              List.of(),
-              RollLoopConfig.DEFAULT);
+              new ManagedCluster(() -> context, store, policy), List.of(), RollLoopConfig.DEFAULT);
 
       assertThatThrownBy(
               () ->
