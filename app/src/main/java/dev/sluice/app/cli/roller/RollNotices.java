@@ -64,13 +64,12 @@ final class RollNotices {
     var begunIds = new TreeSet<Integer>();
     for (int id : history.nodes().keySet()) {
       NodeHistory node = history.forNode(id);
-      if (node.lastRestart().isPresent()) {
-        restartedIds.add(id);
-      }
       boolean inMaintenance =
           history.inMaintenance().containsKey(id) && !history.awaitsRollback(id);
       if (node.pendingRestart().isPresent() || inMaintenance) {
         begunIds.add(id);
+      } else if (node.lastRestart().isPresent()) {
+        restartedIds.add(id);
       }
     }
     String notice = "This run resumed the roll requested at " + requestedAt(roll) + ".";

@@ -199,6 +199,11 @@ public final class RollTable {
       lines.add("");
       lines.addAll(TableFormatter.format(rows));
     }
+    if (nodes.stream()
+        .anyMatch(node -> node.configChangesAndEdits().size() > node.configChanges().size())) {
+      lines.add(
+          "An edit in a host's file causes no restart by itself. The node's next start loads it, whoever starts the node.");
+    }
     if (!NodeAssessment.configKeys(nodes, ConfigChange.Action.MAYBE_CHANGED).isEmpty()) {
       lines.add(
           "maybe_changed: Kafka does not report the value, and the desired file changed after the node started.");

@@ -288,7 +288,7 @@ public sealed interface HaltReason {
     @Override
     public String message() {
       return BlockedNode.summarize(nodes)
-          + ". Start each such service, and let --after-ready start it on the other hosts.";
+          + ". Start each such service. To let another --after-ready start it on the remaining hosts, also add --resume.";
     }
 
     @Override

@@ -270,7 +270,7 @@ public final class SystemdPlatform implements Platform {
               .formatted(expand("{host}", node)));
       if (output.contains(START_LIMIT_HIT)) {
         lines.add(
-            "(The unit has reached its StartLimitBurst, so systemd may refuse to start it even after the error is fixed. Run 'systemctl reset-failed %s' on %s as root, or allow that command in sudoers so that Sluice runs it.)"
+            "(The unit has reached its StartLimitBurst, so systemd may refuse to start it even after the error is fixed. Sluice resets that limit before a start if sudoers allows it. Otherwise, run 'systemctl reset-failed %s' on %s as root.)"
                 .formatted(expand(unit.nameFor(node), node), expand("{host}", node)));
       }
       return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
