@@ -75,7 +75,7 @@ class RuntimeModulesTest {
           .resideInAPackage("dev.sluice.proxy.runtime..")
           // Its steps run on a virtual thread of their own.
           .and()
-          .doNotHaveFullyQualifiedName("dev.sluice.proxy.runtime.cluster.GenerationFactory")
+          .doNotHaveFullyQualifiedName("dev.sluice.proxy.runtime.cluster.Preparation")
           // It waits for the log on a thread of its own.
           .and()
           .doNotHaveFullyQualifiedName("dev.sluice.proxy.runtime.filterchain.LosslessLog")

@@ -166,7 +166,7 @@ public final class DryRun {
       Set<String> replaced,
       ClusterRegistries registries,
       ProxyContext proxy) {
-    var resources = GenerationFactory.ClusterResources.temporary(requested, registries, proxy);
+    var resources = ClusterResources.temporary(requested, registries, proxy);
     var control = proxy.controlExecutor();
     var prepared = prepare(requested, resources, Optional.empty(), previousConfig, replaced);
     return toStage(NettyFutures.map(prepared, control, DryRun::releaseAndReport));
@@ -180,7 +180,7 @@ public final class DryRun {
   /** Prepares a generation without filters or ports, which the caller must release. */
   private static Future<Generation> prepare(
       VirtualClusterConfig config,
-      GenerationFactory.ClusterResources resources,
+      ClusterResources resources,
       Optional<Generation> serving,
       PreviousConfig previousConfig,
       Set<String> replaced) {
@@ -209,7 +209,7 @@ public final class DryRun {
     var overlap = generation.upstream().identity().findOverlap(replaced);
     if (overlap.isPresent()) {
       generation.release();
-      return control.newFailedFuture(GenerationFactory.tenantOverlap(overlap.get()));
+      return control.newFailedFuture(GenerationValidator.tenantOverlap(overlap.get()));
     }
     return control.newSucceededFuture(generation);
   }

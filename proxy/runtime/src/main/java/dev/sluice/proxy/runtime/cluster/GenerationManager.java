@@ -4,7 +4,6 @@ package dev.sluice.proxy.runtime.cluster;
 import static dev.sluice.proxy.runtime.net.NettyFutures.toStage;
 
 import dev.sluice.proxy.protocol.Endpoint;
-import dev.sluice.proxy.runtime.cluster.GenerationFactory.ClusterResources;
 import dev.sluice.proxy.runtime.config.NodeAddressMapping;
 import dev.sluice.proxy.runtime.config.RoutingSnapshot;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;

@@ -16,10 +16,8 @@ import dev.sluice.proxy.lifecycle.VirtualClusterState.DrainPurpose;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.GenerationChange;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Setup;
-import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.runtime.config.ConfigHash;
 import dev.sluice.proxy.runtime.config.InitializationException;
-import dev.sluice.proxy.runtime.config.LimitType;
 import dev.sluice.proxy.runtime.config.LimitsConfig;
 import dev.sluice.proxy.runtime.config.ProxyConfig;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
@@ -33,35 +31,21 @@ import dev.sluice.proxy.runtime.drain.DrainOperation;
 import dev.sluice.proxy.runtime.drain.DrainReport;
 import dev.sluice.proxy.runtime.listener.ListenerManager;
 import dev.sluice.proxy.runtime.listener.ListenerRegistries;
-import dev.sluice.proxy.runtime.login.BrokerLogin;
-import dev.sluice.proxy.runtime.login.LoginProblem;
-import dev.sluice.proxy.runtime.login.LoginStatus;
 import dev.sluice.proxy.runtime.memory.MemoryBudget;
-import dev.sluice.proxy.runtime.metrics.BrokerPortMetrics;
-import dev.sluice.proxy.runtime.metrics.CertificateMetrics;
-import dev.sluice.proxy.runtime.metrics.DisconnectCause;
-import dev.sluice.proxy.runtime.metrics.LogRateLimiter;
 import dev.sluice.proxy.runtime.metrics.TrafficTotals;
 import dev.sluice.proxy.runtime.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.runtime.net.NettyFutures;
 import dev.sluice.proxy.runtime.net.ProxyContext;
 import dev.sluice.proxy.runtime.net.VirtualClusterTimers;
 import dev.sluice.proxy.runtime.tls.FileReference;
-import dev.sluice.proxy.runtime.tls.ServerTlsContext;
 import dev.sluice.proxy.runtime.upstream.ClusterIdRegistry;
 import dev.sluice.proxy.runtime.upstream.UpstreamHealthMonitor;
 import io.netty.util.concurrent.Future;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
@@ -87,8 +71,6 @@ public final class VirtualCluster {
 
   private static final Logger LOG = LoggerFactory.getLogger(VirtualCluster.class);
 
-  private static final Duration MEMORY_WARNING_INTERVAL = Duration.ofMinutes(1);
-
   /** The lifecycle and its configuration, published together. */
   private record Snapshot(
       VirtualClusterLifecycle lifecycle, VirtualClusterConfig config, long configHash) {}
@@ -102,12 +84,9 @@ public final class VirtualCluster {
   private final LifecycleListener listener;
   private final VirtualClusterMetrics metrics;
   private final MemoryBudget memory;
-  private final CertificateMetrics certificateMetrics;
-  private final BrokerPortMetrics portMetrics;
   private final UpstreamHealthMonitor healthMonitor;
   private final LoginMonitor loginMonitor;
-  private final LogRateLimiter<LimitType> limitWarnings =
-      new LogRateLimiter<>(MEMORY_WARNING_INTERVAL, System::nanoTime);
+  private final VirtualClusterReporter reporter;
   private final ClusterIdRegistry clusterIds;
   private final ListenerManager listenerManager;
   private final GenerationManager generations;
@@ -122,8 +101,6 @@ public final class VirtualCluster {
   private VirtualClusterConfig latestConfig;
 
   private boolean reservedForReload;
-  private Map<Integer, Endpoint> brokersInMetrics = Map.of();
-  private long loggedMemoryWaits;
 
   /**
    * Creates a virtual cluster.
@@ -148,17 +125,15 @@ public final class VirtualCluster {
     this.memory = proxy.memoryManager().register(config.limits().maxMemory());
     metrics.registerMemory(memory);
 
-    this.certificateMetrics = new CertificateMetrics(proxy.meterRegistry(), config.name());
-    this.portMetrics = new BrokerPortMetrics(proxy.meterRegistry(), config.name());
     this.healthMonitor = new UpstreamHealthMonitor(config.name(), proxy);
     this.loginMonitor = new LoginMonitor(config.name(), proxy);
     this.listenerManager = new ListenerManager(config.name(), proxy, listenerRegistries);
-    var resources =
-        GenerationFactory.ClusterResources.create(
-            proxy, listenerManager, metrics, memory, registries);
+    var resources = ClusterResources.create(proxy, listenerManager, metrics, memory, registries);
     this.clusterIds = registries.clusterIds();
     this.generations = new GenerationManager(resources);
     this.drainManager = new DrainManager(config.name(), proxy, metrics);
+    this.reporter =
+        new VirtualClusterReporter(config.name(), generations, drainManager, healthMonitor);
     this.timers = new VirtualClusterTimers(proxy);
     this.latestConfig = config;
     this.snapshot = new Snapshot(initial, config, ConfigHash.of(config, proxyConfig));
@@ -224,41 +199,7 @@ public final class VirtualCluster {
 
   public VirtualClusterStatus status() {
     var current = snapshot;
-    int number = current.lifecycle.generation();
-    var generation = generations.find(number);
-    var unmappedNodeIds = new TreeSet<Integer>();
-    var gatewayTls = new TreeMap<String, ServerTlsContext>();
-    List<LoginStatus> logins = List.of();
-    List<LoginProblem> loginProblems = List.of();
-    var configHash = OptionalLong.empty();
-    if (generation.isPresent()) {
-      var running = generation.get();
-      unmappedNodeIds.addAll(running.upstream().unmappedNodeIds());
-      gatewayTls.putAll(running.tlsContexts().gatewayContexts());
-      logins = running.logins().all().stream().map(BrokerLogin::status).toList();
-      loginProblems = running.logins().problems();
-      configHash = OptionalLong.of(current.configHash);
-    }
-    return new VirtualClusterStatus(
-        current.lifecycle,
-        current.config,
-        connectionCount(),
-        metrics.inFlight(),
-        metrics.removedApiRequestCount(),
-        generations.resources().connectionLimiter().findReachedLimits(current.config.limits()),
-        metrics.recentDisconnects().summarize(proxy.clock().instant()),
-        drainManager.progress(),
-        drainManager.lastReport(),
-        generations.advertisedBrokers(number),
-        unmappedNodeIds,
-        gatewayTls,
-        listenerManager.retiredPorts(),
-        healthMonitor.health(),
-        generations.discoveryStatus(number),
-        logins,
-        loginProblems,
-        startedLater,
-        configHash);
+    return reporter.status(current.lifecycle, current.config, current.configHash, startedLater);
   }
 
   /** Returns the generation of the current state, or empty if it is not prepared or is released. */
@@ -279,54 +220,12 @@ public final class VirtualCluster {
     healthMonitor.poll();
     loginMonitor.poll(servingGeneration());
     currentGeneration().ifPresent(Generation::pollBypasses);
-    updatePortMetrics();
-    maybeLogBackpressure();
-    generations.resources().logLimiter().flushSuppressed(this::logSuppressedDisconnects);
-  }
-
-  private void logSuppressedDisconnects(DisconnectCause cause, long count) {
-    LOG.atWarn()
-        .addKeyValue("virtualCluster", lifecycle().name())
-        .addKeyValue("cause", cause.label())
-        .addKeyValue("suppressed", count)
-        .log("Closed additional connections that were not logged individually");
-  }
-
-  private void maybeLogBackpressure() {
-    long count = metrics.limitReachedCount(LimitType.MAX_MEMORY);
-    if (count > loggedMemoryWaits && limitWarnings.tryAcquire(LimitType.MAX_MEMORY).isPresent()) {
-      LOG.atWarn()
-          .addKeyValue("virtualCluster", lifecycle().name())
-          .addKeyValue("delaysSinceLastWarning", count - loggedMemoryWaits)
-          .log(
-              "Slowing down clients to stay within the memory budget of {} MiB. Look for clients that have stopped reading or send large requests, or raise limits.maxMemory.",
-              memory.limit() >> 20);
-      loggedMemoryWaits = count;
-    }
+    reporter.poll(currentGeneration());
   }
 
   /** Starts probing the brokers of a generation that is prepared but does not serve yet. */
   public void startHealthChecks() {
     currentGeneration().ifPresent(generation -> healthMonitor.start(generation.upstream()));
-  }
-
-  /** Publishes the port of each broker, for the gateways that assign ports automatically. */
-  @SuppressWarnings("ReferenceEquality") // The map is replaced when it changes, which is rare.
-  private void updatePortMetrics() {
-    var generation = currentGeneration();
-    Map<Integer, Endpoint> brokers =
-        generation.isPresent() ? generation.get().upstream().brokers().addresses() : Map.of();
-    if (brokers == brokersInMetrics) {
-      return;
-    }
-    brokersInMetrics = brokers;
-    var advertised = new HashMap<>(generations.advertisedBrokers(lifecycle().generation()));
-    for (var gateway : config().gateways()) {
-      if (!gateway.hasAutomaticPorts()) {
-        advertised.remove(gateway.name());
-      }
-    }
-    portMetrics.update(advertised);
   }
 
   /**
@@ -582,12 +481,10 @@ public final class VirtualCluster {
 
   void onRemoved() {
     clusterIds.releaseTenant(config().name());
-    metrics.remove();
+    reporter.onRemoved();
     proxy.memoryManager().deregister(memory);
-    portMetrics.update(Map.of());
     loginMonitor.poll(Optional.empty());
     healthMonitor.stop();
-    certificateMetrics.update(Map.of());
   }
 
   private void execute(LifecycleAction action, PreviousConfig previous) {
@@ -704,7 +601,7 @@ public final class VirtualCluster {
   private void admit(Generation generation) {
     generations.enforceTrust(generation);
     generations.admit(generation);
-    certificateMetrics.update(generation.tlsContexts().certificateExpiries());
+    reporter.onAdmitted(generation);
     healthMonitor.start(generation.upstream());
   }
 
@@ -722,8 +619,8 @@ public final class VirtualCluster {
 
     if (drainManager.outlivesDeadline()) {
       // The new configuration takes no access away from any client. The reload ends at the
-      // deadline,
-      // and a busy connection adopts the new configuration once its requests have completed.
+      // deadline, and a busy connection adopts the new configuration once its requests have
+      // completed.
       timers.schedule(
           VirtualClusterTimers.Type.DEADLINE,
           action.deadline(),
@@ -780,7 +677,7 @@ public final class VirtualCluster {
     timers.cancelAll();
     healthMonitor.stop();
     drainManager.complete();
-    certificateMetrics.update(Map.of());
+    reporter.onReleased();
     generations.releaseAll();
   }
 }

@@ -80,7 +80,7 @@ class ExceptionIsolationTest {
           }
         };
     failingAppender.start();
-    var logger = (Logger) LoggerFactory.getLogger(VirtualCluster.class);
+    var logger = (Logger) LoggerFactory.getLogger(VirtualClusterReporter.class);
     var timeout = Duration.ofMillis(300);
     var network =
         new NetworkConfig(
