@@ -125,6 +125,17 @@ groups:
           summary: "The instances of {{ $labels.job }} differ in the configuration or broker ports of {{ $labels.virtual_cluster }}"
           runbook: docs/proxy/troubleshooting.md#instances-differ
 
+      - alert: SluiceKafkaErrors
+        # Leaves out the errors of a moving leader, which every roll causes, and those of one client, such as a missing ACL.
+        expr: >-
+          sum by (job, virtual_cluster, api) (rate(sluice_kafka_errors_total{error=~"NOT_ENOUGH_REPLICAS|NOT_ENOUGH_REPLICAS_AFTER_APPEND|REQUEST_TIMED_OUT|KAFKA_STORAGE_ERROR|UNKNOWN_SERVER_ERROR"}[2m])) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Kafka keeps failing the {{ $labels.api }} requests of {{ $labels.virtual_cluster }}"
+          description: "Run `sluice status {{ $labels.virtual_cluster }}` to see the error and the client."
+          runbook: docs/proxy/troubleshooting.md#writes-or-reads-are-failing
+
       - alert: SluiceLoginsFailing
         expr: sluice_login_problems > 0
         for: 3m

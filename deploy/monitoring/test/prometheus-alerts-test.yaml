@@ -371,6 +371,24 @@ tests:
         eval_time: 30m
         exp_alerts: []
 
+  - name: only lasting errors of Kafka itself page
+    interval: 1m
+    input_series:
+      - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="outage",api="Produce",error="NOT_ENOUGH_REPLICAS"}', values: "0+60x10 600x10" }
+      - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="roll",api="Produce",error="NOT_LEADER_OR_FOLLOWER"}', values: "0+5000x20" }
+      - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="acl",api="Fetch",error="TOPIC_AUTHORIZATION_FAILED"}', values: "0+600x20" }
+      - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="blip",api="Produce",error="REQUEST_TIMED_OUT"}', values: "0x5 40x15" }
+    alert_rule_test:
+      - alertname: SluiceKafkaErrors
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: p, virtual_cluster: outage, api: Produce }
+            exp_annotations:
+              summary: "Kafka keeps failing the Produce requests of outage"
+              description: "Run `sluice status outage` to see the error and the client."
+              runbook: docs/proxy/troubleshooting.md#writes-or-reads-are-failing
+      - { alertname: SluiceKafkaErrors, eval_time: 14m, exp_alerts: [] }
+
   - name: the audit log stalls
     interval: 1m
     input_series:

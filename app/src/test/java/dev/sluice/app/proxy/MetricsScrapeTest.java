@@ -59,12 +59,13 @@ class MetricsScrapeTest {
   private static final int IGNORED_CORRELATION_ID = 99;
 
   /**
-   * Metrics that need TLS, old clients or a running virtual cluster. The proxy module's tests,
-   * ManagementTlsTest and UpstreamReadinessTest cover them.
+   * Metrics that need TLS, Kafka, old clients or a running virtual cluster. The proxy module's
+   * tests, ManagementTlsTest and UpstreamReadinessTest cover them.
    */
   private static final Set<String> TESTED_ELSEWHERE =
       Set.of(
           "sluice_gateway_broker_port",
+          "sluice_kafka_errors_total",
           "sluice_login_problems",
           "sluice_removed_api_requests_total",
           "sluice_upstream_broker_reachable",

@@ -10,6 +10,7 @@ import dev.sluice.app.proxy.api.ConnectionJson;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -133,6 +134,12 @@ final class ConnectionTable {
     var notes = new ArrayList<String>();
     if (connection.closing()) {
       notes.add("closing");
+    }
+    var error = connection.lastError();
+    if (error != null) {
+      notes.add(
+          "last error: %s in %s at %s"
+              .formatted(error.error(), error.api(), error.at().truncatedTo(ChronoUnit.SECONDS)));
     }
     var removed = connection.removedApiVersions();
     if (removed != null && !removed.isEmpty()) {

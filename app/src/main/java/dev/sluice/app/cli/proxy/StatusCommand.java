@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     name = "status",
     description = {
       "Show the state of each virtual cluster in a running proxy.",
-      "The exit status is 5 if a virtual cluster is not serving or is at a connection limit, a broker is unreachable, a configured client cannot log in, a certificate is about to expire, or a file is not applied."
+      "The exit status is 5 if a virtual cluster is not serving or is at a connection limit, a broker is unreachable, Kafka keeps failing writes or reads, the audit log is stalled, a configured client cannot log in, a certificate is about to expire, or a file is not applied."
     },
     footer = {
       "",
@@ -134,7 +134,8 @@ public final class StatusCommand implements Callable<Integer> {
 
   private List<String> formatTable(List<VirtualClusterJson> clusters, List<String> footer) {
     var now = Clock.systemUTC().instant();
-    var lines = new ArrayList<>(StatusTable.format(clusters, now, terminal.interactive()));
+    var lines = new ArrayList<>(StatusWarnings.headlines(clusters, showsVolatileDetails()));
+    lines.addAll(StatusTable.format(clusters, now, terminal.interactive()));
     for (var cluster : clusters) {
       lines.addAll(StatusDetails.disconnects(cluster, showsVolatileDetails()));
     }

@@ -11,11 +11,31 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Formats the problems of a virtual cluster that {@code sluice status} lists below its table. */
+/** Formats the problems of a virtual cluster that {@code sluice status} lists around its table. */
 final class StatusWarnings {
   private static final Duration EXPIRY_WARNING_PERIOD = Duration.ofDays(14);
 
   private StatusWarnings() {}
+
+  /**
+   * Returns one line for each virtual cluster in trouble, the errors first.
+   *
+   * @param withFigures false to omit the figures, which change every second
+   */
+  static List<String> headlines(List<VirtualClusterJson> clusters, boolean withFigures) {
+    var errors = new ArrayList<String>();
+    var warnings = new ArrayList<String>();
+    for (var cluster : clusters) {
+      var trouble = cluster.trouble();
+      if (trouble != null) {
+        var text = withFigures ? trouble.message() : trouble.summary();
+        (trouble.isError() ? errors : warnings)
+            .add(LogEscaper.escape(cluster.name() + ": " + text));
+      }
+    }
+    errors.addAll(warnings);
+    return errors;
+  }
 
   /** Returns one line for each problem, and for each fact that needs no action yet. */
   static List<String> format(VirtualClusterJson cluster, Instant now) {
@@ -43,6 +63,7 @@ final class StatusWarnings {
   /** Returns whether the virtual cluster serves all its clients, and needs no action. */
   static boolean isHealthy(VirtualClusterJson cluster, Instant now) {
     return cluster.state().equals("serving")
+        && (cluster.trouble() == null || !cluster.trouble().isError())
         && (cluster.upstream() == null || !cluster.upstream().status().equals("refused"))
         && problems(cluster, now).isEmpty();
   }

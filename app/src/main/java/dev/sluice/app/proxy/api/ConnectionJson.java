@@ -4,6 +4,7 @@ package dev.sluice.app.proxy.api;
 import dev.sluice.proxy.lifecycle.quiesce.DrainCounts;
 import dev.sluice.proxy.protocol.RemovedApiVersion;
 import dev.sluice.proxy.runtime.connection.ConnectionInfo;
+import dev.sluice.proxy.runtime.connection.state.LastError;
 import java.net.Inet6Address;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,7 +28,8 @@ public record ConnectionJson(
     long requestBytes,
     long responseBytes,
     boolean closing,
-    @Nullable List<RemovedApiVersion> removedApiVersions) {
+    @Nullable List<RemovedApiVersion> removedApiVersions,
+    @Nullable LastError lastError) {
 
   /** The other strings that a client chooses are already truncated when they are parsed. */
   private static final int MAX_PRINCIPAL_LENGTH = 1024;
@@ -88,7 +90,8 @@ public record ConnectionJson(
         connection.requestBytes(),
         connection.responseBytes(),
         connection.closing(),
-        connection.removedApiVersions().isEmpty() ? null : connection.removedApiVersions());
+        connection.removedApiVersions().isEmpty() ? null : connection.removedApiVersions(),
+        connection.lastError().orElse(null));
   }
 
   static String formatAddress(ConnectionInfo connection) {

@@ -3,6 +3,7 @@ package dev.sluice.app.proxy.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import dev.sluice.app.logging.StandardStreams;
 import dev.sluice.proxy.lifecycle.InitializationFailure;
 import dev.sluice.proxy.lifecycle.Transition;
 import dev.sluice.proxy.lifecycle.TransitionHistory;
@@ -32,6 +33,7 @@ public record VirtualClusterJson(
     String state,
     Instant since,
     Reason reason,
+    @Nullable TroubleJson trouble,
     int generation,
     @Nullable Long configHash,
     List<String> bootstrapAddresses,
@@ -197,6 +199,7 @@ public record VirtualClusterJson(
         state.kind().label(),
         snapshot.since(),
         reason,
+        serving ? TroubleJson.find(status, StandardStreams.losslessWait()).orElse(null) : null,
         snapshot.generation(),
         status.configHash().isPresent() ? status.configHash().getAsLong() : null,
         gateways.stream().map(GatewayJson::bootstrapAddress).toList(),

@@ -54,6 +54,21 @@ class StatusTableTest {
   }
 
   @Test
+  void shouldListTroubleWithErrorsFirstAndIgnoreWarningsForExitStatus() throws Exception {
+    var template =
+        """
+        {"name":"%1$s","state":"serving","since":"2026-01-01T00:00:00Z","reason":{"message":""},
+         "trouble":{"severity":"%1$s","summary":"writes failing","message":"From a\\nb."}}""";
+    var warning = parse(template.formatted("warning"));
+    var error = parse(template.formatted("error"));
+
+    assertThat(StatusWarnings.headlines(List.of(warning, error), true))
+        .containsExactly("error: From a\\nb.", "warning: From a\\nb.");
+    assertThat(StatusWarnings.isHealthy(warning, Instant.EPOCH)).isTrue();
+    assertThat(StatusWarnings.isHealthy(error, Instant.EPOCH)).isFalse();
+  }
+
+  @Test
   void shouldWarnAboutUnmappedBroker() throws Exception {
     assertThat(
             format(

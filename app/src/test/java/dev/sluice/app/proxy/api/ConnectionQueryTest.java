@@ -167,6 +167,7 @@ class ConnectionQueryTest {
         bytes,
         1000 - bytes,
         false,
-        id == 2 ? List.of(new RemovedApiVersion("Fetch", 3, 4)) : List.of());
+        id == 2 ? List.of(new RemovedApiVersion("Fetch", 3, 4)) : List.of(),
+        Optional.empty());
   }
 }

@@ -8,6 +8,7 @@ import dev.sluice.proxy.protocol.rewrite.BrokerAddressRewriter;
 import dev.sluice.proxy.protocol.rewrite.NodeEndpointsRewriter;
 import dev.sluice.proxy.protocol.rewrite.ThrottleFields;
 import dev.sluice.proxy.protocol.rewrite.ThrottleTimeWriter;
+import dev.sluice.proxy.protocol.scan.ErrorCodeListener;
 import io.netty.buffer.ByteBuf;
 import java.util.Set;
 import java.util.random.RandomGenerator;
@@ -29,7 +30,10 @@ final class FrameProcessingHarness {
   private final ThrottleTimeWriter throttleWriter = new ThrottleTimeWriter();
   private final NodeEndpointsRewriter endpointsRewriter =
       new NodeEndpointsRewriter(
-          FrameProcessingHarness::advertisedAddress, (_, _, _, _) -> {}, buffers.allocator);
+          FrameProcessingHarness::advertisedAddress,
+          (_, _, _, _) -> {},
+          ErrorCodeListener.NONE,
+          buffers.allocator);
   private final BrokerAddressRewriter addressRewriter =
       new BrokerAddressRewriter(
           FrameProcessingHarness::advertisedAddress, (_, _, _, _) -> {}, _ -> {});

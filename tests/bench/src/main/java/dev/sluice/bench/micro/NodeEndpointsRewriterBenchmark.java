@@ -4,6 +4,7 @@ package dev.sluice.bench.micro;
 import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MalformedFrameException;
 import dev.sluice.proxy.protocol.rewrite.NodeEndpointsRewriter;
+import dev.sluice.proxy.protocol.scan.ErrorCodeListener;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
@@ -48,7 +49,11 @@ public class NodeEndpointsRewriterBenchmark {
   private static final Endpoint PROXY_ENDPOINT = new Endpoint("broker.here.example", 9092);
 
   private final NodeEndpointsRewriter rewriter =
-      new NodeEndpointsRewriter(_ -> PROXY_ENDPOINT, (_, _, _, _) -> {}, ByteBufAllocator.DEFAULT);
+      new NodeEndpointsRewriter(
+          _ -> PROXY_ENDPOINT,
+          (_, _, _, _) -> {},
+          ErrorCodeListener.NONE,
+          ByteBufAllocator.DEFAULT);
   private final ByteBuf fetchWithoutEndpoints = fetchResponse(0);
   private final ByteBuf fetchWithEndpoints = fetchResponse(3);
   private final ByteBuf produceResponse = produceResponse();

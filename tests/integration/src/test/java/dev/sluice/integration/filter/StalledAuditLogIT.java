@@ -80,6 +80,11 @@ class StalledAuditLogIT {
       await()
           .untilAsserted(
               () -> assertThat(metrics()).containsPattern("sluice_audit_log_wait_seconds [1-9]"));
+      try (var status =
+          SluiceProcess.start("status", "--management-url", "http://127.0.0.1:" + managementPort)) {
+        assertThat(status.awaitExit()).isEqualTo(5);
+        assertThat(status.output()).startsWith("orders: The audit log is stalled");
+      }
       assertThat(JavaClients.getResult(observer.listTopics().names()))
           .doesNotContain(patient, impatient);
 

@@ -3,6 +3,7 @@ package dev.sluice.proxy.protocol.rewrite;
 
 import dev.sluice.proxy.protocol.DecodeMode;
 import dev.sluice.proxy.protocol.MalformedFrameException;
+import dev.sluice.proxy.protocol.scan.ErrorCodeListener;
 import dev.sluice.proxy.protocol.scan.ResponseScanner;
 import dev.sluice.proxy.protocol.scan.ScanPlan;
 import io.netty.buffer.ByteBuf;
@@ -35,7 +36,7 @@ public final class NodeEndpointsRewriter {
   private final AdvertisedAddresses addresses;
   private final BrokerAddressListener addressListener;
   private final ByteBufAllocator allocator;
-  private final ResponseScanner scanner = new ResponseScanner();
+  private final ResponseScanner scanner;
 
   private @Nullable ScanPlan plan;
   private short key;
@@ -53,12 +54,15 @@ public final class NodeEndpointsRewriter {
    *
    * @param addresses the addresses to advertise to clients
    * @param addressListener receives the original addresses
+   * @param errors receives the error codes of Produce and Fetch responses
    * @param allocator allocates tail buffers
    */
   public NodeEndpointsRewriter(
       AdvertisedAddresses addresses,
       BrokerAddressListener addressListener,
+      ErrorCodeListener errors,
       ByteBufAllocator allocator) {
+    this.scanner = new ResponseScanner(errors);
     this.addresses = addresses;
     this.addressListener = addressListener;
     this.allocator = allocator;

@@ -3,6 +3,7 @@ package dev.sluice.proxy.protocol.rewrite;
 
 import dev.sluice.proxy.protocol.ApiRegistry;
 import dev.sluice.proxy.protocol.MalformedFrameException;
+import dev.sluice.proxy.protocol.scan.ErrorCodeListener;
 import dev.sluice.proxy.protocol.scan.ResponseScanner;
 import dev.sluice.proxy.protocol.scan.ScanPlan;
 import io.netty.buffer.ByteBuf;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ThrottleTimeWriter {
 
-  private final ResponseScanner scanner = new ResponseScanner();
+  private final ResponseScanner scanner = new ResponseScanner(ErrorCodeListener.NONE);
 
   private @Nullable ScanPlan plan;
   private int remaining;

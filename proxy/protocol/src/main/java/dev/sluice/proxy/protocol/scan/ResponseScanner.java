@@ -13,6 +13,7 @@ public final class ResponseScanner {
   private static final int LAST_VARINT_SHIFT = 28;
 
   private final int[] loopCounters = new int[ScanPlan.MAX_DEPTH];
+  private final ErrorCodeListener errors;
 
   private short key;
   private short version;
@@ -25,6 +26,10 @@ public final class ResponseScanner {
   private int bytesToSkip;
   private int number;
   private int numberBits;
+
+  public ResponseScanner(ErrorCodeListener errors) {
+    this.errors = errors;
+  }
 
   public void start(short key, short version, int bodyBytes) {
     this.key = key;
@@ -49,8 +54,7 @@ public final class ResponseScanner {
    * @return the index of the target field, or {@code to} if it does not start in this chunk
    */
   public int scan(ScanPlan plan, ByteBuf in, int from, int to) throws MalformedFrameException {
-    position = from;
-    advance(plan, in, to);
+    advance(plan, in, from, to);
     if (remaining == 0) {
       throw malformed("missing required field");
     }
@@ -63,7 +67,8 @@ public final class ResponseScanner {
   }
 
   /** Advances to the end of the chunk or the target field. */
-  private void advance(ScanPlan plan, ByteBuf in, int to) throws MalformedFrameException {
+  void advance(ScanPlan plan, ByteBuf in, int from, int to) throws MalformedFrameException {
+    position = from;
     while (true) {
       var skipped = Math.min(bytesToSkip, to - position);
       consume(skipped);
@@ -85,8 +90,8 @@ public final class ResponseScanner {
           pc += 2;
         }
       } else if (opcode == ScanPlan.SKIP_SIMPLE_ELEMENTS) {
-        skipSimpleElements(in, to, argument, plan.argument(pc + 2));
-        pc += 4;
+        skipSimpleElements(in, to, plan.layout(argument));
+        pc += 2;
       } else if (position == to) {
         return;
       } else if (opcode == ScanPlan.NULLABLE_STRUCT) {
@@ -100,14 +105,15 @@ public final class ResponseScanner {
     }
   }
 
-  /** Fast path that reads once per array element instead of once per field. */
-  private void skipSimpleElements(ByteBuf in, int to, int elementBytes, int zeroMask) {
+  private void skipSimpleElements(ByteBuf in, int to, ElementLayout layout) {
     var count = loopCounters[depth - 1];
     var next = position;
-    while (count > 1
-        && to - next >= elementBytes
-        && (in.getInt(next + elementBytes - Integer.BYTES) & zeroMask) == 0) {
-      next += elementBytes;
+    while (count > 1) {
+      var end = layout.findEnd(in, next, to);
+      if (end == ElementLayout.NOT_SIMPLE) {
+        break;
+      }
+      next = end;
       count--;
     }
     loopCounters[depth - 1] = count;
@@ -126,6 +132,12 @@ public final class ResponseScanner {
       }
       case ScanPlan.TAG_DATA -> {
         skip(value);
+        pc += 2;
+      }
+      case ScanPlan.ERROR_CODE -> {
+        if (value != 0) {
+          errors.onErrorCode((short) value);
+        }
         pc += 2;
       }
       case ScanPlan.TAG -> pc += 2;
@@ -159,7 +171,7 @@ public final class ResponseScanner {
   /** Continues reading a number that may span chunks and returns whether it is complete. */
   private boolean readNumber(int opcode, ByteBuf in, int to) throws MalformedFrameException {
     return switch (opcode) {
-      case ScanPlan.BYTES_16 -> readFixed(Short.SIZE, in, to);
+      case ScanPlan.BYTES_16, ScanPlan.ERROR_CODE -> readFixed(Short.SIZE, in, to);
       case ScanPlan.BYTES_32, ScanPlan.ARRAY_32 -> readFixed(Integer.SIZE, in, to);
       default -> readVarint(in, to);
     };

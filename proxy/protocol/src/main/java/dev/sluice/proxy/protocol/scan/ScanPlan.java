@@ -4,6 +4,7 @@ package dev.sluice.proxy.protocol.scan;
 import dev.sluice.proxy.protocol.ApiRegistry;
 import dev.sluice.proxy.protocol.DecodeMode;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
@@ -51,13 +52,13 @@ public final class ScanPlan {
   static final int ARRAY_32 = 11;
 
   /**
-   * Skips array elements whose variable-length fields are all empty, except for the last element.
-   * The argument is the size of such an element. Always followed by {@link #ZERO_MASK}.
+   * Skips the array elements that are simple, except for the last element. The argument is the
+   * index of their {@link ElementLayout}.
    */
   static final int SKIP_SIMPLE_ELEMENTS = 12;
 
-  /** Holds the mask of bits that are zero in the last four bytes of a simple element. */
-  static final int ZERO_MASK = 13;
+  /** Reads an error code, and reports it unless it is 0. */
+  static final int ERROR_CODE = 13;
 
   /** The maximum array nesting depth. Kafka's schemas use three levels. */
   static final int MAX_DEPTH = 8;
@@ -65,17 +66,26 @@ public final class ScanPlan {
   private static final Map<ApiKeys, @Nullable ScanPlan[]> NODE_ENDPOINT_PLANS =
       compileNodeEndpointPlans();
 
+  private static final @Nullable ScanPlan[] PRODUCE_ERROR_PLANS =
+      compileErrorPlans(ApiKeys.PRODUCE);
+  private static final @Nullable ScanPlan[] FETCH_ERROR_PLANS = compileErrorPlans(ApiKeys.FETCH);
+
   /** Whether the target is a tagged field. */
   public final boolean tagged;
 
   private final int[] code;
+  private final ElementLayout[] layouts;
 
-  ScanPlan(int[] code, boolean tagged) {
+  ScanPlan(int[] code, List<ElementLayout> layouts, boolean tagged) {
     this.code = code;
+    this.layouts = layouts.toArray(ElementLayout[]::new);
     this.tagged = tagged;
   }
 
-  /** Returns the plan that finds the node endpoints in a {@link DecodeMode#SCANNED} response. */
+  /**
+   * Returns the plan that finds the node endpoints in a {@link DecodeMode#SCANNED} response. For
+   * Produce and Fetch, it reports the error codes on the way.
+   */
   public static ScanPlan forNodeEndpoints(short key, short version) {
     if (ApiRegistry.responseDecodeMode(key, version) == DecodeMode.SCANNED) {
       var plans = NODE_ENDPOINT_PLANS.get(ApiKeys.forId(key));
@@ -86,6 +96,19 @@ public final class ScanPlan {
     }
     throw new IllegalArgumentException(
         "No scan plan for " + ApiRegistry.name(key) + " version " + version);
+  }
+
+  /** Returns the plan that only reports error codes, or null if the response has no such plan. */
+  static @Nullable ScanPlan forErrorCodes(short key, short version) {
+    if (key != ApiKeys.PRODUCE.id && key != ApiKeys.FETCH.id) {
+      return null;
+    }
+    var plans = key == ApiKeys.PRODUCE.id ? PRODUCE_ERROR_PLANS : FETCH_ERROR_PLANS;
+    return version >= 0 && version < plans.length ? plans[version] : null;
+  }
+
+  ElementLayout layout(int index) {
+    return layouts[index];
   }
 
   int opcode(int pc) {
@@ -108,6 +131,16 @@ public final class ScanPlan {
                       key, k -> new @Nullable ScanPlan[ApiRegistry.maxVersion(k.id) + 1])[version] =
               ScanPlanCompiler.compile(key, version, "node_endpoints");
         }
+      }
+    }
+    return plans;
+  }
+
+  private static @Nullable ScanPlan[] compileErrorPlans(ApiKeys key) {
+    var plans = new @Nullable ScanPlan[ApiRegistry.maxVersion(key.id) + 1];
+    for (short version = 0; version < plans.length; version++) {
+      if (ApiRegistry.responseDecodeMode(key.id, version) == DecodeMode.OPAQUE) {
+        plans[version] = ScanPlanCompiler.compileForErrorCodes(key, version);
       }
     }
     return plans;

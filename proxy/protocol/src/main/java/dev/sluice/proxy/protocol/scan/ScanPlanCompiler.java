@@ -2,10 +2,17 @@
 package dev.sluice.proxy.protocol.scan;
 
 import dev.sluice.proxy.protocol.ApiRegistry;
+import dev.sluice.proxy.protocol.scan.ElementLayout.LengthPrefix;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.types.ArrayOf;
 import org.apache.kafka.common.protocol.types.CompactArrayOf;
+import org.apache.kafka.common.protocol.types.Field;
 import org.apache.kafka.common.protocol.types.NullableSchema;
 import org.apache.kafka.common.protocol.types.Schema;
 import org.apache.kafka.common.protocol.types.TaggedFields;
@@ -14,17 +21,20 @@ import org.apache.kafka.common.protocol.types.Type;
 /** Compiles a Kafka response schema into a {@link ScanPlan}. */
 public final class ScanPlanCompiler {
 
-  /** An empty tagged field section is encoded as 0. */
-  private static final int TAG_COUNT_MASK = 0xff;
-
-  /** A compact length is 0 for null and 1 for empty. */
-  private static final int COMPACT_LENGTH_MASK = 0xfe;
-
+  private final List<ElementLayout> layouts = new ArrayList<>();
+  private final boolean reportsErrors;
   private int[] code = new int[64];
   private int size;
   private int depth;
 
-  private ScanPlanCompiler() {}
+  /** Emits the instructions for the response header, which follows the length prefix. */
+  private ScanPlanCompiler(ApiKeys key, short version) {
+    reportsErrors = key == ApiKeys.PRODUCE || key == ApiKeys.FETCH;
+    emit(ScanPlan.SKIP, Integer.BYTES);
+    if (ApiRegistry.responseHeaderVersion(key.id, version) >= 1) {
+      emitTaggedFields();
+    }
+  }
 
   /**
    * Compiles a plan that starts at the response header, after the length prefix.
@@ -32,12 +42,23 @@ public final class ScanPlanCompiler {
    * @param field the schema name of a top-level field
    */
   public static ScanPlan compile(ApiKeys key, short version, String field) {
-    var compiler = new ScanPlanCompiler();
-    compiler.emit(ScanPlan.SKIP, Integer.BYTES);
-    if (ApiRegistry.responseHeaderVersion(key.id, version) >= 1) {
-      compiler.emitTaggedFields();
-    }
+    var compiler = new ScanPlanCompiler(key, version);
     return compiler.compileUpTo(field, key.messageType.responseSchemas()[version]);
+  }
+
+  /** Compiles a plan that passes all error codes of a Produce or Fetch response. */
+  static ScanPlan compileForErrorCodes(ApiKeys key, short version) {
+    Schema response;
+    if (ApiRegistry.isDecodable(key.id, version)) {
+      response = key.messageType.responseSchemas()[version];
+    } else if (key == ApiKeys.PRODUCE) {
+      response = RemovedResponseSchemas.produce(version);
+    } else {
+      response = RemovedResponseSchemas.fetch(version);
+    }
+    var compiler = new ScanPlanCompiler(key, version);
+    compiler.emitStruct(response);
+    return compiler.finish(false);
   }
 
   private ScanPlan compileUpTo(String targetField, Schema response) {
@@ -50,14 +71,14 @@ public final class ScanPlanCompiler {
               .anyMatch(tag -> tag.name.equals(targetField))) {
         return finish(true);
       }
-      emitType(field.def.type);
+      emitField(field.def);
     }
     throw new IllegalStateException("No field " + targetField + " in schema " + response);
   }
 
   private ScanPlan finish(boolean tagged) {
     emit(ScanPlan.TARGET, 0);
-    return new ScanPlan(Arrays.copyOf(code, size), tagged);
+    return new ScanPlan(Arrays.copyOf(code, size), layouts, tagged);
   }
 
   private void emitType(Type type) {
@@ -80,8 +101,20 @@ public final class ScanPlanCompiler {
 
   private void emitStruct(Schema struct) {
     for (var field : struct.fields()) {
-      emitType(field.def.type);
+      emitField(field.def);
     }
+  }
+
+  private void emitField(Field field) {
+    if (isReportedErrorCode(field)) {
+      emit(ScanPlan.ERROR_CODE, 0);
+    } else {
+      emitType(field.type);
+    }
+  }
+
+  private boolean isReportedErrorCode(Field field) {
+    return reportsErrors && field.name.equals("error_code");
   }
 
   private void emitElement(Type type) {
@@ -91,29 +124,59 @@ public final class ScanPlanCompiler {
     emitType(type);
   }
 
-  /** Applies to structs of fixed-size fields followed by fields that take one byte when empty. */
+  /** Applies to the structs whose fields fit an {@link ElementLayout}. */
   private void maybeEmitFastPath(Schema struct) {
-    var fixedSize = 0;
-    var zeroMask = 0;
-    var variableFields = 0;
+    var fields = new ArrayDeque<Field>();
     for (var field : struct.fields()) {
-      var type = field.def.type;
-      if (variableFields == 0 && fixedBytes(type) > 0) {
-        fixedSize += fixedBytes(type);
-      } else if (type instanceof TaggedFields) {
-        zeroMask = (zeroMask << Byte.SIZE) | TAG_COUNT_MASK;
-        variableFields++;
-      } else if (type.toString().startsWith("COMPACT_")) {
-        zeroMask = (zeroMask << Byte.SIZE) | COMPACT_LENGTH_MASK;
-        variableFields++;
-      } else {
-        return;
+      fields.add(field.def);
+    }
+    int headBytes = 0;
+    int errorCodeOffset = ElementLayout.NO_ERROR_CODE;
+    while (!fields.isEmpty() && fixedBytes(fields.element().type) > 0) {
+      if (isReportedErrorCode(fields.element())) {
+        errorCodeOffset = headBytes;
       }
+      headBytes += fixedBytes(fields.remove().type);
     }
-    if (fixedSize >= Integer.BYTES && variableFields > 0 && variableFields <= Integer.BYTES) {
-      emit(ScanPlan.SKIP_SIMPLE_ELEMENTS, fixedSize + variableFields);
-      emit(ScanPlan.ZERO_MASK, zeroMask);
+    var array = takePrefix(fields, ScanPlanCompiler::arrayPrefix);
+    int middleBytes = 0;
+    while (!fields.isEmpty()
+        && fixedBytes(fields.element().type) > 0
+        && !isReportedErrorCode(fields.element())) {
+      middleBytes += fixedBytes(fields.remove().type);
     }
+    var bytes = takePrefix(fields, ScanPlanCompiler::bytesPrefix);
+    boolean tagged = !fields.isEmpty() && fields.element().type instanceof TaggedFields;
+    if (fields.size() == (tagged ? 1 : 0)) {
+      emit(ScanPlan.SKIP_SIMPLE_ELEMENTS, layouts.size());
+      layouts.add(new ElementLayout(headBytes, errorCodeOffset, array, middleBytes, bytes, tagged));
+    }
+  }
+
+  /** Removes the first field if it has a length prefix of the wanted kind. */
+  private static LengthPrefix takePrefix(Queue<Field> fields, Function<Type, LengthPrefix> kind) {
+    var prefix = fields.isEmpty() ? LengthPrefix.NONE : kind.apply(fields.element().type);
+    if (prefix != LengthPrefix.NONE) {
+      fields.remove();
+    }
+    return prefix;
+  }
+
+  private static LengthPrefix arrayPrefix(Type type) {
+    return switch (type) {
+      case CompactArrayOf _ -> LengthPrefix.COMPACT;
+      case ArrayOf _ -> LengthPrefix.INT32;
+      default -> LengthPrefix.NONE;
+    };
+  }
+
+  private static LengthPrefix bytesPrefix(Type type) {
+    return switch (type.toString().replace("NULLABLE_", "")) {
+      case "STRING" -> LengthPrefix.INT16;
+      case "BYTES", "RECORDS" -> LengthPrefix.INT32;
+      case "COMPACT_STRING", "COMPACT_BYTES", "COMPACT_RECORDS" -> LengthPrefix.COMPACT;
+      default -> LengthPrefix.NONE;
+    };
   }
 
   private void emitTaggedFields() {
@@ -143,13 +206,11 @@ public final class ScanPlanCompiler {
       emit(ScanPlan.SKIP, bytes);
       return;
     }
-    switch (type.toString()) {
-      case "STRING", "NULLABLE_STRING" -> emit(ScanPlan.BYTES_16, 0);
-      case "BYTES", "NULLABLE_BYTES" -> emit(ScanPlan.BYTES_32, 0);
-      case "COMPACT_STRING", "COMPACT_NULLABLE_STRING" -> emit(ScanPlan.COMPACT_BYTES, 0);
-      case "COMPACT_BYTES", "COMPACT_NULLABLE_BYTES" -> emit(ScanPlan.COMPACT_BYTES, 0);
-      case "COMPACT_RECORDS", "COMPACT_NULLABLE_RECORDS" -> emit(ScanPlan.COMPACT_BYTES, 0);
-      default -> throw new IllegalStateException("Unsupported field type " + type);
+    switch (bytesPrefix(type)) {
+      case INT16 -> emit(ScanPlan.BYTES_16, 0);
+      case INT32 -> emit(ScanPlan.BYTES_32, 0);
+      case COMPACT -> emit(ScanPlan.COMPACT_BYTES, 0);
+      case NONE -> throw new IllegalStateException("Unsupported field type " + type);
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.protocol.rewrite;
 
+import static java.util.Collections.nCopies;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -9,6 +10,8 @@ import dev.sluice.proxy.protocol.FetchRequestParser;
 import dev.sluice.proxy.protocol.MalformedFrameException;
 import dev.sluice.proxy.protocol.ReferenceCodec;
 import dev.sluice.proxy.protocol.RequestHeaderParser;
+import dev.sluice.proxy.protocol.scan.ErrorCodeListener;
+import dev.sluice.proxy.protocol.scan.ErrorCodeScanner;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -16,6 +19,9 @@ import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Tag;
@@ -78,7 +84,10 @@ class HotPathAllocationTest {
       var frame = untrackedCopy(ReferenceCodec.response(key, version, message));
       var rewriter =
           new NodeEndpointsRewriter(
-              id -> null, (id, host, port, rack) -> {}, UnpooledByteBufAllocator.DEFAULT);
+              id -> null,
+              (id, host, port, rack) -> {},
+              ErrorCodeListener.NONE,
+              UnpooledByteBufAllocator.DEFAULT);
       var middle = frame.writerIndex() / 2;
       Operation operation =
           () -> {
@@ -88,6 +97,22 @@ class HotPathAllocationTest {
           };
       assertThat(allocatedBytes(operation)).as(key.name).isLessThan(TOLERATED_BYTES);
     }
+  }
+
+  @Test
+  void shouldNotAllocateWhenScanningOldVersionForErrors() throws MalformedFrameException {
+    var version = (short) 11;
+    var topic = new FetchableTopicResponse().setPartitions(nCopies(10, new PartitionData()));
+    var message = new FetchResponseData().setResponses(List.of(topic));
+    var frame = untrackedCopy(ReferenceCodec.response(ApiKeys.FETCH, version, message));
+    var scanner = new ErrorCodeScanner(ErrorCodeListener.NONE);
+    Operation operation =
+        () -> {
+          scanner.start(ApiKeys.FETCH.id, version, frame.writerIndex() - 4);
+          scanner.feed(frame, 4, 100);
+          scanner.feed(frame, 100, frame.writerIndex());
+        };
+    assertThat(allocatedBytes(operation)).isLessThan(TOLERATED_BYTES);
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MalformedFrameException;
 import dev.sluice.proxy.protocol.ReferenceCodec;
 import dev.sluice.proxy.protocol.rewrite.EndpointResponseGenerator.Node;
+import dev.sluice.proxy.protocol.scan.ErrorCodeListener;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -40,6 +41,7 @@ class NodeEndpointsRewriterTest {
       new NodeEndpointsRewriter(
           this::advertisedAddress,
           (id, host, port, rack) -> reportedAddresses.add(new Node(id, host, port, rack)),
+          ErrorCodeListener.NONE,
           buffers.allocator);
 
   @AfterEach

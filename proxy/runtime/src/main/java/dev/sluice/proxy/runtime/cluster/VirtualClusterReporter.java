@@ -97,6 +97,7 @@ final class VirtualClusterReporter {
         metrics.removedApiRequestCount(),
         resources.connectionLimiter().findReachedLimits(config.limits()),
         metrics.recentDisconnects().summarize(now),
+        metrics.findLastingError(),
         drainManager.progress(),
         drainManager.lastReport(),
         generations.advertisedBrokers(number),
@@ -114,6 +115,7 @@ final class VirtualClusterReporter {
   /** Call about once per second, with the generation of the current state if it is prepared. */
   void poll(Optional<Generation> current) {
     updatePortMetrics(current);
+    resources.metrics().advanceRecentErrors(resources.proxy().clock().instant());
     maybeLogBackpressure();
     resources.logLimiter().flushSuppressed(this::logSuppressedDisconnects);
   }

@@ -11,6 +11,7 @@ import dev.sluice.proxy.runtime.drain.DrainReport;
 import dev.sluice.proxy.runtime.login.LoginProblem;
 import dev.sluice.proxy.runtime.login.LoginStatus;
 import dev.sluice.proxy.runtime.metrics.RecentDisconnects;
+import dev.sluice.proxy.runtime.metrics.RecentErrors;
 import dev.sluice.proxy.runtime.tls.ServerTlsContext;
 import dev.sluice.proxy.runtime.upstream.DiscoveryStatus;
 import dev.sluice.proxy.runtime.upstream.UpstreamHealth;
@@ -33,6 +34,7 @@ import java.util.SortedSet;
  *     since the proxy started
  * @param reachedLimits the connection limits that keep clients out now
  * @param recentDisconnects the recent refusals and abnormal disconnects, by cause
+ * @param lastingError the most serious error that the brokers keep sending to clients
  * @param drain the progress of the active drain or generation switch
  * @param lastDrain the report of the last completed one
  * @param advertisedBrokers the addresses that clients are given for the known brokers, by gateway
@@ -59,6 +61,7 @@ public record VirtualClusterStatus(
     long removedApiRequests,
     ConnectionLimiter.ReachedLimits reachedLimits,
     List<RecentDisconnects.Summary> recentDisconnects,
+    Optional<RecentErrors.Lasting> lastingError,
     Optional<DrainProgress> drain,
     Optional<DrainReport> lastDrain,
     Map<String, SortedMap<Integer, Endpoint>> advertisedBrokers,

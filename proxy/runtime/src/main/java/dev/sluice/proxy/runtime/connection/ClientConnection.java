@@ -140,7 +140,8 @@ public final class ClientConnection implements ConnectionOwner, GracefulClose.Li
         state.requestBytes(),
         state.responseBytes(),
         isClosing(),
-        client.removedApiVersions());
+        client.removedApiVersions(),
+        client.lastError());
   }
 
   /** Returns whether the connection is being closed or waits for its turn. */

@@ -3,9 +3,11 @@ package dev.sluice.proxy.runtime.connection;
 
 import dev.sluice.proxy.filter.api.ClientIdentity;
 import dev.sluice.proxy.protocol.RemovedApiVersion;
+import dev.sluice.proxy.runtime.connection.state.LastError;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -32,4 +34,5 @@ public record ConnectionInfo(
     long requestBytes,
     long responseBytes,
     boolean closing,
-    List<RemovedApiVersion> removedApiVersions) {}
+    List<RemovedApiVersion> removedApiVersions,
+    Optional<LastError> lastError) {}

@@ -90,6 +90,14 @@ public final class ProxyMetricDefinitions {
           "Clients reconnect often. `upstream_…` indicates a broker problem, `filtered` a filter, and `bad_request` a non-Kafka client or an API version that a filter withholds.",
           CLUSTER_LABEL,
           CAUSE_LABEL);
+  static final MetricDefinition KAFKA_ERRORS =
+      MetricDefinition.counter(
+          "sluice.kafka.errors",
+          "Errors in the brokers' responses to Produce and Fetch, one for each affected partition and attempt.",
+          "Writes or reads fail, and you need to know whose, and why. `SluiceKafkaErrors` fires if Kafka itself keeps failing.",
+          CLUSTER_LABEL,
+          API_LABEL,
+          Label.dynamic("error", "Kafka's name for the error, such as `NOT_ENOUGH_REPLICAS`"));
   static final MetricDefinition FILTER_REJECTIONS =
       MetricDefinition.counter(
           "sluice.filter.rejected.requests",

@@ -12,10 +12,12 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +26,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.jspecify.annotations.Nullable;
 
 /** Records the data path metrics of one virtual cluster. Thread-safe. */
 public final class VirtualClusterMetrics {
@@ -53,10 +56,16 @@ public final class VirtualClusterMetrics {
 
   private final Map<RemovedApiVersion, Counter> removedApiRequests = new ConcurrentHashMap<>();
 
+  private final Map<ErrorKey, Counter> kafkaErrors = new ConcurrentHashMap<>();
+
   private final RecentDisconnects recentDisconnects = new RecentDisconnects();
+  private final RecentErrors produceErrors = new RecentErrors(ApiKeys.PRODUCE);
+  private final RecentErrors fetchErrors = new RecentErrors(ApiKeys.FETCH);
   private volatile boolean removed;
 
   private record ApiMetrics(Counter requests, Timer latency) {}
+
+  private record ErrorKey(short apiKey, KafkaError error) {}
 
   public VirtualClusterMetrics(
       MeterRegistry registry,
@@ -142,6 +151,43 @@ public final class VirtualClusterMetrics {
   /** Records the time from reading a request to passing its response to the client channel. */
   public void recordLatency(short apiKey, long latencyNanos) {
     apiMetrics(apiKey).latency.record(latencyNanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** Records the error of one partition, or of a whole response, that a broker has sent. */
+  public void recordKafkaError(short apiKey, KafkaError error) {
+    kafkaErrors.computeIfAbsent(new ErrorKey(apiKey, error), this::newErrorCounter).increment();
+  }
+
+  private Counter newErrorCounter(ErrorKey key) {
+    return track(
+        ProxyMetricDefinitions.KAFKA_ERRORS
+            .newCounter(virtualCluster, ApiRegistry.name(key.apiKey()), key.error().name())
+            .register(registry));
+  }
+
+  /** Returns the recent errors of Produce or Fetch, or null for another API. */
+  public @Nullable RecentErrors recentErrors(short apiKey) {
+    if (apiKey == ApiKeys.PRODUCE.id) {
+      return produceErrors;
+    }
+    return apiKey == ApiKeys.FETCH.id ? fetchErrors : null;
+  }
+
+  /** See {@link RecentErrors#advance}. */
+  public void advanceRecentErrors(Instant now) {
+    produceErrors.advance(now);
+    fetchErrors.advance(now);
+  }
+
+  /** Returns the most serious error that lasts, preferring one of Produce. */
+  public Optional<RecentErrors.Lasting> findLastingError() {
+    var produce = produceErrors.findLasting();
+    var fetch = fetchErrors.findLasting();
+    if (produce.isEmpty() || fetch.isEmpty()) {
+      return produce.or(() -> fetch);
+    }
+    boolean fetchIsWorse = fetch.get().error().kind().compareTo(produce.get().error().kind()) > 0;
+    return fetchIsWorse ? fetch : produce;
   }
 
   public void recordFilterRejection() {

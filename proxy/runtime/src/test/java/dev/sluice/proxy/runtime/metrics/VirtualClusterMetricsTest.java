@@ -55,6 +55,7 @@ class VirtualClusterMetricsTest {
     metrics.recordRequest(ApiKeys.FETCH.id, 100);
     metrics.recordLatency(ApiKeys.FETCH.id, 5);
     metrics.recordRemovedApiRequest(new RemovedApiVersion("Fetch", 3, 4));
+    metrics.recordKafkaError(ApiKeys.FETCH.id, KafkaError.forCode((short) 1));
 
     metrics.recordDrain(Duration.ofMillis(1));
     metrics.registerMemory(MemoryManager.forJvm().register(OptionalLong.empty()));

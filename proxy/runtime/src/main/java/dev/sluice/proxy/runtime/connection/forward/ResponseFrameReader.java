@@ -49,6 +49,7 @@ final class ResponseFrameReader {
   private final ConnectionFilters filters;
   private final ReadController reads;
   private final ResponseWriter responseWriter;
+  private final ResponseErrors errors;
 
   /** Created lazily, because many connections never need it. */
   private @Nullable NodeEndpointsRewriter endpointsRewriter;
@@ -110,6 +111,7 @@ final class ResponseFrameReader {
     this.filters = filters;
     this.reads = reads;
     this.responseWriter = responseWriter;
+    this.errors = new ResponseErrors(state, clientInfo);
   }
 
   /**
@@ -185,6 +187,7 @@ final class ResponseFrameReader {
     if (throttleWriter != null) {
       throttleWriter.start(apiKey, version, bodyBytes, throttleTimeMs);
     }
+    errors.start(apiKey, version, bodyBytes);
     filtered = isFiltered(position);
     patcher = dropping ? null : filters.onResponseStarted(position, remainingBytes);
     sasl = !dropping && ApiRegistry.isAuthentication(apiKey);
@@ -248,7 +251,9 @@ final class ResponseFrameReader {
   private NodeEndpointsRewriter endpointsRewriter() {
     if (endpointsRewriter == null) {
       endpointsRewriter =
-          state.context().newEndpointsRewriter(state.gateway(), state.clientChannel().alloc());
+          state
+              .context()
+              .newEndpointsRewriter(state.gateway(), errors, state.clientChannel().alloc());
     }
     return endpointsRewriter;
   }
@@ -298,6 +303,7 @@ final class ResponseFrameReader {
     if (replacement != null || dropping) {
       return 0;
     }
+    errors.feed(in, index + prefixBytes, index + count);
     maybeWriteThrottleTime(in, index + prefixBytes, index + count);
     if (accumulator != null) {
       accumulator.append(in, index, count);
@@ -389,6 +395,7 @@ final class ResponseFrameReader {
   }
 
   private void recordResponse() {
+    errors.complete();
     state
         .metrics()
         .recordLatency(apiKey, timeouts.lastActivityNanos() - inFlight.receivedNanos(position));

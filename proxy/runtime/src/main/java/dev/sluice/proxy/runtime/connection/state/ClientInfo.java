@@ -47,6 +47,7 @@ public final class ClientInfo {
   private volatile ClientIdentity identity = ClientIdentity.ANONYMOUS;
   private volatile List<RemovedApiVersion> removedApiVersions = List.of();
   private ThrottleBehavior throttleSupport = ThrottleBehavior.UNKNOWN;
+  private volatile Optional<LastError> lastError = Optional.empty();
   private volatile boolean shareConsumer;
   private volatile boolean sentSasl;
   private volatile boolean saslTerminated;
@@ -149,6 +150,15 @@ public final class ClientInfo {
   /** Thread-safe. */
   public List<RemovedApiVersion> removedApiVersions() {
     return removedApiVersions;
+  }
+
+  /** Thread-safe. */
+  public Optional<LastError> lastError() {
+    return lastError;
+  }
+
+  public void setLastError(LastError error) {
+    lastError = Optional.of(error);
   }
 
   public void onAcksZeroRequest() {

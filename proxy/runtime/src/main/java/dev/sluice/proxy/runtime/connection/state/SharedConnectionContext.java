@@ -6,6 +6,7 @@ import dev.sluice.proxy.protocol.MalformedFrameException;
 import dev.sluice.proxy.protocol.rewrite.ApiVersionsRewriter;
 import dev.sluice.proxy.protocol.rewrite.BrokerAddressRewriter;
 import dev.sluice.proxy.protocol.rewrite.NodeEndpointsRewriter;
+import dev.sluice.proxy.protocol.scan.ErrorCodeListener;
 import dev.sluice.proxy.runtime.config.IdentitySource;
 import dev.sluice.proxy.runtime.config.LimitsConfig;
 import dev.sluice.proxy.runtime.config.NodeAddressMapping;
@@ -120,9 +121,9 @@ public record SharedConnectionContext(
   }
 
   public NodeEndpointsRewriter newEndpointsRewriter(
-      NodeAddressMapping gateway, ByteBufAllocator allocator) {
+      NodeAddressMapping gateway, ErrorCodeListener errors, ByteBufAllocator allocator) {
     return new NodeEndpointsRewriter(
-        gateway::advertisedAddress, upstream.addressListener(), allocator);
+        gateway::advertisedAddress, upstream.addressListener(), errors, allocator);
   }
 
   /**
