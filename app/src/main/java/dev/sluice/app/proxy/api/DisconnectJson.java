@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.proxy.api;
 
+import dev.sluice.proxy.runtime.config.CertificateLending;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.metrics.RecentDisconnects;
 import java.time.Instant;
@@ -64,6 +65,11 @@ public record DisconnectJson(
           new Explanation(
               "no login",
               "Check that the client's security.protocol is SASL_SSL or SASL_PLAINTEXT.");
+      case UNIDENTIFIED ->
+          new Explanation(
+              "no login or certificate",
+              "If the brokers offer SASL, let the client log in. Otherwise: "
+                  + CertificateLending.REMEDY);
       case BAD_REQUEST ->
           new Explanation(
               "wrong protocol or unreadable request",

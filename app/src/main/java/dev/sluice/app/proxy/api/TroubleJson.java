@@ -42,6 +42,9 @@ public record TroubleJson(String severity, String summary, String message) {
   static Optional<TroubleJson> find(VirtualClusterStatus status, Duration logWait) {
     var candidates =
         Stream.of(
+                status
+                    .impassableGateway()
+                    .map(text -> new TroubleJson(ERROR, "clients refused", text)),
                 status.lastingError().map(TroubleJson::of),
                 findUnreachable(status.upstream()),
                 findStalledLog(status.config(), logWait))

@@ -4,6 +4,7 @@ package dev.sluice.proxy.runtime.cluster;
 import static dev.sluice.proxy.runtime.net.NettyFutures.toStage;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.sluice.proxy.runtime.config.CertificateLending;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
 import dev.sluice.proxy.runtime.config.InitializationException;
 import dev.sluice.proxy.runtime.config.NodeAddressMapping;
@@ -79,11 +80,27 @@ final class GenerationValidator {
   /** Fails if broker discovery rules out the generation, and otherwise claims its tenant. */
   void verifyTarget(SharedConnectionContext context) throws Exception {
     verifyNoNewLoop(context.upstream());
+    verifyClientsCanPass(context.upstream());
     preparation.await(() -> afterEarlierTenants(context.upstream().identity()));
     var error = preparation.onControlThread(() -> claimTargetOrFindError(context));
     if (error.isPresent()) {
       throw error.get();
     }
+  }
+
+  /**
+   * A start or a renewed certificate must not fail for one gateway, so only new settings are
+   * refused. The status then names the gateway.
+   */
+  private void verifyClientsCanPass(UpstreamCluster upstream) throws InitializationException {
+    var problem = upstream.findImpassableGateway();
+    if (problem.isPresent() && hasNewSettings()) {
+      throw new InitializationException("clients_unidentified", problem.get());
+    }
+  }
+
+  private boolean hasNewSettings() {
+    return previousConfig.config().filter(config::hasSameSettings).isEmpty();
   }
 
   /**
@@ -368,7 +385,9 @@ final class GenerationValidator {
     boolean replacesWorkingConfig = servingRouting.isPresent();
     boolean verifiesTarget = replacesWorkingConfig && servingRouting.get().isTargetChanged(config);
     boolean verifiesCredentials = replacesWorkingConfig && config.discoveryProperties().isPresent();
-    if (verifiesTarget || verifiesCredentials || hasBypass()) {
+    boolean verifiesSasl =
+        hasNewSettings() && CertificateLending.findSaslOnlyGateway(config).isPresent();
+    if (verifiesTarget || verifiesCredentials || verifiesSasl || hasBypass()) {
       return LONG_DISCOVERY_TIMEOUT;
     }
     return DISCOVERY_TIMEOUT;

@@ -35,6 +35,7 @@ import java.util.SortedSet;
  * @param reachedLimits the connection limits that keep clients out now
  * @param recentDisconnects the recent refusals and abnormal disconnects, by cause
  * @param lastingError the most serious error that the brokers keep sending to clients
+ * @param impassableGateway why a gateway refuses every client, with the remedy
  * @param drain the progress of the active drain or generation switch
  * @param lastDrain the report of the last completed one
  * @param advertisedBrokers the addresses that clients are given for the known brokers, by gateway
@@ -62,6 +63,7 @@ public record VirtualClusterStatus(
     ConnectionLimiter.ReachedLimits reachedLimits,
     List<RecentDisconnects.Summary> recentDisconnects,
     Optional<RecentErrors.Lasting> lastingError,
+    Optional<String> impassableGateway,
     Optional<DrainProgress> drain,
     Optional<DrainReport> lastDrain,
     Map<String, SortedMap<Integer, Endpoint>> advertisedBrokers,

@@ -27,6 +27,8 @@ public enum DisconnectCause {
   TLS_FAILED,
   /** The client did not authenticate in time, or sent another request first. */
   UNAUTHENTICATED,
+  /** The client has not identified itself, and so may not use the proxy's certificate. */
+  UNIDENTIFIED,
   /** The broker or the proxy rejected the client's SASL mechanism or credentials. */
   AUTHENTICATION_FAILED,
   /** The current configuration does not trust the client, its load balancer or its broker. */

@@ -10,6 +10,7 @@ import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.protocol.rewrite.BrokerAddressListener;
+import dev.sluice.proxy.runtime.config.CertificateLending;
 import dev.sluice.proxy.runtime.config.InitializationException;
 import dev.sluice.proxy.runtime.config.LimitType;
 import dev.sluice.proxy.runtime.config.NodeAddressMapping;
@@ -306,6 +307,21 @@ public final class UpstreamCluster {
   /** Returns whether the listener is known not to require SASL. Thread-safe. */
   public boolean allowsAnonymousClients() {
     return discovery.isAnonymousAllowed();
+  }
+
+  /**
+   * Describes a gateway whose clients can never pass, because they could identify themselves only
+   * with a SASL login that the brokers do not offer. Thread-safe.
+   */
+  public Optional<String> findImpassableGateway() {
+    if (!allowsAnonymousClients()) {
+      return Optional.empty();
+    }
+    return CertificateLending.findSaslOnlyGateway(identity.config())
+        .map(
+            gateway ->
+                "Gateway %s must refuse all clients, because the brokers offer no SASL, and anyone who can connect would get the ACLs of the proxy's certificate. %s"
+                    .formatted(gateway.name(), CertificateLending.REMEDY));
   }
 
   /** Returns whether a discovery without credentials has yet to finish. Thread-safe. */

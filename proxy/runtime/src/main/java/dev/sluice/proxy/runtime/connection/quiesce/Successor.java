@@ -68,6 +68,11 @@ public sealed interface Successor {
     if (!next.context().identifiesClientsBy(state.identitySource(), state.gateway())) {
       return ConnectionImpact.reconnect("clients authenticate in another way");
     }
+    boolean servedWithoutLogin = state.isAuthenticated() && client.identity().sasl().isEmpty();
+    if (servedWithoutLogin && state.needsSaslToBorrowCertificate(next.context())) {
+      return ConnectionImpact.disconnect(
+          "clients must identify themselves to use the proxy's certificate");
+    }
     if (client.hasSentSasl() && next.context().hasNewLoginFilter(state.context())) {
       return ConnectionImpact.reconnect("a new filter has not seen the SASL login");
     }

@@ -98,6 +98,13 @@ final class AuthenticationGate {
   }
 
   private void verify(short apiKey) {
+    if (authentication.isUnidentified()) {
+      state.close(
+          DisconnectCause.UNIDENTIFIED,
+          "the client sent %s without a SASL login or a trusted certificate, so it would get the ACLs of the proxy's certificate"
+              .formatted(ApiRegistry.name(apiKey)));
+      return;
+    }
     if (!broker.isReady()) {
       return;
     }

@@ -12,6 +12,7 @@ import dev.sluice.proxy.protocol.MalformedFrameException;
 import dev.sluice.proxy.protocol.RequestHeaderParser;
 import dev.sluice.proxy.runtime.connection.state.ClientInfo;
 import dev.sluice.proxy.runtime.connection.state.ConnectionState;
+import dev.sluice.proxy.runtime.connection.state.SetupStages;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.net.VerifiedSession;
 import io.netty.buffer.ByteBuf;
@@ -85,9 +86,11 @@ final class ClientAuthentication {
       // A reload checks this session, so a renegotiated one must not name the principal.
       var verified = VerifiedSession.of(state.clientChannel());
       if (verified.isPresent()) {
-        var session = verified.get().session();
-        clientInfo.setIdentity(
-            identity().withTls(peerChain(session), verified.get().sniHostName()));
+        var chain = peerChain(verified.get().session());
+        clientInfo.setIdentity(identity().withTls(chain, verified.get().sniHostName()));
+        if (!chain.isEmpty()) {
+          state.markShowedCertificate();
+        }
       }
     }
     return first;
@@ -104,6 +107,14 @@ final class ClientAuthentication {
   /** Returns whether the broker has accepted a handshake, but not yet the login. */
   boolean isExchangeInProgress() {
     return exchange != null;
+  }
+
+  /**
+   * Returns whether the client has begun no login, and would act under the proxy's certificate.
+   * That the broker serves such a client proves nothing.
+   */
+  boolean isUnidentified() {
+    return exchange == null && state.needsSaslToBorrowCertificate(state.context());
   }
 
   /** Returns whether the broker has rejected a login. It never accepts another one afterwards. */
@@ -187,10 +198,10 @@ final class ClientAuthentication {
 
   /** Called when the broker has served a request that needs authentication on this connection. */
   void onVerified() {
-    if (exchange == null) {
-      admit();
-    } else {
+    if (exchange != null) {
       onLogin(exchange.unnamedLogin());
+    } else if (!isUnidentified()) {
+      admit();
     }
   }
 

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.connection.state;
 
+import dev.sluice.proxy.runtime.config.CertificateLending;
 import dev.sluice.proxy.runtime.config.IdentitySource;
 import dev.sluice.proxy.runtime.config.LimitsConfig;
 import dev.sluice.proxy.runtime.config.NodeAddressMapping;
+import dev.sluice.proxy.runtime.connection.forward.ForwardingPath;
+import dev.sluice.proxy.runtime.connection.forward.StreamedBytes;
 import dev.sluice.proxy.runtime.listener.GatewayEndpoint;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.metrics.VirtualClusterMetrics;
 import dev.sluice.proxy.runtime.net.AcceptedConnection;
+import dev.sluice.proxy.runtime.net.ProxyProtocolHeaderReader;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
 import java.net.InetSocketAddress;
@@ -26,6 +30,7 @@ public final class ConnectionState {
   private final long id;
   private final SocketChannel clientChannel;
   private final int localPort;
+  private final boolean local;
   private final IdentitySource identitySource;
   private final ConnectionOwner owner;
   private @Nullable CloseController closer;
@@ -37,6 +42,7 @@ public final class ConnectionState {
   private TrafficInterceptor interceptor = TrafficInterceptor.NONE;
   private volatile boolean served;
   private volatile boolean authenticated;
+  private volatile boolean showedCertificate;
   private volatile boolean clientInputClosed;
   private @Nullable String loginError;
   private boolean everAuthenticated;
@@ -56,6 +62,8 @@ public final class ConnectionState {
     this.identitySource = context.config().identitySource(endpoint.gateway().config());
     this.clientChannel = accepted.channel();
     this.localPort = endpoint.localAddress().getPort();
+    var localAddress = clientChannel.localAddress();
+    this.local = localAddress != null && localAddress.getAddress().isLoopbackAddress();
     this.nodeId = endpoint.nodeIdFor(accepted);
     this.context = context;
     this.gateway = endpoint.gateway();
@@ -136,8 +144,27 @@ public final class ConnectionState {
   /** Returns whether the client is served only after a SASL login, as far as the proxy knows. */
   public boolean requiresSasl() {
     return identitySource == IdentitySource.BROKER
-        ? !context.upstream().allowsAnonymousClients()
+        ? !context.upstream().allowsAnonymousClients() || needsSaslToBorrowCertificate(context)
         : identitySource == IdentitySource.SASL;
+  }
+
+  /**
+   * Returns whether a generation lends its certificate to this client only after a SASL login. See
+   * {@link CertificateLending}.
+   *
+   * @param generation must have a gateway with the name of this connection's
+   */
+  public boolean needsSaslToBorrowCertificate(SharedConnectionContext generation) {
+    var sameGateway = Objects.requireNonNull(generation.matchingGateway(gateway));
+    // The PROXY protocol header of a connection outlasts a reload that turns the protocol off.
+    boolean isLocal = local && !ProxyProtocolHeaderReader.hasHeader(clientChannel);
+    return CertificateLending.requiresSasl(
+        generation.config(), sameGateway.config(), isLocal, showedCertificate);
+  }
+
+  /** Records that the client's TLS session has a certificate that the gateway trusts. */
+  public void markShowedCertificate() {
+    showedCertificate = true;
   }
 
   /** Returns why the client's login was rejected, after which the connection closes. */
