@@ -4,6 +4,7 @@ package dev.sluice.integration.hosts;
 import static dev.sluice.integration.hosts.HostCluster.TIMEOUT;
 import static dev.sluice.integration.hosts.HostCluster.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.sluice.integration.docs.GuidePage;
@@ -90,6 +91,31 @@ class ProxyUnitIT {
     host.run(RELOAD);
     assertListening(9392);
     assertThat(unitProperty("MainPID")).isEqualTo(pid);
+  }
+
+  @Test
+  void shouldKeepEveryAuditRecordAboveJournaldsRateLimit() throws Exception {
+    int requests = 300;
+    // The default limit takes a minute of requests to reach.
+    host.write("/run/systemd/journald.conf.d/low.conf", "[Journal]\nRateLimitBurst=20\n");
+    host.write(
+        CONFIG_FILE,
+        CONFIG
+            + "filterDefinitions: [ { name: audit, type: AuditLog } ]\ndefaultFilters: [ audit ]\n");
+    host.run("systemctl restart systemd-journald; systemctl restart sluice-proxy");
+    awaitReady();
+
+    try (var admin = host.callInNetwork(() -> new JavaClients("localhost:9192").admin())) {
+      for (int i = 0; i < requests; i++) {
+        var deletion = admin.deleteTopics(List.of("missing-" + i)).all();
+        assertThatThrownBy(deletion::get)
+            .hasCauseInstanceOf(UnknownTopicOrPartitionException.class);
+      }
+      String count = "journalctl --sync; journalctl -u sluice-proxy | grep -c 'Request.*missing-'";
+      await().untilAsserted(() -> assertThat(host.run(count)).isEqualTo(String.valueOf(requests)));
+    } finally {
+      host.run("rm /run/systemd/journald.conf.d/low.conf; systemctl restart systemd-journald");
+    }
   }
 
   @Test

@@ -17,6 +17,7 @@ import java.util.function.BiConsumer;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -40,10 +41,18 @@ final class AuditLogFilter implements Filter {
    */
   private record PendingRequest(List<String> acls, boolean validateOnly) {}
 
+  /** Marks a request whose response is not logged either. */
+  private record Unaudited() {}
+
   private final Set<ApiKeys> auditedApis;
+  private final boolean auditsMemberCommits;
   private final BiConsumer<FilterContext, AuditLogEntry> sink;
 
-  AuditLogFilter(Set<ApiKeys> auditedApis, BiConsumer<FilterContext, AuditLogEntry> sink) {
+  AuditLogFilter(
+      Set<ApiKeys> auditedApis,
+      boolean auditsMemberCommits,
+      BiConsumer<FilterContext, AuditLogEntry> sink) {
+    this.auditsMemberCommits = auditsMemberCommits;
     this.auditedApis = auditedApis;
     this.sink = sink;
   }
@@ -59,6 +68,10 @@ final class AuditLogFilter implements Filter {
 
   @Override
   public CompletionStage<RequestFilterResult> onRequest(FilterContext context, ApiMessage request) {
+    if (!auditsMemberCommits && isCommitOfMember(request)) {
+      context.attach(new Unaudited());
+      return RequestFilterResult.forward(request);
+    }
     var resources = ResourceNameExtractor.extract(request);
     boolean validateOnly = ResourceNameExtractor.isValidateOnly(request);
     if (request instanceof CreateAclsRequestData || request instanceof DeleteAclsRequestData) {
@@ -81,6 +94,17 @@ final class AuditLogFilter implements Filter {
     return written.thenCompose(_ -> RequestFilterResult.forward(request));
   }
 
+  /**
+   * Returns whether Kafka accepts a commit only from a member of its group. With a negative
+   * generation, it takes the commit for an administrator's if the group is empty, whatever the
+   * member ID (ClassicGroup.validateOffsetCommit and ConsumerGroup.validateOffsetCommit).
+   */
+  private static boolean isCommitOfMember(ApiMessage request) {
+    return request instanceof OffsetCommitRequestData commit
+        && commit.generationIdOrMemberEpoch() >= 0
+        && !commit.memberId().isEmpty();
+  }
+
   private CompletionStage<Void> write(FilterContext context, AuditLogEntry entry) {
     return context.executor().logWithoutLoss(() -> sink.accept(context, entry));
   }
@@ -88,6 +112,9 @@ final class AuditLogFilter implements Filter {
   @Override
   public CompletionStage<ResponseFilterResult> onResponse(
       FilterContext context, ApiMessage response) {
+    if (context.attachment(Unaudited.class) != null) {
+      return ResponseFilterResult.forward(response);
+    }
     var request = context.attachment(PendingRequest.class);
     var results = new ArrayList<>(ResourceNameExtractor.extract(response));
     if (request != null && request.acls().size() == results.size()) {

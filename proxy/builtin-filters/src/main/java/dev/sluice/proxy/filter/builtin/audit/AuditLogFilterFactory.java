@@ -25,8 +25,8 @@ public final class AuditLogFilterFactory implements FilterFactory {
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.sluice.AuditLog");
 
-  /** Administrative APIs that change shared state. */
-  private static final Set<ApiKeys> DEFAULT_APIS =
+  /** The APIs with which an administrator changes shared state. */
+  static final Set<ApiKeys> DEFAULT_APIS =
       EnumSet.of(
           ApiKeys.CREATE_TOPICS,
           ApiKeys.DELETE_TOPICS,
@@ -37,6 +37,7 @@ public final class AuditLogFilterFactory implements FilterFactory {
           ApiKeys.CREATE_ACLS,
           ApiKeys.DELETE_ACLS,
           ApiKeys.DELETE_GROUPS,
+          ApiKeys.OFFSET_COMMIT,
           ApiKeys.OFFSET_DELETE,
           ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
           ApiKeys.ELECT_LEADERS,
@@ -44,6 +45,7 @@ public final class AuditLogFilterFactory implements FilterFactory {
           ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
           ApiKeys.UPDATE_FEATURES,
           ApiKeys.UNREGISTER_BROKER,
+          ApiKeys.UNREGISTER_CONTROLLER,
           ApiKeys.ALTER_REPLICA_LOG_DIRS,
           ApiKeys.CREATE_DELEGATION_TOKEN,
           ApiKeys.RENEW_DELEGATION_TOKEN,
@@ -54,14 +56,13 @@ public final class AuditLogFilterFactory implements FilterFactory {
           ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
           ApiKeys.DELETE_SHARE_GROUP_OFFSETS);
 
-  /** The APIs to audit. */
+  /** The APIs to audit in addition to the defaults. */
   public static final Setting<List<String>> APIS =
-      Setting.stringList("apis", "The names of the Kafka APIs to audit.")
-          .withDefault(DEFAULT_APIS.stream().map(key -> key.name).toList())
-          .withValidator(
-              names ->
-                  !names.isEmpty() && names.stream().allMatch(name -> findApi(name).isPresent()),
-              "a list of Kafka API names, such as CreateTopics");
+      apiList("apis", "The names of the Kafka APIs to audit in addition to the defaults.");
+
+  /** The APIs not to audit. */
+  public static final Setting<List<String>> EXCEPT_APIS =
+      apiList("exceptApis", "The names of the Kafka APIs not to audit.");
 
   /** Called by the service loader. */
   public AuditLogFilterFactory() {}
@@ -73,15 +74,31 @@ public final class AuditLogFilterFactory implements FilterFactory {
 
   @Override
   public List<Setting<?>> settings() {
-    return List.of(APIS);
+    return List.of(APIS, EXCEPT_APIS);
   }
 
   @Override
   public Filter create(Settings settings, FilterFactoryContext context) {
-    var auditedApis = EnumSet.noneOf(ApiKeys.class);
-    settings.get(APIS).forEach(name -> findApi(name).ifPresent(auditedApis::add));
+    var added = findApis(settings.get(APIS));
+    var auditedApis = EnumSet.copyOf(DEFAULT_APIS);
+    auditedApis.addAll(added);
+    auditedApis.removeAll(findApis(settings.get(EXCEPT_APIS)));
     return new AuditLogFilter(
-        auditedApis, (request, entry) -> log(context.virtualCluster(), request, entry));
+        auditedApis,
+        /* auditsMemberCommits= */ added.contains(ApiKeys.OFFSET_COMMIT),
+        (request, entry) -> log(context.virtualCluster(), request, entry));
+  }
+
+  private static Setting<List<String>> apiList(String name, String description) {
+    return Setting.stringList(name, description)
+        .withDefault(List.of())
+        .withValidator(
+            names -> names.stream().allMatch(api -> findApi(api).isPresent()),
+            "a list of Kafka API names, such as CreateTopics");
+  }
+
+  private static List<ApiKeys> findApis(List<String> names) {
+    return names.stream().flatMap(name -> findApi(name).stream()).toList();
   }
 
   private static Optional<ApiKeys> findApi(String name) {

@@ -39,6 +39,8 @@ import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -46,6 +48,8 @@ import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AuditLogFilterTest {
 
@@ -55,7 +59,8 @@ class AuditLogFilterTest {
 
   private final List<AuditLogEntry> entries = new ArrayList<>();
   private final AuditLogFilter filter =
-      new AuditLogFilter(EnumSet.of(ApiKeys.CREATE_TOPICS), (_, entry) -> entries.add(entry));
+      new AuditLogFilter(
+          EnumSet.of(ApiKeys.CREATE_TOPICS), false, (_, entry) -> entries.add(entry));
 
   @Test
   void shouldLogRequestAndResponse() {
@@ -82,6 +87,23 @@ class AuditLogFilterTest {
                 Map.of("NONE", 1, "TOPIC_ALREADY_EXISTS", 1),
                 List.of("orders=NONE", "payments=TOPIC_ALREADY_EXISTS"),
                 false));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', -1, 2", "forged, -1, 2", "member, 4, 0"})
+  void shouldLogOnlyCommitThatNeedsNoMember(String memberId, int generation, int expectedEntries) {
+    var request =
+        new OffsetCommitRequestData()
+            .setGroupId("billing")
+            .setMemberId(memberId)
+            .setGenerationIdOrMemberEpoch(generation);
+    var context =
+        new FilterContext(new RequestHeader(ApiKeys.OFFSET_COMMIT.id, (short) 9, 1, "c"), CLIENT);
+
+    filter.onRequest(context, request).toCompletableFuture().join();
+    filter.onResponse(context, new OffsetCommitResponseData()).toCompletableFuture().join();
+
+    assertThat(entries).hasSize(expectedEntries);
   }
 
   @Test
@@ -247,15 +269,14 @@ class AuditLogFilterTest {
   @Test
   void shouldNameResourcesButNoSecretsOfEveryDefaultApi() throws Exception {
     var identifiedBySecret = Set.of("RenewDelegationToken", "ExpireDelegationToken");
-    var defaults =
-        Settings.of(new AuditLogFilterFactory().settings(), Map.of())
-            .get(AuditLogFilterFactory.APIS);
+
     for (var api : ApiKeys.values()) {
       if (api.hasValidVersion()) {
         var names = ResourceNameExtractor.extract(populate(api.messageType.newRequest()));
         var results = ResourceNameExtractor.extract(populate(api.messageType.newResponse()));
         assertThat(names + " " + results).as(api.name).doesNotContain("x-value", "[B@", "Buffer");
-        if (defaults.contains(api.name) && !identifiedBySecret.contains(api.name)) {
+        if (AuditLogFilterFactory.DEFAULT_APIS.contains(api)
+            && !identifiedBySecret.contains(api.name)) {
           assertThat(names).as(api.name).isNotEmpty();
         }
       }
@@ -288,12 +309,16 @@ class AuditLogFilterTest {
   }
 
   @Test
-  void shouldSelectConfiguredApisAndRejectUnknownOnes() {
+  void shouldAddAndRemoveConfiguredApisAndRejectUnknownOnes() {
     var factory = new AuditLogFilterFactory();
-    var settings = Settings.of(factory.settings(), Map.of("apis", List.of("Metadata")));
+    var settings =
+        Settings.of(
+            factory.settings(),
+            Map.of("apis", List.of("Metadata"), "exceptApis", List.of("CreateTopics")));
     var selector =
         factory.create(settings, new FilterFactoryContext("audit", "orders", 1)).selector();
     assertThat(selector.matchesRequest(ApiKeys.METADATA.id, (short) 12)).isTrue();
+    assertThat(selector.matchesRequest(ApiKeys.DELETE_TOPICS.id, (short) 6)).isTrue();
     assertThat(selector.matchesRequest(ApiKeys.CREATE_TOPICS.id, (short) 7)).isFalse();
     assertThatThrownBy(
             () -> Settings.of(factory.settings(), Map.of("apis", List.of("CreateTopic"))))
