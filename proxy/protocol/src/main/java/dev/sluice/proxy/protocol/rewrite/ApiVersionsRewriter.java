@@ -109,11 +109,19 @@ public final class ApiVersionsRewriter {
     return isUnsupportedVersionError(MessageCodec.stripLength(frame));
   }
 
-  /** The error code has the same offset in every version. */
   private static boolean isUnsupportedVersionError(ByteBuf body) {
-    return body.readableBytes() >= ERROR_CODE_INDEX + Short.BYTES
-        && body.getShort(body.readerIndex() + ERROR_CODE_INDEX)
-            == Errors.UNSUPPORTED_VERSION.code();
+    return errorCode(body) == Errors.UNSUPPORTED_VERSION.code();
+  }
+
+  /**
+   * Returns a response's error code, which has the same offset in every version, or 0 if the
+   * response ends before it.
+   *
+   * @param body the response without its length prefix
+   */
+  public static short errorCode(ByteBuf body) {
+    boolean hasCode = body.readableBytes() >= ERROR_CODE_INDEX + Short.BYTES;
+    return hasCode ? body.getShort(body.readerIndex() + ERROR_CODE_INDEX) : 0;
   }
 
   /** Returns whether the broker has removed old versions, and rejects Produce version 0 itself. */

@@ -10,6 +10,7 @@ import dev.sluice.proxy.protocol.Endpoint;
 import dev.sluice.proxy.protocol.MetadataProbeCodec;
 import dev.sluice.proxy.protocol.MetadataProbeCodec.ClusterMetadata;
 import dev.sluice.proxy.protocol.rewrite.BrokerAddressListener;
+import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.config.CertificateLending;
 import dev.sluice.proxy.runtime.config.InitializationException;
 import dev.sluice.proxy.runtime.config.LimitType;
@@ -55,6 +56,9 @@ public final class UpstreamCluster {
 
   /** How many connections to each node have been given a turn by {@link #nextLoginDelayNanos}. */
   private final Map<OptionalInt, Long> replacedLogins = new ConcurrentHashMap<>();
+
+  /** Why each mapped address that was last found to lead to the wrong broker is refused. */
+  private final Map<Endpoint, String> misroutedAddresses = new ConcurrentHashMap<>();
 
   private final ProxyContext proxy;
   private final List<Endpoint> bootstrapServers;
@@ -530,7 +534,10 @@ public final class UpstreamCluster {
     return response.addListener(_ -> channel.close());
   }
 
-  /** See {@link BrokerDiscovery#readMetadata}. A failure names the address. */
+  /**
+   * Reads the metadata at a mapped address, and fails if that address leads to another broker than
+   * the one that advertises it. A failure names the address.
+   */
   Future<ClusterMetadata> readMetadata(Endpoint address, EventLoop eventLoop) {
     var connection = connectorFor(credentials).connect(address, eventLoop);
     return then(connection, eventLoop, channel -> readMetadataAndClose(channel, address));
@@ -554,9 +561,55 @@ public final class UpstreamCluster {
 
   private Future<ClusterMetadata> readMetadataAndClose(Channel channel, Endpoint address) {
     var eventLoop = channel.eventLoop();
-    var metadata = discovery.readMetadata(channel).addListener(_ -> channel.close());
-    return recover(
-        metadata, eventLoop, cause -> eventLoop.newFailedFuture(noMetadata(address, cause)));
+    var metadata =
+        recover(
+            discovery.readMetadata(channel),
+            eventLoop,
+            cause -> eventLoop.newFailedFuture(noMetadata(address, cause)));
+    return then(metadata, eventLoop, listed -> verifyNodeId(channel, address, listed))
+        .addListener(_ -> channel.close());
+  }
+
+  private Future<ClusterMetadata> verifyNodeId(
+      Channel channel, Endpoint address, ClusterMetadata metadata) {
+    var eventLoop = channel.eventLoop();
+    var nodeIds =
+        metadata.brokers().entrySet().stream()
+            .filter(
+                broker ->
+                    AddressMappings.normalize(broker.getValue())
+                        .equals(AddressMappings.normalize(address)))
+            .map(Map.Entry::getKey)
+            .toList();
+    if (nodeIds.size() != 1 || metadata.clusterId().isEmpty()) {
+      misroutedAddresses.remove(address);
+      return eventLoop.newSucceededFuture(metadata);
+    }
+    var check = NodeIdCheck.isOtherNode(channel, metadata.clusterId().get(), nodeIds.getFirst());
+    // A server that does not understand the question is no reason to refuse it.
+    var otherNode = recover(check, eventLoop, _ -> eventLoop.newSucceededFuture(false));
+    return then(
+        otherNode,
+        eventLoop,
+        isOther -> {
+          if (!isOther) {
+            misroutedAddresses.remove(address);
+            return eventLoop.newSucceededFuture(metadata);
+          }
+          var reason =
+              "%s leads to another broker than broker %d"
+                  .formatted(connector.describe(address), nodeIds.getFirst());
+          misroutedAddresses.put(address, reason);
+          return eventLoop.newFailedFuture(new IOException(reason));
+        });
+  }
+
+  /**
+   * Returns why an address must not be used for the broker that advertises it, or null if it may.
+   * Cheap enough to call for each request. Thread-safe.
+   */
+  public @Nullable String findMisrouting(Endpoint address) {
+    return misroutedAddresses.isEmpty() ? null : misroutedAddresses.get(address);
   }
 
   private static IOException noMetadata(Endpoint address, Throwable cause) {

@@ -152,7 +152,7 @@ public final class UpstreamHealthMonitor {
 
   /**
    * A probe gets a response from any Kafka cluster, and a mistyped pair can easily lead to another
-   * one. Its ID can be read only if discovery works.
+   * cluster or broker. Their IDs can be read only if discovery works.
    */
   private boolean needsIdentification(UpstreamCluster source, Endpoint address) {
     boolean mapped = source.identity().config().addressMappings().find(address).isPresent();

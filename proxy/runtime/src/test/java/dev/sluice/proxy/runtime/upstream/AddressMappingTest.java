@@ -30,6 +30,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -40,6 +42,9 @@ import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SaslHandshakeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.RequestHeader;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +62,7 @@ class AddressMappingTest {
     private volatile String clusterId = "own";
     private volatile boolean requiresSasl;
     private volatile boolean stalled;
+    private volatile int nodeId = -1;
 
     private void serveDiscovery(TestSocket peer) throws IOException {
       if (requiresSasl) {
@@ -94,6 +100,7 @@ class AddressMappingTest {
               case SASL_HANDSHAKE -> new SaslHandshakeResponseData();
               case SASL_AUTHENTICATE -> new SaslAuthenticateResponseData();
               case METADATA -> metadata();
+              case API_VERSIONS -> apiVersions(frame);
               default -> {
                 heartbeats.incrementAndGet();
                 yield new HeartbeatResponseData();
@@ -103,6 +110,16 @@ class AddressMappingTest {
           peer.write(KafkaFrames.response(api, frame.getShort(6), frame.getInt(8), response));
         }
       }
+    }
+
+    /** Rejects the ID of another node, if this broker has one. */
+    private ApiMessage apiVersions(ByteBuffer frame) {
+      var request = frame.duplicate().position(Integer.BYTES);
+      short version = RequestHeader.parse(request).apiVersion();
+      int expected = new ApiVersionsRequestData(new ByteBufferAccessor(request), version).nodeId();
+      boolean wrong = nodeId >= 0 && expected >= 0 && expected != nodeId;
+      return new ApiVersionsResponseData()
+          .setErrorCode(wrong ? Errors.REBOOTSTRAP_REQUIRED.code() : 0);
     }
 
     @Override
@@ -272,6 +289,32 @@ class AddressMappingTest {
               ConfigOverrides.withClusterId(config(), "own"), pairs);
       assertThat(awaitResult(proxy.proxy().reload(List.of(pinned))).outcome())
           .isEqualTo(Outcome.APPLIED);
+    }
+  }
+
+  @Test
+  void shouldRejectReloadThatLeadsToAnotherBroker() {
+    moved.nodeId = 3;
+    try (var proxy = start(config())) {
+      pairs.put(SECOND, moved.stub.endpoint());
+
+      assertRejected(proxy, "another broker than broker 2");
+    }
+  }
+
+  @Test
+  void shouldRefuseClientsOfSwappedTunnelUntilItIsCorrected() throws Exception {
+    second.nodeId = 1;
+    try (var proxy = start(config())) {
+      await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.DEGRADED);
+      try (var client = TestSocket.connect(proxy.node(2))) {
+        client.write(KafkaFrames.heartbeat(1)).assertReset();
+      }
+      assertThat(second.heartbeats).hasValue(0);
+
+      second.nodeId = 2;
+      await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.HEALTHY);
+      connect(proxy.node(2), false).close();
     }
   }
 

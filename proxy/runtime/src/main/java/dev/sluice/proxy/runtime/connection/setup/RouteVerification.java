@@ -58,6 +58,11 @@ final class RouteVerification {
     var cluster = state.context().upstream();
     var route = route();
     if (state.nodeId().isPresent()) {
+      var misrouting = cluster.findMisrouting(route.endpoint());
+      if (misrouting != null && route.isVerified()) {
+        state.close(DisconnectCause.UPSTREAM_UNREACHABLE, misrouting);
+        return false;
+      }
       route.checkAddresses(state.nodeId().getAsInt(), cluster.brokers().addresses());
     }
     boolean metadataAllowed =
