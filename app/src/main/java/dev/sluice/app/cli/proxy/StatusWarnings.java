@@ -40,6 +40,12 @@ final class StatusWarnings {
   /** Returns one line for each problem, and for each fact that needs no action yet. */
   static List<String> format(VirtualClusterJson cluster, Instant now) {
     var lines = problems(cluster, now);
+    var upstream = cluster.upstream();
+    if (upstream != null && !upstream.unusedMappings().isEmpty()) {
+      lines.add(
+          "%s: addressMappings has %s, which no running broker advertises. Check it for a typo."
+              .formatted(cluster.name(), TruncatedListFormat.format(upstream.unusedMappings())));
+    }
     if (!cluster.retiredPorts().isEmpty()) {
       lines.add(cluster.name() + ": " + retiredPorts(cluster.retiredPorts()));
     }

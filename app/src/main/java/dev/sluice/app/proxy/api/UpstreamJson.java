@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.app.proxy.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.sluice.app.http.Json;
 import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.runtime.config.AddressMappings;
 import dev.sluice.proxy.runtime.upstream.BrokerHealth;
 import dev.sluice.proxy.runtime.upstream.UpstreamHealth;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +17,8 @@ public record UpstreamJson(
     String status,
     @Nullable String clusterId,
     List<Broker> brokers,
-    @Nullable String discoveryError) {
+    @Nullable String discoveryError,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> unusedMappings) {
 
   /**
    * A broker, or a bootstrap server if it has no node ID.
@@ -73,7 +76,19 @@ public record UpstreamJson(
         status.upstream().brokers().stream()
             .map(broker -> Broker.of(broker, status.config().addressMappings()))
             .toList(),
-        discovery.error().orElse(null));
+        discovery.error().orElse(null),
+        findUnusedMappings(status));
+  }
+
+  /** Returns the mapped addresses that no known broker advertises, once brokers are known. */
+  private static List<String> findUnusedMappings(VirtualClusterStatus status) {
+    var brokers = status.upstream().brokers();
+    if (brokers.stream().allMatch(broker -> broker.nodeId().isEmpty())) {
+      return List.of();
+    }
+    var unused = new HashSet<>(status.config().addressMappings().pairs().keySet());
+    brokers.forEach(broker -> unused.remove(AddressMappings.normalize(broker.address())));
+    return unused.stream().map(Object::toString).sorted().toList();
   }
 
   /** A broker answers the health probes without a login, so they alone cannot show health. */

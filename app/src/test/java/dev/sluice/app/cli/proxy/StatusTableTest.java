@@ -69,6 +69,18 @@ class StatusTableTest {
   }
 
   @Test
+  void shouldWarnAboutMappingOfNoBroker() throws Exception {
+    assertThat(
+            format(
+                """
+                {"name":"orders","state":"serving","since":"2026-01-01T00:00:00Z","reason":{"message":""},
+                 "upstream":{"status":"healthy","unusedMappings":["kafak-2:9092"]}}"""))
+        .last()
+        .asString()
+        .contains("kafak-2:9092, which no running broker advertises");
+  }
+
+  @Test
   void shouldWarnAboutUnmappedBroker() throws Exception {
     assertThat(
             format(

@@ -3,7 +3,6 @@ package dev.sluice.proxy.runtime.config;
 
 import dev.sluice.proxy.protocol.Endpoint;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -11,7 +10,7 @@ import java.util.Optional;
  * The addresses to which the proxy connects in place of those that the brokers advertise, like
  * curl's {@code --connect-to}. Everything else, such as TLS and SASL, uses the advertised address.
  *
- * @param pairs the address to connect to, by the advertised address, whose host ignores case
+ * @param pairs the address to connect to, by the advertised address, whose host is normalized
  */
 public record AddressMappings(Map<Endpoint, Endpoint> pairs) {
   public static final AddressMappings NONE = new AddressMappings(Map.of());
@@ -24,7 +23,7 @@ public record AddressMappings(Map<Endpoint, Endpoint> pairs) {
 
   /** Returns the form in which advertised addresses are compared. */
   public static Endpoint normalize(Endpoint address) {
-    return new Endpoint(address.host().toLowerCase(Locale.ROOT), address.port());
+    return new Endpoint(HostNames.normalize(address.host()), address.port());
   }
 
   /** Returns the address that a pair puts in place of the advertised address, if there is one. */

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.config;
 
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
 
 /**
- * The host names of a gateway that routes by SNI. Matching is case-insensitive (RFC 4343).
+ * The host names of a gateway that routes by SNI. Matching ignores case and a final dot.
  *
  * @param bootstrap the bootstrap host name
  * @param pattern the broker host name, containing {@code $(nodeId)}
@@ -22,11 +21,9 @@ public record SniHostPattern(String bootstrap, String pattern) {
   private static final Pattern DIGITS = Pattern.compile("0|[1-9][0-9]{0,9}");
 
   public SniHostPattern {
-    bootstrap = bootstrap.toLowerCase(Locale.ROOT);
+    bootstrap = HostNames.normalize(bootstrap);
     pattern =
-        pattern
-            .replace(NODE_ID_PLACEHOLDER, "\0")
-            .toLowerCase(Locale.ROOT)
+        HostNames.normalize(pattern.replace(NODE_ID_PLACEHOLDER, "\0"))
             .replace("\0", NODE_ID_PLACEHOLDER);
   }
 
@@ -41,7 +38,7 @@ public record SniHostPattern(String bootstrap, String pattern) {
    * the inner one for the bootstrap name.
    */
   public Optional<OptionalInt> match(String hostName) {
-    var normalized = hostName.toLowerCase(Locale.ROOT);
+    var normalized = HostNames.normalize(hostName);
     if (normalized.equals(bootstrap)) {
       return Optional.of(OptionalInt.empty());
     }

@@ -355,8 +355,20 @@ public final class BrokerConnector {
       PromiseNotifier.cascade(false, retry, pending.result());
       return;
     }
-    var error = failure(SocketChannels.describe(cause), SocketChannels.isNegotiationFailure(cause));
-    pending.result().setFailure(error);
+    pending.result().setFailure(explainHandshakeFailure(pending.endpoint(), cause));
+  }
+
+  private ConnectException explainHandshakeFailure(Endpoint endpoint, Throwable cause) {
+    if (SocketChannels.isNegotiationFailure(cause)) {
+      return new UpstreamTlsException(
+          UpstreamTlsException.withChainHint(SocketChannels.describe(cause)));
+    }
+    // A tunnel accepts the connection before it knows whether its far end can be reached.
+    if (SocketChannels.isDisconnect(cause) && mappings.find(endpoint).isPresent()) {
+      return new ConnectException(
+          "the connection closed during the TLS handshake; check that the tunnel's far end reaches the broker, and that the listener uses TLS");
+    }
+    return new ConnectException(SocketChannels.describe(cause));
   }
 
   private static ConnectException failure(String message, boolean tlsNegotiationFailed) {

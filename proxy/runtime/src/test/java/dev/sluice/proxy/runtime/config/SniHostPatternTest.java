@@ -50,4 +50,13 @@ class SniHostPatternTest {
                     "payments.kafka.example", "broker-$(nodeId).payments.kafka.example")))
         .isEmpty();
   }
+
+  @Test
+  void shouldIgnoreFinalDot() {
+    var absolute = new SniHostPattern("kafka.example.", "b$(nodeId).example.");
+    var relative = new SniHostPattern("kafka.example", "b$(nodeId).example");
+
+    assertThat(absolute.match("b2.example")).contains(OptionalInt.of(2));
+    assertThat(relative.match("kafka.example.")).contains(OptionalInt.empty());
+  }
 }

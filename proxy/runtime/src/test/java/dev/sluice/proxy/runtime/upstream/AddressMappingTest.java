@@ -135,7 +135,7 @@ class AddressMappingTest {
   private final Map<Endpoint, Endpoint> pairs =
       new HashMap<>(
           Map.of(
-              new Endpoint("first.temporary.TEST", 9092),
+              new Endpoint("first.temporary.TEST.", 9092),
               first.stub.endpoint(),
               SECOND,
               second.stub.endpoint()));
@@ -315,6 +315,18 @@ class AddressMappingTest {
       second.nodeId = 2;
       await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.HEALTHY);
       connect(proxy.node(2), false).close();
+    }
+  }
+
+  @Test
+  void shouldResetClientIfTunnelClosesBeforeFirstResponse() throws Exception {
+    var handshake = new SaslHandshakeRequestData().setMechanism("PLAIN");
+    try (var tunnel = new StubBroker(TestSocket::readFrame, _ -> {})) {
+      pairs.put(SECOND, tunnel.endpoint());
+      try (var proxy = start(config());
+          var client = TestSocket.connect(proxy.node(2))) {
+        client.write(KafkaFrames.request(ApiKeys.SASL_HANDSHAKE, 1, 1, handshake)).assertReset();
+      }
     }
   }
 

@@ -14,6 +14,7 @@ import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.metrics.LogRateLimiter;
 import dev.sluice.proxy.runtime.net.GracefulChannelCloser;
 import dev.sluice.proxy.runtime.net.SocketChannels;
+import dev.sluice.proxy.runtime.upstream.BrokerRouteVerifier;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.io.IOException;
@@ -273,13 +274,22 @@ public final class ConnectionCloser implements CloseController {
         cause == DisconnectCause.UPSTREAM_UNREACHABLE
             || cause == DisconnectCause.UNKNOWN_BROKER
             || cause == DisconnectCause.WRONG_CLUSTER;
-    if (refused && inFlight.nextPosition() == 0) {
+    if ((refused && inFlight.nextPosition() == 0) || isRefusedBehindTunnel(cause)) {
       // The client could not have connected to the broker, and a reset is the closest to that.
       // An EOF in place of the first response tells franz-go not to retry.
       SocketChannels.reset(clientChannel);
     } else {
       clientCloser.close();
     }
+  }
+
+  /** A tunnel to a stopped broker accepts the connection, and closes it without a response. */
+  private boolean isRefusedBehindTunnel(DisconnectCause cause) {
+    if (cause != DisconnectCause.UPSTREAM_CLOSED || state.wasServed() || !broker.isConnected()) {
+      return false;
+    }
+    var address = BrokerRouteVerifier.of(broker.channel()).endpoint();
+    return state.context().config().addressMappings().find(address).isPresent();
   }
 
   private void maybeLogClose(DisconnectCause cause, String reason, @Nullable Throwable failure) {
