@@ -157,7 +157,7 @@ final class FrameProcessingHarness {
   private ByteBuf rewriteDecoded(short key, short version, ByteBuf body)
       throws MalformedFrameException {
     return key == ApiVersionsRewriter.API_KEY
-        ? ApiVersionsRewriter.rewrite(version, body, _ -> false, Set.of(), false, buffers.allocator)
+        ? ApiVersionsRewriter.rewrite(version, body, _ -> false, Set.of(), buffers.allocator)
         : addressRewriter.rewrite(key, version, body, buffers.allocator);
   }
 }

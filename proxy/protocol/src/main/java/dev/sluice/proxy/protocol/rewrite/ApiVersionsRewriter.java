@@ -47,9 +47,6 @@ public final class ApiVersionsRewriter {
    * @param version the request version, which must be supported
    * @param body the response without its length prefix; neither modified nor released
    * @param withheldApis the APIs to remove altogether
-   * @param librdkafka whether the client is librdkafka. Many of its releases disable compression
-   *     unless Produce version 0 is listed, although they do not use that version. Kafka 4 lists it
-   *     for that reason (KAFKA-18659).
    * @return a new length-prefixed frame, which the caller releases
    * @throws MalformedFrameException if the response cannot be parsed
    */
@@ -58,7 +55,6 @@ public final class ApiVersionsRewriter {
       ByteBuf body,
       DecodedApis decodedApis,
       Set<ApiKeys> withheldApis,
-      boolean librdkafka,
       ByteBufAllocator allocator)
       throws MalformedFrameException {
     var responseVersion = isUnsupportedVersionError(body) ? FALLBACK_VERSION : version;
@@ -67,14 +63,14 @@ public final class ApiVersionsRewriter {
     response
         .apiKeys()
         .removeIf(range -> withheldApis.stream().anyMatch(api -> api.id == range.apiKey()));
-    boolean listsProduceV0 = librdkafka || isKafka4(response);
+    // Many releases of librdkafka disable compression unless Produce version 0 is listed, although
+    // they do not use it. Kafka 4 lists it for that reason too (KAFKA-18659).
     response
         .apiKeys()
         .removeIf(
             range -> {
               short key = range.apiKey();
-              boolean withheld =
-                  decodedApis.contains(key) && !(key == ApiKeys.PRODUCE.id && listsProduceV0);
+              boolean withheld = decodedApis.contains(key) && key != ApiKeys.PRODUCE.id;
               return !intersect(
                   range,
                   withheld ? ApiRegistry.minDecodableVersion(key) : ApiRegistry.minVersion(key));
@@ -122,12 +118,6 @@ public final class ApiVersionsRewriter {
   public static short errorCode(ByteBuf body) {
     boolean hasCode = body.readableBytes() >= ERROR_CODE_INDEX + Short.BYTES;
     return hasCode ? body.getShort(body.readerIndex() + ERROR_CODE_INDEX) : 0;
-  }
-
-  /** Returns whether the broker has removed old versions, and rejects Produce version 0 itself. */
-  private static boolean isKafka4(ApiVersionsResponseData response) {
-    var fetch = response.apiKeys().find(ApiKeys.FETCH.id);
-    return fetch != null && fetch.minVersion() > 0;
   }
 
   /** Narrows the range to the supported versions and returns whether any remain. */

@@ -112,8 +112,7 @@ class ApiVersionsRewriterTest {
         for (var value = 0; value < 256; value++) {
           var body = original.copy().setByte(i, value);
           try {
-            ApiVersionsRewriter.rewrite(
-                    version, body, _ -> false, Set.of(), false, buffers.allocator)
+            ApiVersionsRewriter.rewrite(version, body, _ -> false, Set.of(), buffers.allocator)
                 .release();
           } catch (MalformedFrameException e) {
             assertThat(e).hasMessageContaining("ApiVersions");
@@ -123,7 +122,7 @@ class ApiVersionsRewriterTest {
         assertThatThrownBy(
                 () ->
                     ApiVersionsRewriter.rewrite(
-                        version, truncated, _ -> false, Set.of(), false, buffers.allocator))
+                        version, truncated, _ -> false, Set.of(), buffers.allocator))
             .isInstanceOf(MalformedFrameException.class);
       }
     }
@@ -134,8 +133,7 @@ class ApiVersionsRewriterTest {
       throws MalformedFrameException {
     var body = ReferenceCodec.responseBody(ApiKeys.API_VERSIONS, responseVersion, brokerResponse);
     var frame =
-        ApiVersionsRewriter.rewrite(
-            requestVersion, body, _ -> false, Set.of(), false, buffers.allocator);
+        ApiVersionsRewriter.rewrite(requestVersion, body, _ -> false, Set.of(), buffers.allocator);
     try {
       return (ApiVersionsResponseData)
           ReferenceCodec.parse(ApiKeys.API_VERSIONS, responseVersion, frame);

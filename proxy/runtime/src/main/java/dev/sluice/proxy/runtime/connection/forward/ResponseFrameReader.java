@@ -43,7 +43,6 @@ final class ResponseFrameReader {
 
   private final ConnectionState state;
   private final InFlightRequests inFlight;
-  private final ClientInfo clientInfo;
   private final ConnectionTimeouts timeouts;
   private final FrameMemory memory;
   private final ConnectionFilters filters;
@@ -105,7 +104,6 @@ final class ResponseFrameReader {
       ResponseWriter responseWriter) {
     this.state = state;
     this.inFlight = inFlight;
-    this.clientInfo = clientInfo;
     this.timeouts = timeouts;
     this.memory = memory;
     this.filters = filters;
@@ -467,9 +465,7 @@ final class ResponseFrameReader {
     }
     buffer = null;
     try (var account = memory.openDecodeAccount()) {
-      return state
-          .context()
-          .rewriteResponse(state.gateway(), clientInfo, apiKey, version, frame, account);
+      return state.context().rewriteResponse(state.gateway(), apiKey, version, frame, account);
     } finally {
       frame.release();
     }

@@ -53,7 +53,6 @@ public final class ClientInfo {
   private volatile boolean saslTerminated;
   private volatile Optional<VerifiedClient> verified = Optional.empty();
   private boolean sentRegularRequest;
-  private boolean librdkafka;
   private boolean mayBeKafkaGo;
   private boolean needsReroutingBeforeLogin;
   private boolean acksZeroProducer;
@@ -76,7 +75,6 @@ public final class ClientInfo {
   public void onFirstRequest(
       RequestHeaderParser header, String clientId, @Nullable String softwareName) {
     this.clientId = clientId;
-    this.librdkafka = softwareName != null && LIBRDKAFKA.stream().anyMatch(softwareName::contains);
     this.throttleSupport = throttleSupport(softwareName);
     this.needsReroutingBeforeLogin =
         header.correlationId() < JAVA_MIN_SASL_CORRELATION_ID && !mayBeKafkaJs(header);
@@ -86,10 +84,6 @@ public final class ClientInfo {
     return firstRequest.apiKey() == ApiKeys.API_VERSIONS.id
         ? firstRequest.apiVersion() == KAFKAJS_API_VERSIONS_VERSION
         : !firstRequest.isLegacySaslHandshake();
-  }
-
-  boolean isLibrdkafka() {
-    return librdkafka;
   }
 
   /**
@@ -111,7 +105,10 @@ public final class ClientInfo {
   /** Called when a request's header has arrived, before the request is admitted. */
   public void onRequestHeader(RequestHeaderParser header) {
     short apiKey = header.apiKey();
-    if (apiKey == ApiKeys.API_VERSIONS.id && header.apiVersion() == KAFKA_GO_API_VERSIONS_VERSION) {
+    // The Java client begins its SASL login with the same version.
+    if (apiKey == ApiKeys.API_VERSIONS.id
+        && header.apiVersion() == KAFKA_GO_API_VERSIONS_VERSION
+        && header.correlationId() < JAVA_MIN_SASL_CORRELATION_ID) {
       mayBeKafkaGo = true;
     }
     sentRegularRequest =
@@ -240,13 +237,14 @@ public final class ClientInfo {
    *
    * @param softwareName the name from the ApiVersions request, or null if there is none
    */
-  private ThrottleBehavior throttleSupport(@Nullable String softwareName) {
+  private static ThrottleBehavior throttleSupport(@Nullable String softwareName) {
     if (softwareName == null) {
       return ThrottleBehavior.UNKNOWN;
     }
     if (HONORS_THROTTLE.stream().anyMatch(softwareName::startsWith)) {
       return ThrottleBehavior.HONORS;
     }
+    boolean librdkafka = LIBRDKAFKA.stream().anyMatch(softwareName::contains);
     return librdkafka ? ThrottleBehavior.IGNORES : ThrottleBehavior.UNKNOWN;
   }
 }

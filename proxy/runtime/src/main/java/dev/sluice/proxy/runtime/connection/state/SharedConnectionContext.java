@@ -134,7 +134,6 @@ public record SharedConnectionContext(
    */
   public ByteBuf rewriteResponse(
       NodeAddressMapping gateway,
-      ClientInfo client,
       short apiKey,
       short version,
       ByteBuf frame,
@@ -150,7 +149,6 @@ public record SharedConnectionContext(
             body,
             key -> filters.filterRequiringDecoding(key).isPresent(),
             logins.withheldApis(),
-            client.isLibrdkafka(),
             frame.alloc())
         : newAddressRewriter(gateway, decodeMemory).rewrite(apiKey, version, body, frame.alloc());
   }
