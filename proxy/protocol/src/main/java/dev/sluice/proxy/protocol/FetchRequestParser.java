@@ -61,7 +61,7 @@ public final class FetchRequestParser {
     return maxWaitMs;
   }
 
-  /** Returns the index of {@code max_wait_ms} in the buffer. */
+  /** Returns the index of {@code max_wait_ms}, which is beyond the end if it has yet to arrive. */
   public int maxWaitIndex() {
     return maxWaitIndex;
   }

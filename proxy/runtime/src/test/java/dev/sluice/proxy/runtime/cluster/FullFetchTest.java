@@ -11,6 +11,7 @@ import dev.sluice.proxy.lifecycle.VirtualClusterState.SwitchMode;
 import dev.sluice.proxy.runtime.KafkaFrames;
 import dev.sluice.proxy.runtime.ProxyFixture;
 import dev.sluice.proxy.runtime.ProxyOperations;
+import dev.sluice.proxy.runtime.SaslStubScript;
 import dev.sluice.proxy.runtime.ScriptedFilter;
 import dev.sluice.proxy.runtime.StubBroker;
 import dev.sluice.proxy.runtime.TestSocket;
@@ -27,6 +28,8 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
@@ -85,6 +88,33 @@ class FullFetchTest {
       assertThat(client.readFrame()).isEqualTo(RESPONSE);
       assertRoundTrip(client, 3);
       assertThat(received.get(1)).isEqualTo(fetch(1).setMaxWaitMs(0).setRackId("filtered"));
+    }
+  }
+
+  @Test
+  void shouldNotLetNextFetchWaitAgainBehindOneThatWasAnsweredEarly() throws Exception {
+    var incremental = fetch(1).setSessionId(5).setSessionEpoch(1);
+    try (var broker = new StubBroker(this::holdFetches);
+        var proxy = ProxyFixture.serving(broker);
+        var client = proxy.connect()) {
+      // A share consumer keeps its broker connection, as a client with a SASL login does.
+      client
+          .write(
+              KafkaFrames.request(
+                  ApiKeys.SHARE_ACKNOWLEDGE, 1, 0, new ShareAcknowledgeRequestData()))
+          .readFrame();
+      send(client, incremental, new byte[0]);
+      reload(proxy, proxy.status().config());
+      client.readFrame();
+
+      for (byte next : KafkaFrames.request(ApiKeys.FETCH, VERSION, 2, incremental)) {
+        client.write(new byte[] {next});
+      }
+      proxy.awaitRequestsInFlight(1);
+      mayRespond.countDown();
+
+      assertThat(client.readFrame()).isEqualTo(RESPONSE);
+      assertThat(received.get(1)).isEqualTo(incremental.setMaxWaitMs(0));
     }
   }
 
@@ -219,6 +249,8 @@ class FullFetchTest {
                 header.apiVersion(),
                 header.correlationId(),
                 new ApiVersionsResponseData()));
+      } else if (header.apiKey() == ApiKeys.SHARE_ACKNOWLEDGE) {
+        SaslStubScript.respond(peer, header, new ShareAcknowledgeResponseData());
       } else if (header.apiKey() == ApiKeys.FETCH) {
         received.add(new FetchRequestData(new ByteBufferAccessor(request), VERSION));
         mayRespond.await();

@@ -6,7 +6,9 @@ import dev.sluice.proxy.runtime.connection.state.ClientInfo;
 import dev.sluice.proxy.runtime.connection.state.ConnectionState;
 import dev.sluice.proxy.runtime.connection.state.ConnectionTimeouts;
 import dev.sluice.proxy.runtime.connection.state.InFlightRequests;
+import dev.sluice.proxy.runtime.connection.state.SetupStages;
 import dev.sluice.proxy.runtime.connection.state.SharedConnectionContext;
+import dev.sluice.proxy.runtime.connection.state.TrafficInterceptor;
 import io.netty.channel.socket.SocketChannel;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -224,8 +226,8 @@ public final class ForwardingPath {
    * Turns the waiting Fetch back into a request that has not been read, so that nothing is in
    * flight. Call only if {@link #canRepeatFetch}, and while requests are deferred.
    */
-  public void repeatFetch(boolean keepsBrokerConnection) {
-    requestHandler.pushBack(latestFetch.repeat(keepsBrokerConnection));
+  public void repeatFetch() {
+    requestHandler.pushBack(latestFetch.repeat());
     responseWriter.abandonRequest();
   }
 

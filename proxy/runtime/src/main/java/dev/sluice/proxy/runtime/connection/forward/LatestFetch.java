@@ -27,6 +27,9 @@ final class LatestFetch {
   private long position = -1;
   private long frameBytes;
 
+  /** Whether the broker still holds an earlier request whose response the proxy will drop. */
+  private boolean behindAbandonedRequest;
+
   /**
    * When the original Fetch's {@code max_wait_ms} runs out. Set only while the proxy is about to
    * send that Fetch again.
@@ -41,6 +44,8 @@ final class LatestFetch {
   void start(long frameBytes) {
     this.position = inFlight.nextPosition() - 1;
     this.frameBytes = frameBytes;
+    this.behindAbandonedRequest =
+        inFlight.awaitsBrokerResponse() && inFlight.isResponded(inFlight.brokerPosition());
     int capacity = (int) Math.min(frameBytes, MAX_BYTES);
     if (copy.capacity() < capacity) {
       copy = Unpooled.wrappedBuffer(new byte[capacity]);
@@ -48,8 +53,23 @@ final class LatestFetch {
     copy.clear();
   }
 
+  /**
+   * Copies the next bytes of the request. If the request queues behind an abandoned one, this also
+   * clears its {@code max_wait_ms} in the buffer. The broker reads it only when the earlier wait
+   * has ended, and both waits together could exceed the client's request timeout.
+   */
   void append(ByteBuf in, int index, int count) {
+    int offset = copy.writerIndex();
     copy.writeBytes(in, index, Math.min(count, copy.writableBytes()));
+    if (!behindAbandonedRequest) {
+      return;
+    }
+    var _ = parser.parse(copy, 0, copy.writerIndex()); // The later fields need not have arrived.
+    int from = Math.max(offset, parser.maxWaitIndex());
+    int to = Math.min(copy.writerIndex(), parser.maxWaitIndex() + Integer.BYTES);
+    if (from < to) {
+      in.setZero(index + from - offset, to - from);
+    }
   }
 
   /** Records the wait and the session of the request, after its last bytes have been appended. */
@@ -79,16 +99,13 @@ final class LatestFetch {
   /**
    * Returns a frame that the broker answers at the time when it would have answered the original.
    * That frame must be the next request of the connection.
-   *
-   * @param behindOriginal whether the frame goes to the same broker connection. The broker then
-   *     reads it only when the original's wait has ended, and must not wait a second time.
    */
-  ByteBuf repeat(boolean behindOriginal) {
+  ByteBuf repeat() {
     long dueNanos =
         inFlight.receivedNanos(position)
             + TimeUnit.MILLISECONDS.toNanos(inFlight.maxWaitMs(position));
     repeatedFetchDueNanos = OptionalLong.of(dueNanos);
-    int maxWaitMs = behindOriginal ? 0 : millisBetween(System.nanoTime(), dueNanos);
+    int maxWaitMs = millisBetween(System.nanoTime(), dueNanos);
     return Unpooled.wrappedBuffer(ByteBufUtil.getBytes(copy))
         .setInt(parser.maxWaitIndex(), maxWaitMs);
   }

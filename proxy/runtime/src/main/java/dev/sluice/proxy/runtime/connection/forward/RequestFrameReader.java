@@ -12,6 +12,7 @@ import dev.sluice.proxy.runtime.connection.state.ClientInfo;
 import dev.sluice.proxy.runtime.connection.state.ConnectionState;
 import dev.sluice.proxy.runtime.connection.state.ConnectionTimeouts;
 import dev.sluice.proxy.runtime.connection.state.InFlightRequests;
+import dev.sluice.proxy.runtime.connection.state.SetupStages;
 import dev.sluice.proxy.runtime.memory.MemoryPurpose;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.upstream.BypassLookup;
@@ -327,14 +328,14 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
 
   /** Consumes the next bytes, and completes the frame if they are its last. */
   void consume(ByteBuf in, int index, int count) {
+    if (copyingFetch) {
+      latestFetch.append(in, index, count); // First, because it may change the bytes.
+    }
     switch (treatment) {
       case Treatment.Stream _, Treatment.Discard _ -> {}
       case Treatment.Observe(var frame) -> frame.writeBytes(in, index, count);
       case Treatment.Filter(var frame) -> frame.writeBytes(in, index, count);
       case Treatment.FilterInline(var frame) -> frame.append(in, index, count);
-    }
-    if (copyingFetch) {
-      latestFetch.append(in, index, count);
     }
     remainingBytes -= count;
     if (remainingBytes == 0) {

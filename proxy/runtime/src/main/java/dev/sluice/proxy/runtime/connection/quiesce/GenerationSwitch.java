@@ -202,8 +202,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   boolean canEndWait(long position) {
     if (path.inFlight().isFullFetch(position)) {
       if (path.canRepeatFetch()) {
-        // Repeat the Fetch only once it is known whether there is a new broker connection. On the
-        // old connection, the copy queues behind the original, and needs a shorter max_wait_ms.
+        // The broker can still answer while the new broker connection is being opened.
         return !isConnecting();
       }
       if (connection.isClientInputClosed()) {
@@ -232,7 +231,7 @@ public final class GenerationSwitch extends ConnectionQuiescer {
   void endWait() {
     var inFlight = path.inFlight();
     if (inFlight.isFullFetch(inFlight.respondedPosition()) && path.canRepeatFetch()) {
-      path.repeatFetch(/* keepsBrokerConnection= */ usableNewBroker() == null);
+      path.repeatFetch();
     } else {
       super.endWait();
     }
