@@ -20,6 +20,7 @@ import dev.sluice.bench.process.ProxyVariant;
 import dev.sluice.bench.report.BenchReport;
 import dev.sluice.bench.report.MachineInfo;
 import dev.sluice.bench.report.PerformanceGoal;
+import dev.sluice.bench.scenario.FetchScenario;
 import dev.sluice.bench.scenario.GrowthScenario;
 import dev.sluice.bench.scenario.LargeResponseScenario;
 import dev.sluice.bench.scenario.ReloadPauseScenario;
@@ -67,7 +68,7 @@ final class BenchCommand implements Callable<Integer> {
           SLUICE_LOGINS);
 
   private static final List<ProxyVariant> SMALL_RECORDS = List.of(SLUICE, HAPROXY, HAPROXY_SPLICE);
-  private static final List<ProxyVariant> RELOADS = List.of(SLUICE, BASELINE);
+  private static final List<ProxyVariant> BOTH_BUILDS = List.of(SLUICE, BASELINE);
   private static final List<ProxyVariant> LARGE_RESPONSES = List.of(SLUICE, TENANT);
 
   @Option(
@@ -141,10 +142,10 @@ final class BenchCommand implements Callable<Integer> {
                     .run(LARGE_RESPONSES));
         measure("growth", () -> new GrowthScenario(launcher, schedule, samples).run());
       }
-      if (variants.containsAll(RELOADS)) {
+      if (variants.containsAll(BOTH_BUILDS)) {
         measure(
             "reloads",
-            () -> new ReloadPauseScenario(cluster, launcher, schedule, samples).run(RELOADS));
+            () -> new ReloadPauseScenario(cluster, launcher, schedule, samples).run(BOTH_BUILDS));
       }
       measure(
           "throughput",
@@ -153,6 +154,12 @@ final class BenchCommand implements Callable<Integer> {
               scenario.run(variants, SMALL_RECORDS);
             }
           });
+      if (variants.containsAll(BOTH_BUILDS)) {
+        // Last, because the broker then has to look after a thousand partitions.
+        measure(
+            "fetches",
+            () -> new FetchScenario(cluster, launcher, schedule, samples).run(BOTH_BUILDS));
+      }
     }
     var report = new BenchReport(samples);
     out.printf(

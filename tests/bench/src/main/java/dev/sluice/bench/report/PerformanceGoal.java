@@ -101,6 +101,9 @@ public record PerformanceGoal(
               SLUICE_TLS,
               BASELINE_TLS,
               OptionalDouble.of(1)),
+          errorScan(Workload.OLD_FETCH),
+          errorScan(Workload.PARTITIONS_1000),
+          errorScan(Workload.OLD_FETCH_PARTITIONS_1000),
           new PerformanceGoal(
               "Pause of a reload",
               Workload.RELOADS,
@@ -127,6 +130,12 @@ public record PerformanceGoal(
     NO_TARGET,
     /** There are too few rounds for a confidence of 95%, or none. */
     NOT_MEASURED
+  }
+
+  private static PerformanceGoal errorScan(Workload workload) {
+    var title = "Consume CPU per GB, " + workload.title();
+    return new PerformanceGoal(
+        title, workload, BenchMetric.CONSUME_CPU, SLUICE, BASELINE, OptionalDouble.of(1.03));
   }
 
   Optional<MedianConfidenceInterval> ratio(SampleLog samples) {
