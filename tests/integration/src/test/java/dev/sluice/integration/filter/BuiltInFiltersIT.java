@@ -31,8 +31,10 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -84,7 +86,7 @@ class BuiltInFiltersIT {
     AUDIT_LOGGER.addAppender(auditLog);
     var rules =
         Map.of("keyRequired", true, "requiredHeaders", List.of("trace"), "maxRecordSize", 200L);
-    var audit = Map.of("apis", List.of("CreateTopics", "DeleteTopics", "Produce"));
+    var audit = Map.of("apis", List.of("Produce"));
     proxy =
         EmbeddedProxy.start(
             List.of(
@@ -158,6 +160,30 @@ class BuiltInFiltersIT {
     } finally {
       logger.detachAppender(warnings);
     }
+  }
+
+  @Test
+  void shouldAuditResetOfOffsetsButNotCommitOfMember() throws Exception {
+    var topic = createTopic();
+    var group = "group-" + UUID.randomUUID();
+    try (var producer = clients.producer(Map.of());
+        var consumer = clients.consumer(group, Map.of())) {
+      assertThat(producer.send(record(topic, "k", "v"))).succeedsWithin(JavaClients.TIMEOUT);
+      consumer.subscribe(List.of(topic));
+      consume(consumer, 1);
+      consumer.commitSync();
+    }
+    assertThat(auditLog.messagesContaining("resources=[" + group)).isEmpty();
+
+    try (var admin = clients.admin()) {
+      var offsets = Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(0));
+      JavaClients.getResult(admin.alterConsumerGroupOffsets(group, offsets).all());
+    }
+
+    assertThat(auditLog.messagesContaining("resources=[" + group))
+        .singleElement()
+        .asString()
+        .contains("api=OffsetCommit", topic);
   }
 
   @Test

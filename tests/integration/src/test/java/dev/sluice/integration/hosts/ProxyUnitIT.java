@@ -13,6 +13,8 @@ import dev.sluice.integration.fixture.KafkaVersion;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,12 +39,24 @@ class ProxyUnitIT {
           gateways: [ { name: local, portIdentifiesNode: { bootstrapAddress: "localhost:9192" } } ]
       """;
 
+  private static final String MUTUAL_TLS_LISTENER =
+      """
+      listeners=CLIENT://kafka-1:9092,INTERNAL://10.77.0.11:9094,CONTROLLER://kafka-1:9093,MTLS://kafka-1:9096
+      listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT,MTLS:SSL
+      listener.name.mtls.ssl.client.auth=required
+      listener.name.mtls.ssl.truststore.type=PEM
+      listener.name.mtls.ssl.truststore.location=/etc/kafka/ca.pem
+      super.users=User:ANONYMOUS;User:CN=proxy
+      """;
+
   private HostCluster cluster;
   private HostShell host;
 
   @BeforeAll
   void startCluster() throws Exception {
-    cluster = HostCluster.start(KafkaVersion.V4_4, List.of(HostNode.combined(1, UnitKind.SIMPLE)));
+    cluster =
+        HostCluster.start(
+            KafkaVersion.V4_4, List.of(HostNode.combined(1, UnitKind.SIMPLE)), MUTUAL_TLS_LISTENER);
     host = cluster.host("kafka-2");
     host.run("cp -r /usr/local/lib/sluice sluice-0.1.0");
     // No start may wait for the optional warm-up, which can take minutes on a busy host.
@@ -115,6 +129,43 @@ class ProxyUnitIT {
       await().untilAsserted(() -> assertThat(host.run(count)).isEqualTo(String.valueOf(requests)));
     } finally {
       host.run("rm /run/systemd/journald.conf.d/low.conf; systemctl restart systemd-journald");
+    }
+  }
+
+  @Test
+  void shouldLendCertificateToAnotherHostOnlyOnPurpose() throws Exception {
+    String guide = "docs/proxy/tls.md";
+    var certificate = cluster.authority().issue("proxy");
+    host.write("/etc/sluice/shared.pem", certificate.privateKeyToPem() + certificate.toPem());
+    host.write("/etc/sluice/shared.properties", GuidePage.findBlock(guide, "shared.pem"));
+    host.write("/etc/sluice/ca.pem", cluster.authority().root().toPem());
+    String config =
+        """
+        virtualClusters:
+          - name: kafka
+            gateways: [ { name: open, portIdentifiesNode: { bootstrapAddress: "10.77.0.12:9192" } } ]
+            targetCluster:
+              bootstrapServers: kafka-1:9096
+              tls: { trust: { storeFile: ca.pem }, key: { certificateFile: shared.pem, privateKeyFile: shared.pem } }
+        """;
+    host.write(CONFIG_FILE, config);
+    host.run("systemctl restart sluice-proxy");
+    awaitReady();
+    var clients = new JavaClients("10.77.0.12:9192");
+
+    try (var stranger = cluster.host("ops").callInNetwork(clients::admin)) {
+      var topics = stranger.listTopics(new ListTopicsOptions().timeoutMs(3_000)).names();
+      assertThatThrownBy(topics::get).hasCauseInstanceOf(TimeoutException.class);
+      assertThat(host.run("/opt/sluice/bin/sluice status", 5))
+          .contains("anonymous: true", "from 10.77.0.10");
+      host.write("/etc/sluice/trial.yaml", config.replace("9192", "9392"));
+      assertThat(host.run("/opt/sluice/bin/sluice validate --start -c /etc/sluice/trial.yaml", 1))
+          .contains("tls.trust", "anonymous: true");
+
+      host.write(CONFIG_FILE, config + GuidePage.findBlock(guide, "anonymous: true").indent(6));
+      host.run(RELOAD);
+
+      assertThat(stranger.listTopics().names().get()).contains(TOPIC);
     }
   }
 

@@ -9,31 +9,40 @@ import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.config.ExternalClientCredentials;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.integration.fixture.DeliveryAudits;
+import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.SecuredCluster;
+import dev.sluice.integration.fixture.SharedSecuredClusters;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.integration.fixture.Subprocess;
 import dev.sluice.localcluster.config.LocalClusterConfig;
 import dev.sluice.localcluster.ports.FreePorts;
 import dev.sluice.localcluster.tls.TestCertificateAuthority;
+import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.runtime.ConfigOverrides;
 import dev.sluice.proxy.runtime.TcpRelay;
+import dev.sluice.proxy.runtime.reload.ReloadReport;
+import dev.sluice.proxy.runtime.upstream.BrokerHealth;
+import dev.sluice.proxy.runtime.upstream.UpstreamHealth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Three brokers with TLS and SASL advertise names that do not resolve, and are reached through
- * relays. Each broker's certificate has only its own name.
- */
+/** Reaches real brokers at other addresses than those that they advertise. */
+@ExtendWith(SharedSecuredClusters.Extension.class)
 @Tag("acceptance")
 class AddressMappingIT {
   private static final List<Integer> BROKERS = List.of(1, 2, 3);
@@ -53,6 +62,10 @@ class AddressMappingIT {
   private final String bootstrapServers = "127.0.0.1:" + (managementPort + 1);
   @TempDir private Path dir;
 
+  /**
+   * Three brokers with TLS and SASL advertise names that do not resolve, each with its own
+   * certificate.
+   */
   @Test
   void shouldLoseNothingWhileReloadMovesBrokerToAnotherRelay() throws Exception {
     Subprocess.assumeInstalled("kcat");
@@ -116,6 +129,43 @@ class AddressMappingIT {
             .containsExactlyInAnyOrderElementsOf(
                 IntStream.range(0, KCAT_RECORDS).mapToObj(String::valueOf).toList());
       }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"V3_9", "V4_4"})
+  void shouldNoticeSwappedBrokersWithoutTls(KafkaVersion version, SharedSecuredClusters clusters) {
+    var kafka = clusters.get(version).kafka();
+    var addresses = EmbeddedProxy.parseEndpoints(kafka.bootstrapServers());
+    var second = addresses.get(1);
+    var third = addresses.get(2);
+    var base = EmbeddedProxy.virtualClusterConfig("orders", kafka);
+    var right = ConfigOverrides.withAddressMappings(base, Map.of(second, second, third, third));
+    var swapped = ConfigOverrides.withAddressMappings(base, Map.of(second, third, third, second));
+
+    try (var embedded =
+        EmbeddedProxy.start(List.of(swapped), VirtualClusterFailurePolicy.DEFAULT)) {
+      embedded.awaitServing();
+      var proxy = embedded.proxy();
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(proxy.virtualCluster("orders").orElseThrow().upstream().brokers())
+                      .filteredOn(BrokerHealth::isUnreachable)
+                      .hasSize(2)
+                      .allMatch(
+                          broker -> broker.lastError().toString().contains("another broker")));
+
+      assertThat(proxy.reload(List.of(right)).toCompletableFuture().join().outcome())
+          .isEqualTo(ReloadReport.Outcome.APPLIED);
+      await()
+          .until(
+              () -> proxy.virtualCluster("orders").orElseThrow().upstream().status(),
+              UpstreamHealth.Status.HEALTHY::equals);
+
+      var report = proxy.reload(List.of(swapped)).toCompletableFuture().join();
+      assertThat(report.outcome()).isNotEqualTo(ReloadReport.Outcome.APPLIED);
+      assertThat(report.toString()).contains("addressMappings", "another broker");
     }
   }
 
