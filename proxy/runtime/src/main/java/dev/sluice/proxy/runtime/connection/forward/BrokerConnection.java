@@ -12,6 +12,7 @@ import dev.sluice.proxy.runtime.connection.state.ClientInfo;
 import dev.sluice.proxy.runtime.connection.state.ClientRoute;
 import dev.sluice.proxy.runtime.connection.state.ConnectionState;
 import dev.sluice.proxy.runtime.connection.state.InFlightRequests;
+import dev.sluice.proxy.runtime.connection.state.ReconnectBarrier;
 import dev.sluice.proxy.runtime.connection.state.SharedConnectionContext;
 import dev.sluice.proxy.runtime.login.BrokerLogin;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
@@ -53,6 +54,9 @@ public final class BrokerConnection {
 
   /** Larger than the default socket buffers of Kafka's brokers and producers. */
   private static final int ACKS_ZERO_SOCKET_BUFFER_BYTES = 256 * 1024;
+
+  /** With a longer round trip, that buffer would limit a producer to less than about 20 MB/s. */
+  private static final Duration MAX_ROUND_TRIP_FOR_FIXED_BUFFER = Duration.ofMillis(15);
 
   /** By then, Kafka has fenced a stalled broker, and its clients have given up on it. */
   private static final Duration MAX_BACKLOG_WAIT = Duration.ofSeconds(30);
@@ -440,16 +444,21 @@ public final class BrokerConnection {
   /**
    * Only full socket buffers slow down an {@code acks=0} producer, and the kernel would grow them
    * to many megabytes. A broker may need longer for such a backlog than the {@link
-   * ReconnectBarrier} can wait.
+   * ReconnectBarrier} can wait. A distant peer needs the large buffers, and keeps them.
    */
   private void onFirstAcksZero() {
     sentAcksZero = true;
-    if (state.clientChannel().isActive()) {
+    if (isNearby(state.clientChannel())) {
       state.clientChannel().config().setReceiveBufferSize(ACKS_ZERO_SOCKET_BUFFER_BYTES);
     }
-    if (upstream != null && upstream.channel().isActive()) {
+    if (upstream != null && isNearby(upstream.channel())) {
       upstream.channel().config().setSendBufferSize(ACKS_ZERO_SOCKET_BUFFER_BYTES);
     }
+  }
+
+  private static boolean isNearby(SocketChannel channel) {
+    return channel.isActive()
+        && ClientInfo.roundTripNanos(channel) < MAX_ROUND_TRIP_FOR_FIXED_BUFFER.toNanos();
   }
 
   /**
