@@ -126,9 +126,11 @@ groups:
           runbook: docs/proxy/troubleshooting.md#instances-differ
 
       - alert: SluiceKafkaErrors
-        # Leaves out the errors of a moving leader, which every roll causes, and those of one client, such as a missing ACL.
+        # Leaves out the errors of a moving leader, which every roll causes, and a client's own, such as a missing ACL.
+        # A roll or a client can cause a few of the listed errors too, so they must exceed a tenth of the requests.
         expr: >-
-          sum by (job, virtual_cluster, api) (rate(sluice_kafka_errors_total{error=~"NOT_ENOUGH_REPLICAS|NOT_ENOUGH_REPLICAS_AFTER_APPEND|REQUEST_TIMED_OUT|KAFKA_STORAGE_ERROR|UNKNOWN_SERVER_ERROR"}[2m])) > 0
+          sum by (job, virtual_cluster, api) (rate(sluice_kafka_errors_total{error=~"NOT_ENOUGH_REPLICAS|NOT_ENOUGH_REPLICAS_AFTER_APPEND|REQUEST_TIMED_OUT|KAFKA_STORAGE_ERROR|UNKNOWN_SERVER_ERROR"}[2m]))
+          > 0.1 * sum by (job, virtual_cluster, api) (rate(sluice_requests_total[2m]))
         for: 5m
         labels: { severity: critical }
         annotations:

@@ -377,7 +377,12 @@ tests:
       - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="outage",api="Produce",error="NOT_ENOUGH_REPLICAS"}', values: "0+60x10 600x10" }
       - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="roll",api="Produce",error="NOT_LEADER_OR_FOLLOWER"}', values: "0+5000x20" }
       - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="acl",api="Fetch",error="TOPIC_AUTHORIZATION_FAILED"}', values: "0+600x20" }
-      - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="blip",api="Produce",error="REQUEST_TIMED_OUT"}', values: "0x5 40x15" }
+      - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="blip",api="Produce",error="REQUEST_TIMED_OUT"}', values: "0x5 400x15" }
+      - { series: 'sluice_kafka_errors_total{job="p",virtual_cluster="roll",api="Produce",error="NOT_ENOUGH_REPLICAS"}', values: "0+5x20" }
+      - { series: 'sluice_requests_total{job="p",virtual_cluster="outage",api="Produce"}', values: "0+100x20" }
+      - { series: 'sluice_requests_total{job="p",virtual_cluster="roll",api="Produce"}', values: "0+100x20" }
+      - { series: 'sluice_requests_total{job="p",virtual_cluster="acl",api="Fetch"}', values: "0+600x20" }
+      - { series: 'sluice_requests_total{job="p",virtual_cluster="blip",api="Produce"}', values: "0+100x20" }
     alert_rule_test:
       - alertname: SluiceKafkaErrors
         eval_time: 8m

@@ -4,7 +4,6 @@ package dev.sluice.app.proxy.api;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
-import dev.sluice.proxy.runtime.metrics.KafkaError;
 import dev.sluice.proxy.runtime.metrics.RecentErrors;
 import dev.sluice.proxy.runtime.upstream.BrokerHealth;
 import dev.sluice.proxy.runtime.upstream.UpstreamHealth;
@@ -28,7 +27,7 @@ public record TroubleJson(String severity, String summary, String message) {
   /** A pipe or a disk that works accepts a line much sooner. */
   private static final Duration LOG_STALL_THRESHOLD = Duration.ofSeconds(3);
 
-  /** Returns whether the trouble is more than a stopped broker or a client's own mistake. */
+  /** Returns whether the trouble is more than a stopped broker or a few clients' errors. */
   @JsonIgnore
   public boolean isError() {
     return severity.equals(ERROR);
@@ -58,7 +57,7 @@ public record TroubleJson(String severity, String summary, String message) {
 
   private static TroubleJson of(RecentErrors.Lasting lasting) {
     boolean writes = lasting.api() == ApiKeys.PRODUCE;
-    long percent = 100 * lasting.failed() / lasting.total();
+    long percent = lasting.percent();
     var message =
         "%s are failing: %s in the last %d s, %s%s."
             .formatted(
@@ -68,9 +67,7 @@ public record TroubleJson(String severity, String summary, String message) {
                 lasting.error().name(),
                 lasting.clientId().map(", mostly from "::concat).orElse(""));
     return new TroubleJson(
-        lasting.error().kind() == KafkaError.Kind.CLIENT ? WARNING : ERROR,
-        writes ? "writes failing" : "reads failing",
-        message);
+        lasting.isOutage() ? ERROR : WARNING, writes ? "writes failing" : "reads failing", message);
   }
 
   private static Optional<TroubleJson> findUnreachable(UpstreamHealth health) {

@@ -4,13 +4,13 @@ package dev.sluice.proxy.runtime.metrics;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
@@ -25,25 +25,39 @@ public final class RecentErrors {
 
   private static final Duration BUCKET_DURATION = Duration.ofSeconds(5);
 
-  /** A single burst of errors, as when a broker stops, falls into at most two buckets. */
-  private static final int MIN_LASTING_BUCKETS = 3;
+  /** An error lasts if this many buckets in a row have it, which takes over five seconds. */
+  private static final int LASTING_BUCKETS = 3;
 
-  /** An error has ended once neither the current bucket nor the one before has it. */
-  private static final int LATEST_BUCKETS = 2;
+  /** The share of the responses from which an error is an outage, as in the alert. */
+  private static final int OUTAGE_PERCENT = 10;
 
   /** Limits the client IDs that one bucket counts for one error. */
   private static final int MAX_CLIENT_IDS = 64;
 
   /**
-   * The most serious error that lasts.
+   * An error that lasts.
    *
-   * @param failed the number of responses in the window that have any error
+   * @param failed the number of responses in the window that have this error
    * @param total the number of all responses in the window
    * @param clientId the client ID that got more than half of the responses with this error, if any.
    *     It is text that a client has chosen.
    */
   public record Lasting(
-      ApiKeys api, KafkaError error, long failed, long total, Optional<String> clientId) {}
+      ApiKeys api, KafkaError error, long failed, long total, Optional<String> clientId) {
+
+    public long percent() {
+      return 100 * failed / total;
+    }
+
+    /**
+     * Returns whether Kafka is failing clients. A small share proves nothing, because a moving
+     * transaction coordinator causes NOT_ENOUGH_REPLICAS too (ReplicaManager.handleProduceAppend),
+     * and one producer with a short timeout causes REQUEST_TIMED_OUT.
+     */
+    public boolean isOutage() {
+      return error.kind() == KafkaError.Kind.CLUSTER && percent() >= OUTAGE_PERCENT;
+    }
+  }
 
   /** The responses with one error. */
   private static final class Tally {
@@ -96,26 +110,21 @@ public final class RecentErrors {
     }
   }
 
-  synchronized Optional<Lasting> findLasting() {
+  /** Returns each error that lasts. */
+  synchronized List<Lasting> findLasting() {
     var counts = new HashMap<KafkaError, Long>();
     for (var bucket : buckets) {
       bucket.errors().forEach((error, tally) -> counts.merge(error, tally.count, Long::sum));
     }
-    long failed = counts.values().stream().mapToLong(Long::longValue).sum();
     long total = responses.sum() - buckets.getFirst().earlierResponses();
-    Comparator<Map.Entry<KafkaError, Long>> byKind =
-        Comparator.comparing(entry -> entry.getKey().kind());
-    return counts.entrySet().stream()
-        .filter(entry -> lasts(entry.getKey(), entry.getValue(), total))
-        .max(byKind.thenComparing(Map.Entry.comparingByValue()))
-        .map(
-            entry ->
-                new Lasting(
-                    api,
-                    entry.getKey(),
-                    failed,
-                    total,
-                    findMainClient(entry.getKey(), entry.getValue())));
+    var lasting = new ArrayList<Lasting>();
+    counts.forEach(
+        (error, count) -> {
+          if (lasts(error, count, total)) {
+            lasting.add(new Lasting(api, error, count, total, findMainClient(error, count)));
+          }
+        });
+    return lasting;
   }
 
   private boolean lasts(KafkaError error, long count, long total) {
@@ -123,9 +132,10 @@ public final class RecentErrors {
     if (error.kind() == KafkaError.Kind.STALE_METADATA && 2 * count <= total) {
       return false;
     }
-    Predicate<Bucket> hasError = bucket -> bucket.errors().containsKey(error);
-    return buckets.stream().filter(hasError).count() >= MIN_LASTING_BUCKETS
-        && buckets.reversed().stream().limit(LATEST_BUCKETS).anyMatch(hasError);
+    // The current bucket may have only just begun.
+    int skipped = buckets.getLast().errors().containsKey(error) ? 0 : 1;
+    var latest = buckets.reversed().stream().skip(skipped).limit(LASTING_BUCKETS);
+    return latest.filter(bucket -> bucket.errors().containsKey(error)).count() == LASTING_BUCKETS;
   }
 
   private Optional<String> findMainClient(KafkaError error, long count) {

@@ -14,6 +14,7 @@ import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -25,6 +26,7 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
@@ -179,15 +181,12 @@ public final class VirtualClusterMetrics {
     fetchErrors.advance(now);
   }
 
-  /** Returns the most serious error that lasts, preferring one of Produce. */
+  /** Returns an outage if there is one, and otherwise the lasting error with the largest share. */
   public Optional<RecentErrors.Lasting> findLastingError() {
-    var produce = produceErrors.findLasting();
-    var fetch = fetchErrors.findLasting();
-    if (produce.isEmpty() || fetch.isEmpty()) {
-      return produce.or(() -> fetch);
-    }
-    boolean fetchIsWorse = fetch.get().error().kind().compareTo(produce.get().error().kind()) > 0;
-    return fetchIsWorse ? fetch : produce;
+    return Stream.concat(produceErrors.findLasting().stream(), fetchErrors.findLasting().stream())
+        .max(
+            Comparator.comparing(RecentErrors.Lasting::isOutage)
+                .thenComparingLong(RecentErrors.Lasting::percent));
   }
 
   public void recordFilterRejection() {

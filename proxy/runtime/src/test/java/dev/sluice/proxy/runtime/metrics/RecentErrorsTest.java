@@ -25,9 +25,10 @@ class RecentErrorsTest {
     run(60, 10, 0, Errors.NONE, "");
     run(11, 1, 9, Errors.NOT_ENOUGH_REPLICAS, "billing");
 
-    var lasting = errors.findLasting().orElseThrow();
+    var lasting = errors.findLasting().getFirst();
     assertThat(lasting.error().name()).isEqualTo("NOT_ENOUGH_REPLICAS");
     assertThat(lasting.clientId()).contains("billing");
+    assertThat(lasting.isOutage()).isTrue();
     assertThat(lasting.failed()).isEqualTo(99);
     assertThat(lasting.total()).isBetween(250L, 300L);
 
@@ -50,19 +51,31 @@ class RecentErrorsTest {
     assertThat(errors.findLasting()).isEmpty();
 
     run(30, 3, 7, Errors.NOT_LEADER_OR_FOLLOWER, "billing");
-    assertThat(errors.findLasting()).isPresent();
+    assertThat(errors.findLasting()).singleElement().matches(lasting -> !lasting.isOutage());
   }
 
   @Test
-  void shouldNotLetOneClientsErrorsHideOutage() {
+  void shouldTakeNeitherClientsErrorsNorFewOfKafkasForOutage() {
     for (int second = 0; second < 30; second++) {
       run(1, 0, 100, Errors.TOPIC_AUTHORIZATION_FAILED, "noisy");
-      errors.recordFailure(KafkaError.forCode(Errors.KAFKA_STORAGE_ERROR.code()), "c" + second % 3);
+      errors.recordFailure(KafkaError.forCode(Errors.NOT_ENOUGH_REPLICAS.code()), "c" + second % 3);
     }
 
-    var lasting = errors.findLasting().orElseThrow();
-    assertThat(lasting.error().name()).isEqualTo("KAFKA_STORAGE_ERROR");
-    assertThat(lasting.clientId()).isEmpty();
+    assertThat(errors.findLasting())
+        .noneMatch(RecentErrors.Lasting::isOutage)
+        .map(
+            lasting ->
+                lasting.error().name() + " " + lasting.percent() + lasting.clientId().orElse(""))
+        .containsExactlyInAnyOrder("TOPIC_AUTHORIZATION_FAILED 99noisy", "NOT_ENOUGH_REPLICAS 0");
+  }
+
+  @Test
+  void shouldIgnoreBurstsWithPausesBetweenThem() {
+    for (int restart = 0; restart < 5; restart++) {
+      run(10, 1, 0, Errors.NONE, "");
+      run(2, 0, 100, Errors.NOT_ENOUGH_REPLICAS, "billing");
+      assertThat(errors.findLasting()).isEmpty();
+    }
   }
 
   @Test
