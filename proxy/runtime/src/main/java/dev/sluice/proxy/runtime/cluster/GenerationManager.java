@@ -213,6 +213,9 @@ public final class GenerationManager {
         brokers.updateIfEmpty(routing.brokers());
       }
     }
+    if (!active.isEmpty()) {
+      generation.upstream().inheritMisroutings(active.lastEntry().getValue().upstream());
+    }
     if (inherited != null) {
       brokers.updateIfEmpty(inherited.brokers());
     }

@@ -89,8 +89,8 @@ final class GenerationValidator {
   }
 
   /**
-   * A start or a renewed certificate must not fail for one gateway, so only new settings are
-   * refused. The status then names the gateway.
+   * Fails a take-over and any edit of the settings, even an unrelated one. A start or a renewed
+   * certificate must not fail for one gateway, so there the status names the gateway instead.
    */
   private void verifyClientsCanPass(UpstreamCluster upstream) throws InitializationException {
     var problem = upstream.findImpassableGateway();

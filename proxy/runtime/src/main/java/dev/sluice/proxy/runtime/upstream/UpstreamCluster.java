@@ -586,8 +586,12 @@ public final class UpstreamCluster {
       return eventLoop.newSucceededFuture(metadata);
     }
     var check = NodeIdCheck.isOtherNode(channel, metadata.clusterId().get(), nodeIds.getFirst());
-    // A server that does not understand the question is no reason to refuse it.
-    var otherNode = recover(check, eventLoop, _ -> eventLoop.newSucceededFuture(false));
+    // Without an answer, the last verdict stays. A server need not understand the question.
+    var otherNode =
+        recover(
+            check,
+            eventLoop,
+            _ -> eventLoop.newSucceededFuture(misroutedAddresses.containsKey(address)));
     return then(
         otherNode,
         eventLoop,
@@ -610,6 +614,20 @@ public final class UpstreamCluster {
    */
   public @Nullable String findMisrouting(Endpoint address) {
     return misroutedAddresses.isEmpty() ? null : misroutedAddresses.get(address);
+  }
+
+  /**
+   * Keeps refusing the addresses that an earlier generation has refused, if they are mapped alike.
+   */
+  public void inheritMisroutings(UpstreamCluster earlier) {
+    var mappings = identity.config().addressMappings();
+    earlier.misroutedAddresses.forEach(
+        (address, reason) -> {
+          if (mappings.find(address).isPresent()
+              && mappings.agreesWith(earlier.identity.config().addressMappings(), address)) {
+            misroutedAddresses.put(address, reason);
+          }
+        });
   }
 
   private static IOException noMetadata(Endpoint address, Throwable cause) {

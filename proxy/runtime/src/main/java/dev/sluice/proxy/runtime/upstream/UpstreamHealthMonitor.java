@@ -31,6 +31,9 @@ public final class UpstreamHealthMonitor {
   /** The time from the end of one probe of an address to the start of the next. */
   private static final Duration PROBE_INTERVAL = Duration.ofSeconds(3);
 
+  /** A tunnel can be reopened to another broker between two probes. */
+  private static final Duration IDENTIFICATION_INTERVAL = Duration.ofSeconds(30);
+
   private static final Logger LOG = LoggerFactory.getLogger(UpstreamHealthMonitor.class);
 
   private final String virtualCluster;
@@ -39,10 +42,8 @@ public final class UpstreamHealthMonitor {
   private final Set<Endpoint> probing = new HashSet<>();
   private final Map<Endpoint, Run<?>> lastProbes = new HashMap<>();
 
-  /**
-   * The mapped addresses that have reported the right cluster ID, and have responded ever since.
-   */
-  private final Set<Endpoint> identified = new HashSet<>();
+  /** When each mapped address that has responded ever since last reported the right IDs. */
+  private final Map<Endpoint, Long> identifiedNanos = new HashMap<>();
 
   /** The broker list that the tracker has seen last, or null if it must see the next one. */
   private @Nullable Map<Integer, Endpoint> listedBrokers;
@@ -74,7 +75,7 @@ public final class UpstreamHealthMonitor {
     upstream = next;
     probing.clear();
     lastProbes.clear();
-    identified.clear();
+    identifiedNanos.clear();
     listedBrokers = null;
     poll();
     next.refreshBrokers().addListener(_ -> poll());
@@ -131,7 +132,7 @@ public final class UpstreamHealthMonitor {
     }
     addresses = tracker.addresses();
     lastProbes.keySet().retainAll(addresses);
-    identified.retainAll(addresses);
+    identifiedNanos.keySet().retainAll(addresses);
     publish();
   }
 
@@ -157,7 +158,9 @@ public final class UpstreamHealthMonitor {
   private boolean needsIdentification(UpstreamCluster source, Endpoint address) {
     boolean mapped = source.identity().config().addressMappings().find(address).isPresent();
     boolean discoveryWorks = source.isConfirmed() && !source.credentialsRejected();
-    return mapped && discoveryWorks && !identified.contains(address);
+    var last = identifiedNanos.get(address);
+    boolean due = last == null || System.nanoTime() - last > IDENTIFICATION_INTERVAL.toNanos();
+    return mapped && discoveryWorks && due;
   }
 
   private void onIdentified(UpstreamCluster source, Endpoint address, Future<Admission> admission) {
@@ -167,7 +170,7 @@ public final class UpstreamHealthMonitor {
     if (admission.getNow() instanceof Admission.Refused(var reason)) {
       record(source, address, Optional.of(reason));
     } else {
-      identified.add(address);
+      identifiedNanos.put(address, System.nanoTime());
       record(source, address, errorOf(admission));
     }
   }
@@ -181,7 +184,7 @@ public final class UpstreamHealthMonitor {
       return;
     }
     if (error.isPresent()) {
-      identified.remove(address);
+      identifiedNanos.remove(address);
     }
     if (tracker.onProbeComplete(address, error, proxy.clock().instant())) {
       logChange(address, error, source.identity().config().addressMappings());
