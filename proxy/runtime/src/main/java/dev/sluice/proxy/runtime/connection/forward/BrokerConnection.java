@@ -12,7 +12,6 @@ import dev.sluice.proxy.runtime.connection.state.ClientInfo;
 import dev.sluice.proxy.runtime.connection.state.ClientRoute;
 import dev.sluice.proxy.runtime.connection.state.ConnectionState;
 import dev.sluice.proxy.runtime.connection.state.InFlightRequests;
-import dev.sluice.proxy.runtime.connection.state.ReconnectBarrier;
 import dev.sluice.proxy.runtime.connection.state.SharedConnectionContext;
 import dev.sluice.proxy.runtime.login.BrokerLogin;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;

@@ -12,7 +12,6 @@ import dev.sluice.proxy.runtime.connection.state.ClientInfo;
 import dev.sluice.proxy.runtime.connection.state.ConnectionState;
 import dev.sluice.proxy.runtime.connection.state.ConnectionTimeouts;
 import dev.sluice.proxy.runtime.connection.state.InFlightRequests;
-import dev.sluice.proxy.runtime.connection.state.SetupStages;
 import dev.sluice.proxy.runtime.memory.MemoryPurpose;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.upstream.BypassLookup;

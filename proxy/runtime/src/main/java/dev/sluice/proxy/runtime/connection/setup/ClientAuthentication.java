@@ -12,7 +12,6 @@ import dev.sluice.proxy.protocol.MalformedFrameException;
 import dev.sluice.proxy.protocol.RequestHeaderParser;
 import dev.sluice.proxy.runtime.connection.state.ClientInfo;
 import dev.sluice.proxy.runtime.connection.state.ConnectionState;
-import dev.sluice.proxy.runtime.connection.state.SetupStages;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.net.VerifiedSession;
 import io.netty.buffer.ByteBuf;

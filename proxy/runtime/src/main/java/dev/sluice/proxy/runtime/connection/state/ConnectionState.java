@@ -5,8 +5,6 @@ import dev.sluice.proxy.runtime.config.CertificateLending;
 import dev.sluice.proxy.runtime.config.IdentitySource;
 import dev.sluice.proxy.runtime.config.LimitsConfig;
 import dev.sluice.proxy.runtime.config.NodeAddressMapping;
-import dev.sluice.proxy.runtime.connection.forward.ForwardingPath;
-import dev.sluice.proxy.runtime.connection.forward.StreamedBytes;
 import dev.sluice.proxy.runtime.listener.GatewayEndpoint;
 import dev.sluice.proxy.runtime.metrics.DisconnectCause;
 import dev.sluice.proxy.runtime.metrics.VirtualClusterMetrics;
