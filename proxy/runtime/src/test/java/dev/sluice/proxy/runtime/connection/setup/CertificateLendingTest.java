@@ -177,7 +177,7 @@ class CertificateLendingTest {
 
   private void serveDiscovery(TestSocket peer) throws IOException {
     if (!offersSasl) {
-      peer.write(metadata());
+      serve(peer.write(metadata()));
     }
   }
 
