@@ -156,6 +156,7 @@ class DashboardReloadTest {
     assertThat(browser.texts("#history li strong"))
         .containsExactly(
             "initializing → serving",
+            "stopped → initializing",
             "draining → stopped",
             "serving → draining",
             "initializing → serving");

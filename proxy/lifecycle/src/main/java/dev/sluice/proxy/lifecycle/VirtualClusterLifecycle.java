@@ -5,6 +5,7 @@ import dev.sluice.proxy.lifecycle.LifecycleEvent.ConfigurationAccepted;
 import dev.sluice.proxy.lifecycle.LifecycleEvent.PrepareFailed;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Barrier;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Initializing;
+import dev.sluice.proxy.lifecycle.VirtualClusterState.Kind;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Serving;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.Setup;
 import dev.sluice.proxy.lifecycle.VirtualClusterState.StopReason;
@@ -65,7 +66,7 @@ public record VirtualClusterLifecycle(
   }
 
   /**
-   * Starts a new lifecycle under the same name, which keeps its history.
+   * Starts a new lifecycle under the same name, which keeps the history and adds the start to it.
    *
    * @throws IllegalStateException if the cluster is not stopped
    */
@@ -75,7 +76,10 @@ public record VirtualClusterLifecycle(
           "Cannot start virtual cluster " + name + " because it " + state.kind().verbPhrase());
     }
     var previousRun = new PreviousRun(since, stopped.stopReason(), reason);
-    return start(name, setup, barrier, at, history, Optional.of(previousRun));
+    var startReason =
+        new TransitionReason(TransitionReason.Code.FIRST_CONFIGURATION, "Start requested.");
+    var transition = new Transition(at, Kind.STOPPED, Kind.INITIALIZING, startReason, 1);
+    return start(name, setup, barrier, at, history.append(transition), Optional.of(previousRun));
   }
 
   private static Update start(

@@ -96,9 +96,11 @@ class VirtualClusterLifecycleTest {
     var stopped = newSnapshot().handle(new RemovalRequested(LATER), LATER).snapshot();
     var restarted = stopped.restart(Setup.FRESH, Barrier.OPEN, LATER.plusSeconds(1)).snapshot();
     assertThat(restarted.generation()).isEqualTo(1);
-    assertThat(restarted.history().transitions())
-        .isNotEmpty()
-        .isEqualTo(stopped.history().transitions());
+    var transitions = restarted.history().transitions();
+    assertThat(transitions).hasSize(2).startsWith(stopped.history().transitions().getFirst());
+    assertThat(transitions.getLast())
+        .extracting(Transition::at, Transition::from, Transition::to)
+        .containsExactly(restarted.since(), Kind.STOPPED, Kind.INITIALIZING);
     assertThat(restarted.previous())
         .contains(
             new VirtualClusterLifecycle.PreviousRun(LATER, StopReason.REMOVED, stopped.reason()));
