@@ -171,6 +171,21 @@ public final class HeadlessBrowser implements AutoCloseable {
     return texts;
   }
 
+  public String title() throws Exception {
+    return evaluate("document.title").asText();
+  }
+
+  /** Returns the text of every matching element whose content is wider than the element. */
+  public List<String> overflowing(String selector) throws Exception {
+    var texts = new ArrayList<String>();
+    evaluate(
+            "[...document.querySelectorAll("
+                + quote(selector)
+                + ")].filter(each => each.scrollWidth > each.clientWidth).map(each => each.innerText)")
+        .forEach(text -> texts.add(text.asText()));
+    return texts;
+  }
+
   /** Scrolls to the first matching element and moves the mouse pointer over it. */
   public void pointAt(String selector) throws Exception {
     var box =

@@ -85,18 +85,22 @@ const formatNodes = (ids) => `${ids.length === 1 ? "node" : "nodes"} ${ids.join(
 function renderRoll(status) {
   const blockers = listBlockers(status);
   const batches = listBatches(status, blockers);
+  const changedEarlier = listChangedEarlier(status);
   const roll = {
     ...status,
     state: status.result?.outcome ?? status.state,
     message: status.result?.message ?? status.message,
     batches,
     blockers,
-    nodes: status.nodes.map((node) => ({ ...node, ...describeNode(node, status, batches, blockers) })),
+    changedEarlier,
+    nodes: status.nodes.map((node) => ({ ...node, ...describeNode(node, { ...status, changedEarlier }, batches, blockers) })),
   };
   announceProgress(roll);
   return [
     renderHeadline(roll),
     renderProblem(roll),
+    renderCaveats("Failed, but waived or exempt", roll.toleratedFailures),
+    renderCaveats("Not verified", roll.unverified),
     roll.state !== "idle" && roll.state !== "rolled_back" && renderTiles(roll),
     renderNextBatch(roll),
     element("div", { class: "roll-columns" }, renderRacks(roll), renderTimeline(roll)),
@@ -106,13 +110,22 @@ function renderRoll(status) {
 }
 
 /** Announces each batch and the result to screen readers. */
-function announceProgress({ report, state, message }) {
+function announceProgress(roll) {
+  const { report, state, message } = roll;
   const current = `${state} ${report.batches.length}`;
   if (lastAnnounced !== undefined && lastAnnounced !== current) {
     announce(localizeTimestamps(message));
   }
   lastAnnounced = current;
-  document.title = `${STATES[state].label} · roll · Sluice`;
+  document.title = `${STATES[state].label}${isFinishedWithCaveats(roll) ? ", not fully verified" : ""} · roll · Sluice`;
+}
+
+const isFinishedWithCaveats = ({ state, unverified, toleratedFailures }) => state === "finished" && unverified.length + toleratedFailures.length > 0;
+
+/** Returns the nodes that an earlier run has changed. After a resume, the progress covers the whole roll, but the report only this run. */
+function listChangedEarlier({ progress, report }) {
+  const inThisRun = new Set(report.batches.flatMap(({ nodes }) => nodes.map(({ nodeId }) => nodeId)));
+  return progress.done.filter((nodeId) => !inThisRun.has(nodeId));
 }
 
 /** Returns the started batches, the planned ones and the blocked nodes, with times in seconds since the roll started. */
@@ -152,15 +165,17 @@ function listBlockers({ state, waitingFor, blocked, remainingPlan, currentBatch 
   return all.filter(({ rule }) => rule !== "skipped");
 }
 
-function describeNode({ nodeId, selected, state, requiredAction, failedCheck, soakSecondsLeft }, { report, result, waitingFor, blocked, remainingPlan }, batches, blockers) {
+function describeNode({ nodeId, selected, state, requiredAction, failedCheck, soakSecondsLeft }, { report, result, waitingFor, blocked, remainingPlan, changedEarlier }, batches, blockers) {
   const stateLabel = state === "stopping" ? "shutting down" : state.replace("_", " ");
   const batch = batches.findLast(({ status, nodeIds }) => status !== "blocked" && nodeIds.includes(nodeId));
   const action = report.batches[batch?.number - 1]?.nodes.find((node) => node.nodeId === nodeId);
+  // The status does not say whether an earlier run has restarted a node or only reconfigured it.
+  const earlierLabel = changedEarlier.includes(nodeId) ? "changed earlier" : undefined;
   if (result?.outcome === "rolled_back" && state === "ready") {
     // A rollback gives up the change, so "no action required" does not mean that a node is up to date.
     return result.failedNodeIds.includes(nodeId)
       ? { status: "failed", label: "rolled back" }
-      : { status: "excluded", label: action && batch.stage !== "reconfigure" ? "restarted" : "not restarted" };
+      : { status: "excluded", label: action && batch.stage !== "reconfigure" ? "restarted" : (earlierLabel ?? "not restarted") };
   }
   if (state === "faulty" || result?.failedNodeIds.includes(nodeId)) {
     return { status: "failed", label: state === "ready" ? "failed" : stateLabel };
@@ -180,12 +195,16 @@ function describeNode({ nodeId, selected, state, requiredAction, failedCheck, so
     return { status: "blocked", label: "blocked" };
   }
   if (requiredAction === NO_ACTION) {
-    return { status: "done", label: action?.durationSeconds === undefined ? "up to date" : "restarted" };
+    if (action?.durationSeconds === undefined) {
+      return { status: "done", label: earlierLabel ?? "up to date" };
+    }
+    return { status: "done", label: batch.stage === "reconfigure" ? "reconfigured" : "restarted" };
   }
   return { status: "planned", label: batch?.status === "planned" ? `batch ${batch.number}` : "pending" };
 }
 
-function renderHeadline({ state, nodes, waitingFor, unconfirmed }) {
+function renderHeadline(roll) {
+  const { state, nodes, waitingFor, unconfirmed } = roll;
   if (unconfirmed) {
     return element(
       "p",
@@ -195,9 +214,10 @@ function renderHeadline({ state, nodes, waitingFor, unconfirmed }) {
     );
   }
   const active = nodes.filter(({ status }) => status === "active").map(({ nodeId }) => nodeId);
+  const hasCaveats = isFinishedWithCaveats(roll);
   const text = {
     idle: "No node needs a restart or a config update.",
-    finished: "The roll is complete.",
+    finished: hasCaveats ? "The roll is complete, but not fully verified." : "The roll is complete.",
     halted: "No further batch starts until the cause is fixed.",
     rolled_back: "A node failed verification, and the roll undid the change on it.",
     stopped: "Run the same command again to resume.",
@@ -206,7 +226,7 @@ function renderHeadline({ state, nodes, waitingFor, unconfirmed }) {
   return element(
     "p",
     { class: "roll-headline" },
-    element("strong", { class: "badge", "data-roll": state, "data-tone": STATES[state].tone }, STATES[state].label),
+    element("strong", { class: "badge", "data-roll": state, "data-tone": hasCaveats ? "warning" : STATES[state].tone }, STATES[state].label),
     text ?? `${WAIT_TITLES[waitingFor.kind]}.`,
   );
 }
@@ -231,6 +251,20 @@ function renderProblem({ state, message, result }) {
   );
 }
 
+/** Lists checks that the roll has accepted a node without. The titles are those of the command's output. */
+function renderCaveats(title, clauses) {
+  const lines = clauses.map((clause) => element("p", {}, element("strong", {}, `${title}: `), localizeTimestamps(clause)));
+  return (
+    lines.length > 0 &&
+    element(
+      "div",
+      { class: "roll-caveats notice", "data-key": title, "data-tone": "warning" },
+      ...lines.slice(0, MAX_LISTED),
+      lines.length > MAX_LISTED && collapsed("more", `${lines.length - MAX_LISTED} more`, ...lines.slice(MAX_LISTED)),
+    )
+  );
+}
+
 const panel = (title, name, aside, ...children) =>
   element("section", { class: `${name} panel`, "aria-label": title }, element("div", { class: "bar" }, element("h3", {}, title), aside), ...children);
 
@@ -238,7 +272,8 @@ const tile = (name, title, value, detail) =>
   element("div", { class: "roll-tile panel", "data-key": name }, muted(title), element("b", {}, value), element("small", {}, detail));
 
 function renderTiles(roll) {
-  const { nodes, batches, report } = roll;
+  const { nodes, batches, report, changedEarlier } = roll;
+  const scope = changedEarlier.length > 0 ? " in this run" : "";
   const included = nodes.filter(({ selected, status }) => selected && status !== "excluded");
   const doneCount = included.filter(({ status }) => status === "done").length;
   const doneBatches = batches.filter(({ status }) => status === "done").length;
@@ -251,7 +286,7 @@ function renderTiles(roll) {
     // The number of batches to follow depends on the state of the cluster, so only their nodes are counted.
     tile(
       "batches",
-      "Batches done",
+      `Batches done${scope}`,
       String(doneBatches),
       [
         batches.some(({ status }) => status === "active") && "1 in progress",
@@ -262,7 +297,7 @@ function renderTiles(roll) {
         .filter(Boolean)
         .join(", ") || "None left",
     ),
-    tile("elapsed", "Elapsed", seconds(report.durationSeconds), `Started at ${formatTime(report.startedAt)}`),
+    tile("elapsed", `Elapsed${scope}`, seconds(report.durationSeconds), `Started at ${formatTime(report.startedAt)}`),
     tile("time-left", "Estimated time left", ...describeTimeLeft(roll)),
   );
 }
@@ -381,8 +416,9 @@ const renderNode = ({ nodeId, host, roles, version, reason, status, label }, com
     !compact && element("small", {}, [version && `Kafka ${version}`, host ?? roles.join(", ")].filter(Boolean).join(" · ")),
   );
 
-function renderTimeline({ state, batches, report }) {
-  const title = state === "idle" && batches.length > 0 ? "Timeline of the last roll" : "Timeline";
+function renderTimeline({ state, batches, report, changedEarlier }) {
+  const scope = changedEarlier.length > 0 ? " of this run" : "";
+  const title = state === "idle" && batches.length > 0 ? "Timeline of the last roll" : `Timeline${scope}`;
   if (batches.length === 0) {
     return panel(title, "roll-timeline", undefined, emptyState("No batches", "Batches appear here when nodes are restarted."));
   }

@@ -4,6 +4,7 @@ package dev.sluice.app.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.HeadlessBrowser;
+import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.api.RollStatusServer;
 import dev.sluice.roller.planner.Planner;
 import dev.sluice.roller.planner.config.ConfigDiff;
@@ -66,7 +67,7 @@ class DashboardRollTest {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
   @TempDir private Path directory;
-  private final RollStatusTracker tracker = new RollStatusTracker();
+  private RollStatusTracker tracker = new RollStatusTracker();
   private final Map<Integer, Instant> restartTimes = new TreeMap<>();
   private final Set<Integer> laggingNodeIds = new HashSet<>();
   private final Set<Integer> faultyNodeIds = new HashSet<>();
@@ -131,7 +132,11 @@ class DashboardRollTest {
       var halt = awaitDecision(RollDecision.Halt.class::isInstance);
       var logTails =
           new TreeMap<>(
-              Map.of(1, Collections.nCopies(100, "ERROR <b>Disk error</b> in /var/lib/kafka")));
+              Map.of(
+                  1,
+                  Collections.nCopies(
+                      100,
+                      "ERROR <b>Disk error</b> in /var/lib/kafka/data/orders-0/00000000000000000000.log")));
       tracker.onRollEnded(
           new RollOutcome.Halted((RollDecision.Halt) halt, logTails, List.of(), ""));
       browser.awaitText(".roll-log", "ERROR <b>Disk error</b>");
@@ -149,6 +154,8 @@ class DashboardRollTest {
           .as("the log opens at its end, which has position 0")
           .isEqualTo("true,true");
       verifyLayout(browser, "roll-halted");
+      browser.resize(390, 844);
+      assertThat(browser.overflowing(".roll-log pre")).isEmpty();
 
       tracker.onRollEnded(new RollOutcome.Stopped("reached the deadline"));
       browser.awaitText(".roll-problem", "Reached the deadline");
@@ -248,10 +255,7 @@ class DashboardRollTest {
       assertThat(browser.text(".roll-timeline")).contains("7 earlier batches", "later batches");
       verifyLayout(browser, "roll-100-nodes");
 
-      while (restartTimes.size() < brokerCount) {
-        runNextBatch();
-      }
-      awaitDecision(RollDecision.Done.class::isInstance);
+      runToEnd();
       browser.awaitText("[data-roll]", "idle");
       assertThat(browser.text(".roll-timeline")).contains("Timeline of the last roll");
       assertThat(browser.texts(".roll-node[data-status=done]")).hasSize(100);
@@ -299,6 +303,47 @@ class DashboardRollTest {
 
       browser.awaitText(".roll-problem", "Reached the deadline");
       assertThat(browser.text("#live")).isEqualTo("roll ended");
+    }
+  }
+
+  @Test
+  void shouldShowWhatFinishedRollHasNotVerified() throws Exception {
+    var done = runToEnd();
+    var hooks = List.of("the hooks of node 1: it was restarted with <b>other hooks");
+    endWith(new RollDecision.Done(now, done.nodes(), List.of(), List.of(), hooks));
+    var unverified = RollJson.of(tracker.status().orElseThrow()).unverified();
+    try (var browser = HeadlessBrowser.start(directory);
+        var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+      browser.open("http://127.0.0.1:" + server.port() + "/");
+      browser.awaitText("[data-roll]", "finished");
+
+      assertThat(browser.texts(".roll-caveats p"))
+          .isNotEmpty()
+          .isEqualTo(unverified.stream().map("Not verified: "::concat).toList());
+      assertThat(browser.text(".roll-headline")).contains("not fully verified");
+      assertThat(browser.texts("[data-roll][data-tone=good]")).isEmpty();
+      assertThat(browser.title()).startsWith("finished, not fully verified");
+      verifyLayout(browser, "roll-unverified");
+    }
+  }
+
+  @Test
+  void shouldTellResumedRunFromWholeRoll() throws Exception {
+    int nodeId = runNextBatch().getFirst();
+    runNextBatch();
+    tracker = new RollStatusTracker();
+    now = now.plus(POLL_INTERVAL);
+    decide(observe(Set.of()));
+    try (var browser = HeadlessBrowser.start(directory);
+        var server = RollStatusServer.start(0, Optional.empty(), tracker, () -> "")) {
+      browser.open("http://127.0.0.1:" + server.port() + "/");
+      var tile = ".roll-node[data-key='" + nodeId + "']";
+      browser.awaitText(tile, "Node " + nodeId);
+
+      assertThat(browser.text(tile)).contains("changed earlier");
+      assertThat(browser.text(".roll-node[data-key='101']")).contains("up to date");
+      assertThat(browser.text("[data-key=batches]")).startsWith("Batches done in this run\n0");
+      verifyLayout(browser, "roll-resumed");
     }
   }
 
@@ -363,6 +408,18 @@ class DashboardRollTest {
     history = history.after(act);
     act.targets().keySet().forEach(id -> restartTimes.put(id, now.plusSeconds(1)));
     return List.copyOf(act.targets().keySet());
+  }
+
+  private RollDecision runToEnd() {
+    while (restartTimes.size() < brokerCount) {
+      runNextBatch();
+    }
+    return awaitDecision(RollDecision.Done.class::isInstance);
+  }
+
+  private void endWith(RollDecision.Done done) {
+    tracker.onDecision(observe(Set.of()), done);
+    tracker.onRollEnded(new RollOutcome.Finished(done));
   }
 
   /** Advances until the running batch is verified, without starting the next one. */
