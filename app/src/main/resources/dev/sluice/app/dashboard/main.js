@@ -12,6 +12,8 @@ import { showRoll } from "./roll.js";
 const CURRENT_ROLL_PATH = "api/v1/rolls/current";
 /** A frozen process accepts connections, so only its silence shows that the page is out of date. */
 const RESPONSE_WAIT_MS = 3000;
+/** How often a hidden tab looks for the next run of the roller. */
+const NEXT_RUN_INTERVAL_MS = 2000;
 
 /** Undefined until the server has responded. */
 let isProxy;
@@ -23,8 +25,8 @@ let focusAfterLoad;
 let rollEnded = false;
 let lastRoll;
 let refreshedAt;
-/** Ends the request with which a hidden tab waits for the result of a roll. */
-let resultWait;
+/** Stops a hidden tab from following the roller. */
+let following;
 
 /** Returns whether something is changing. */
 async function refresh() {
@@ -87,29 +89,37 @@ function confirmRoll(roll) {
 /** A hidden tab does not poll, so its title must not name a state that may have changed. */
 function onVisibilityChange() {
   if (!document.hidden) {
-    resultWait?.abort();
-    resultWait = undefined;
+    following?.abort();
+    following = undefined;
   } else if (isProxy) {
     document.title = "Sluice";
-  } else if (isProxy === false && !rollEnded && !resultWait) {
-    resultWait = new AbortController();
-    awaitRollResult(resultWait.signal);
+  } else if (isProxy === false && !following) {
+    following = new AbortController();
+    followRolls(following.signal);
   }
 }
 
-/** The roller's port closes soon after the roll, and browsers delay the timers of a hidden tab by up to a minute. */
-async function awaitRollResult(signal) {
-  document.title = "roll · Sluice";
-  try {
-    while (!rollEnded) {
-      const roll = await awaitResponse(`${CURRENT_ROLL_PATH}?wait=true`, signal);
-      if (roll?.result) {
-        confirmRoll(roll);
-      }
+/**
+ * Shows the result of every run that ends while the tab is hidden. The roller's port closes soon
+ * after a run, and browsers delay the timers of a hidden tab by up to a minute, so a request that
+ * the roller holds back waits for the result. Between runs, there is nothing to wait on but a timer.
+ */
+async function followRolls(signal) {
+  let running = !rollEnded;
+  while (!signal.aborted) {
+    if (running) {
+      document.title = "roll · Sluice";
+    } else {
+      await new Promise((resolve) => setTimeout(resolve, NEXT_RUN_INTERVAL_MS));
     }
-  } catch (error) {
-    if (!signal.aborted) {
-      showUnconfirmed(error.message);
+    try {
+      confirmRoll(await awaitResponse(`${CURRENT_ROLL_PATH}?wait=${running}`, signal));
+      running = !rollEnded;
+    } catch (error) {
+      running = false;
+      if (!signal.aborted) {
+        showUnconfirmed(error.message);
+      }
     }
   }
 }
@@ -139,6 +149,7 @@ function showError(error) {
 /** Keeps the last status visible but gray, because it may be the last that an operator can get. */
 function showUnconfirmed(reason) {
   if (rollEnded) {
+    showRoll(byId("roll"), byId("roll-body"), { ...lastRoll, rollerGone: true });
     return;
   }
   showConnection(false);

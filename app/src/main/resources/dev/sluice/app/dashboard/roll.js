@@ -2,7 +2,7 @@
 // Renders a roll: its progress, what the next batch waits for, the nodes by rack and a timeline.
 
 import {
-  announce, byId, element, emptyState, formatDuration, formatTime, localizeTimestamps, muted, notice, pluralize, table, tag, updateChildren,
+  announce, byId, element, emptyState, formatDuration, formatTime, localizeTimestamps, muted, notice, pluralize, table, tag, timeElement, updateChildren,
 } from "./page.js";
 
 const NO_ACTION = "no action required";
@@ -72,9 +72,10 @@ let lastAnnounced;
 export function showRoll(section, body, roll) {
   section.hidden = false;
   updateChildren(body, roll ? renderRoll(roll) : [element("div", { class: "panel" }, emptyState("Waiting for the first check of the cluster."))]);
-  if (roll) {
-    const subject = [roll.clusterId && `Kafka cluster ${roll.clusterId}`, roll.reason].filter(Boolean).join(" · ");
-    updateChildren(byId("roll-subject"), [subject]);
+  const subject = [roll?.clusterId && `Kafka cluster ${roll.clusterId}`, roll?.reason].filter(Boolean).join(" · ");
+  updateChildren(byId("roll-subject"), [subject]);
+  if (!roll) {
+    document.title = "roll · Sluice";
   }
 }
 
@@ -98,6 +99,7 @@ function renderRoll(status) {
   announceProgress(roll);
   return [
     renderHeadline(roll),
+    roll.rollerGone && renderLastSeen(roll),
     renderProblem(roll),
     renderCaveats("Failed, but waived or exempt", roll.toleratedFailures),
     renderCaveats("Not verified", roll.unverified),
@@ -230,6 +232,10 @@ function renderHeadline(roll) {
     text ?? `${WAIT_TITLES[waitingFor.kind]}.`,
   );
 }
+
+/** A short run can begin and end between two requests, or while the browser has suspended the tab. */
+const renderLastSeen = ({ at }) =>
+  element("p", { class: "roll-last-seen muted" }, "The roller no longer answers. This result is from ", timeElement(at), ", and a later run may be missing.");
 
 /** Explains a halt or a stop, or what a complete roll left out. */
 function renderProblem({ state, message, result }) {

@@ -4,6 +4,7 @@ package dev.sluice.app.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.app.HeadlessBrowser;
+import dev.sluice.app.LoopbackPorts;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.api.RollStatusServer;
 import dev.sluice.roller.planner.Planner;
@@ -303,6 +304,36 @@ class DashboardRollTest {
 
       browser.awaitText(".roll-problem", "Reached the deadline");
       assertThat(browser.text("#live")).isEqualTo("roll ended");
+    }
+  }
+
+  @Test
+  void shouldShowResultOfNextRunInTabThatWasHiddenAfterFirst() throws Exception {
+    runNextBatch();
+    tracker.onRollEnded(new RollOutcome.Stopped("reached the deadline"));
+    int port = LoopbackPorts.consecutive(1);
+    try (var browser = HeadlessBrowser.start(directory)) {
+      try (var _ = RollStatusServer.start(port, Optional.empty(), tracker, () -> "")) {
+        browser.open("http://127.0.0.1:" + port + "/");
+        browser.awaitText("[data-roll]", "stopped");
+        browser.evaluate(
+            """
+            Object.defineProperty(document, 'hidden', { value: true });
+            document.dispatchEvent(new Event('visibilitychange'));
+            """);
+      }
+
+      tracker = new RollStatusTracker();
+      runNextBatch();
+      try (var _ = RollStatusServer.start(port, Optional.empty(), tracker, () -> "")) {
+        browser.awaitText("[data-roll]", "rolling");
+        assertThat(browser.title()).isEqualTo("roll · Sluice");
+        endWith((RollDecision.Done) runToEnd());
+      }
+
+      browser.awaitText("[data-roll]", "finished");
+      assertThat(browser.title()).startsWith("finished");
+      browser.awaitText(".roll-last-seen", "a later run may be missing");
     }
   }
 
