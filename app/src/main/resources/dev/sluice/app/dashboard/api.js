@@ -6,7 +6,12 @@ import { showToast } from "./page.js";
 
 /** Refreshes do not overlap, so a request that never completed would stop them. */
 const GET_TIMEOUT_MS = 30_000;
+/** A frozen process accepts connections, so only its silence shows that the page is out of date. */
+const RESPONSE_WAIT_MS = 3000;
 const TOKEN_KEY = "sluice-token";
+/** fetch() rejects a header with other characters, and the server reads at most 8 KiB of headers. */
+const SENDABLE_TOKEN = /^[ -~]{1,8192}$/;
+const HEADERS_TOO_LARGE = 431;
 const TOKEN_REQUIRED = "A token is required. To enter it, try again or reload the page.";
 
 /** A failed request, with the response's status and body. */
@@ -22,59 +27,73 @@ export class ApiError extends Error {
 let prompt;
 /** After the user cancels the prompt, background requests do not open it again. */
 let declined = false;
-let submitted = false;
+let stallListener;
+
+/** Sets the function that gets an ApiError while a call of get() is held up by a silent server or by the token prompt. */
+export function onStall(listener) {
+  stallListener = listener;
+}
 
 /** @param tokenFile where the server has written its token, unless the operator has configured one */
-async function promptForToken(tokenFile) {
-  const rejected = submitted || sessionStorage.getItem(TOKEN_KEY) !== null;
+async function promptForToken(rejected, tokenFile) {
   const token = await showTokenDialog(rejected, tokenFile);
   declined = token === undefined;
-  submitted = !declined;
   if (declined) {
     showToast(TOKEN_REQUIRED);
-  }
-  // fetch() would reject a header with other characters, on every later request too.
-  if (token && /^[ -~]+$/.test(token)) {
+  } else if (SENDABLE_TOKEN.test(token)) {
     sessionStorage.setItem(TOKEN_KEY, token);
   }
   prompt = undefined;
 }
 
+/** Sends a request once, and returns the response with its text. */
+async function exchange(method, path, token, signal, onStalled) {
+  const silence = setTimeout(() => onStalled?.(new ApiError(0, "Sluice does not respond.")), RESPONSE_WAIT_MS);
+  try {
+    const response = await fetch(path, { method, headers: token ? { Authorization: `Bearer ${token}` } : {}, signal });
+    return { response, text: await response.text() };
+  } catch {
+    throw new ApiError(0, "Cannot connect to Sluice. Check that it is still running.");
+  } finally {
+    clearTimeout(silence);
+  }
+}
+
 /** Sends a request, prompting for the token until the server accepts it or the user cancels. */
-async function send(method, path, createSignal) {
+async function send(method, path, createSignal, onStalled) {
+  // A token that was stored before this request has only expired. The user has made no mistake.
+  let entered = false;
   for (;;) {
     const token = sessionStorage.getItem(TOKEN_KEY);
-    let response;
-    try {
-      const headers = token ? { Authorization: `Bearer ${token}` } : {};
-      response = await fetch(path, { method, headers, signal: createSignal?.() });
-    } catch {
-      throw new ApiError(0, "Cannot connect to Sluice. Check that it is still running.");
+    const { response, text } = await exchange(method, path, token, createSignal?.(), onStalled);
+    if (response.status === HEADERS_TOO_LARGE && token) {
+      sessionStorage.removeItem(TOKEN_KEY); // The token would make every later request fail too.
+      continue;
     }
+    const body = text && response.headers.get("content-type")?.includes("json") ? JSON.parse(text) : {};
     if (response.status !== 401) {
-      return response;
+      return { response, body };
     }
     if (declined) {
       throw new ApiError(401, TOKEN_REQUIRED);
     }
-    const { tokenFile } = await response.json().catch(() => ({}));
     if (token === sessionStorage.getItem(TOKEN_KEY)) {
-      await (prompt ??= promptForToken(tokenFile));
+      onStalled?.(new ApiError(401, "A token is required."));
+      await (prompt ??= promptForToken(entered, body.tokenFile));
     }
+    entered = true;
   }
 }
 
-async function request(method, path, createSignal) {
-  const response = await send(method, path, createSignal);
-  const text = await response.text();
-  const body = text && response.headers.get("content-type")?.includes("json") ? JSON.parse(text) : {};
+async function request(method, path, createSignal, onStalled) {
+  const { response, body } = await send(method, path, createSignal, onStalled);
   if (!response.ok) {
     throw new ApiError(response.status, body.detail ?? `${method} ${path} returned HTTP ${response.status}.`, body);
   }
   return body;
 }
 
-export const get = (path) => request("GET", path, () => AbortSignal.timeout(GET_TIMEOUT_MS));
+export const get = (path) => request("GET", path, () => AbortSignal.timeout(GET_TIMEOUT_MS), stallListener);
 
 export function post(path) {
   declined = false;

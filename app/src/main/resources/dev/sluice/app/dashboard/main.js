@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the page from the URL and from the kind of process that serves it: a proxy or a roller.
 
-import { awaitResponse, CLUSTERS_PATH, getOptional } from "./api.js";
+import { awaitResponse, CLUSTERS_PATH, getOptional, onStall } from "./api.js";
 import { openCluster, refreshCluster } from "./cluster.js";
 import { refreshNow, startPolling } from "./live.js";
 import { refreshOverview } from "./overview.js";
@@ -10,8 +10,6 @@ import { showUnapplied } from "./reload.js";
 import { showRoll } from "./roll.js";
 
 const CURRENT_ROLL_PATH = "api/v1/rolls/current";
-/** A frozen process accepts connections, so only its silence shows that the page is out of date. */
-const RESPONSE_WAIT_MS = 3000;
 /** How often a hidden tab looks for the next run of the roller. */
 const NEXT_RUN_INTERVAL_MS = 2000;
 
@@ -30,11 +28,9 @@ let following;
 
 /** Returns whether something is changing. */
 async function refresh() {
-  const silence = setTimeout(() => showUnconfirmed("Sluice does not respond."), RESPONSE_WAIT_MS);
   try {
     return await refreshPage();
   } finally {
-    clearTimeout(silence);
     onVisibilityChange();
   }
 }
@@ -71,7 +67,7 @@ async function refreshRoll() {
   try {
     confirmRoll(await getOptional(CURRENT_ROLL_PATH));
   } catch (error) {
-    showUnconfirmed(error.message);
+    showUnconfirmed(error);
   }
   return !rollEnded;
 }
@@ -118,7 +114,7 @@ async function followRolls(signal) {
     } catch (error) {
       running = false;
       if (!signal.aborted) {
-        showUnconfirmed(error.message);
+        showUnconfirmed(error);
       }
     }
   }
@@ -142,33 +138,34 @@ function showError(error) {
     showPlaceholder(`Virtual cluster ${clusterName} does not exist.`, "A reload may have removed it.");
     document.title = `${clusterName} · Sluice`;
   } else {
-    showUnconfirmed(error.message);
+    showUnconfirmed(error);
   }
 }
 
 /** Keeps the last status visible but gray, because it may be the last that an operator can get. */
-function showUnconfirmed(reason) {
+function showUnconfirmed({ status, message }) {
+  const needsToken = status === 401;
   if (rollEnded) {
-    showRoll(byId("roll"), byId("roll-body"), { ...lastRoll, rollerGone: true });
+    showRoll(byId("roll"), byId("roll-body"), { ...lastRoll, rollerGone: !needsToken });
     return;
   }
-  showConnection(false);
+  showConnection(false, needsToken ? "token required" : "reconnecting");
   if (refreshedAt) {
-    updateChildren(byId("error"), [`${reason} Showing the status as of ${formatTime(refreshedAt)}.`]);
+    updateChildren(byId("error"), [`${message} Showing the status as of ${formatTime(refreshedAt)}.`]);
     byId("error").hidden = false;
   } else {
-    showPlaceholder("Cannot load the status.", reason);
+    showPlaceholder("Cannot load the status.", message);
   }
-  if (lastRoll) {
+  if (lastRoll && !needsToken) {
     showRoll(byId("roll"), byId("roll-body"), { ...lastRoll, unconfirmed: true });
   }
-  document.title = "no connection · Sluice";
+  document.title = `${needsToken ? "token required" : "no connection"} · Sluice`;
 }
 
-function showConnection(connected) {
+function showConnection(connected, label = "live") {
   document.body.toggleAttribute("data-unconfirmed", !connected);
   byId("live").dataset.live = rollEnded ? "finished" : connected ? "yes" : "no";
-  updateChildren(byId("live"), [rollEnded ? "roll ended" : connected ? "live" : "reconnecting"]);
+  updateChildren(byId("live"), [rollEnded ? "roll ended" : label]);
 }
 
 function readLocation() {
@@ -197,5 +194,6 @@ byId("skip").addEventListener("click", (event) => {
 
 document.addEventListener("visibilitychange", onVisibilityChange);
 
+onStall(showUnconfirmed);
 readLocation();
 startPolling(refresh);

@@ -50,7 +50,10 @@ final class DashboardFixture {
   /** Starts a proxy with the file as it is now. The management port is always the same. */
   void startProxy() {
     var loader = new ProxyConfigLoader(ConfigSchema.loadProxy(), _ -> Optional.empty());
-    var config = ((Accepted) loader.load(file)).config();
+    var loaded = loader.load(file);
+    if (!(loaded instanceof Accepted(var config, _))) {
+      throw new AssertionError("The configuration is invalid: " + loaded);
+    }
     var registry = new SimpleMeterRegistry();
     proxy = ProxyOperations.start(config.proxy(), registry);
     server =
@@ -117,6 +120,13 @@ final class DashboardFixture {
   private static String gateway(int port) {
     return "{ bootstrapAddress: '127.0.0.1:%d', bindAddress: 127.0.0.1, nodeIdRanges: [ { name: all, start: 0, end: 0 } ] }"
         .formatted(port);
+  }
+
+  /** Makes the proxy require the token for every request, from its next start. */
+  void configureToken(String token) throws IOException {
+    Files.writeString(file.resolveSibling("token"), token);
+    var config = Files.readString(file);
+    Files.writeString(file, config.replace("management: {", "management: { tokenFile: token,"));
   }
 
   void addComment() throws IOException {
