@@ -6,7 +6,7 @@ import { openCluster, refreshCluster } from "./cluster.js";
 import { refreshNow, startPolling } from "./live.js";
 import { refreshOverview } from "./overview.js";
 import { byId, emptyState, formatTime, updateChildren } from "./page.js";
-import { showUnapplied } from "./reload.js";
+import { isReloading, showUnapplied } from "./reload.js";
 import { showRoll } from "./roll.js";
 
 const CURRENT_ROLL_PATH = "api/v1/rolls/current";
@@ -52,7 +52,7 @@ async function refreshPage() {
       focusAfterLoad?.();
       focusAfterLoad = undefined;
     }
-    return clusters.some(isChanging);
+    return clusters.some(isChanging) || (!name && isReloading());
   } catch (error) {
     if (name === clusterName) {
       showError(error);

@@ -6,7 +6,7 @@ import { CLUSTERS_PATH, get } from "./api.js";
 import { renderActivity } from "./history.js";
 import { refreshNow } from "./live.js";
 import { announce, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, tag, updateChildren } from "./page.js";
-import { planAndReload, showReloads } from "./reload.js";
+import { planAndReload, refreshReloads } from "./reload.js";
 import { clusterLink, countDisconnects, describeReachable, describeRemovedApiRequests, describeState, findProblems, hasError, renderDrain, renderProblem, stateBadge, upstreamTone } from "./status.js";
 import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
 import { combine, formatLatency, formatRate, formatThroughput, sparkline } from "./traffic.js";
@@ -76,7 +76,7 @@ export async function refreshOverview() {
   updateChildren(byId("totals"), renderTotals());
   showClusters();
   updateChildren(byId("activity"), [renderActivity(clusters)]);
-  await showReloads(byId("reload-body"));
+  await refreshReloads();
   return clusters;
 }
 

@@ -159,6 +159,17 @@ export function table(name, titles, rows) {
   );
 }
 
+/** Renders a table whose rows become cards on a phone, so that no column is off the screen. */
+export function stackedTable(name, titles, rows) {
+  const node = table(name, titles, rows);
+  node.classList.add("stacked");
+  const headers = node.querySelectorAll("th");
+  for (const cell of node.querySelectorAll("td")) {
+    cell.dataset.title = headers[cell.cellIndex].textContent;
+  }
+  return node;
+}
+
 /**
  * Guards a repeated request against out-of-order responses.
  *

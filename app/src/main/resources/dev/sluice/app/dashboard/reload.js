@@ -4,7 +4,8 @@
 import { getOptional, post } from "./api.js";
 import { confirm, showMessage } from "./dialog.js";
 import { renderImpact, renderImpactWarning } from "./impact.js";
-import { byId, element, emptyState, formatCode, formatDuration, latestOnly, muted, notice, table, tag, timeElement, updateChildren } from "./page.js";
+import { refreshNow } from "./live.js";
+import { byId, element, emptyState, formatCode, formatDuration, formatTime, latestOnly, muted, notice, stackedTable, tag, timeElement, updateChildren } from "./page.js";
 import { describeConnections } from "./status.js";
 
 const RELOADS_PATH = "api/v1/reloads/";
@@ -16,18 +17,65 @@ let cachedHistory = {};
 
 const loadLatest = latestOnly();
 
-/** Shows the latest reload in full and earlier ones collapsed. */
-export async function showReloads(body) {
-  const children = await loadLatest(async () => {
-    const last = await getOptional(`${RELOADS_PATH}last`);
-    return last
-      ? [...renderReload(last), ...(await loadHistory(last)).map(renderCollapsed)]
-      : [emptyState("No reloads since the proxy started.", "Edit the configuration file, then choose Reload to preview its effect on clients.")];
-  });
-  if (children) {
-    updateChildren(body, children);
+/** The completed reloads, latest first, and whether the proxy is running another, whoever has started it. */
+let reloads = { completed: [], running: false };
+/** The request that this page waits for: "planning", "applying", or undefined. */
+let step;
+/** The last preview, if it was rejected. The proxy keeps no record of a dry run. */
+let rejectedPlan;
+
+export const isReloading = () => step === "applying" || reloads.running;
+
+const isBusy = () => step !== undefined || reloads.running;
+
+export async function refreshReloads() {
+  reloads = (await loadLatest(loadReloads)) ?? reloads;
+  if (rejectedPlan && Date.parse(reloads.completed[0]?.at) > Date.parse(rejectedPlan.at)) {
+    rejectedPlan = undefined;
   }
+  showReloads();
 }
+
+async function loadReloads() {
+  const last = await getOptional(`${RELOADS_PATH}last`);
+  const known = last ? [last, ...(await loadHistory(last))] : [];
+  return { completed: known.filter((reload) => !isRunning(reload)), running: known.some(isRunning) || (await isRunningAfter(last?.number ?? 0)) };
+}
+
+/** Reloads can end out of order, so the last one to end may not have the highest number. */
+async function isRunningAfter(number) {
+  const next = await getOptional(RELOADS_PATH + (number + 1));
+  return next !== undefined && (isRunning(next) || isRunningAfter(number + 1));
+}
+
+const isRunning = ({ outcome }) => outcome === "running";
+
+/** Shows the latest reload in full and earlier ones collapsed, below what is happening now. */
+function showReloads() {
+  const [last, ...earlier] = reloads.completed;
+  const children = [
+    isReloading() &&
+      element("div", { class: "reload-running notice", "data-state": "initializing" }, element("strong", {}, "A reload is running."), " It may have to wait for clients, for up to drainTimeout."),
+    rejectedPlan && renderRejectedPlan(rejectedPlan),
+    ...(last ? renderReload(last) : []),
+    ...earlier.map(renderCollapsed),
+  ].filter(Boolean);
+  updateChildren(
+    byId("reload-body"),
+    children.length > 0 ? children : [emptyState("No reloads since the proxy started.", "Edit the configuration file, then choose Reload to preview its effect on clients.")],
+  );
+  // A disabled button would lose the focus.
+  byId("reload-plan").setAttribute("aria-disabled", String(isBusy()));
+  updateChildren(byId("reload-plan"), [isReloading() ? "Reloading…" : step === "planning" ? "Checking…" : "Reload…"]);
+}
+
+function setStep(next) {
+  step = next;
+  showReloads();
+}
+
+const renderRejectedPlan = (plan) =>
+  element("div", { class: "rejected-plan" }, notice("error", "The preview at ", timeElement(plan.at), ` has rejected ${plan.source}. Nothing was applied.`), ...renderChanges(plan));
 
 /** The proxy reads all its files to answer, so it is asked less often than for the status. */
 const UNAPPLIED_INTERVAL_MS = 3000;
@@ -40,6 +88,11 @@ export async function showUnapplied() {
   }
   nextUnappliedCheckAt = performance.now() + UNAPPLIED_INTERVAL_MS;
   const { files = [], failures = [] } = (await getOptional("api/v1/unapplied-files")) ?? {};
+  if (rejectedPlan && files.length > 0) {
+    rejectedPlan.hasUnappliedFiles = true;
+  } else if (rejectedPlan?.hasUnappliedFiles) {
+    rejectedPlan = undefined; // The edit was undone.
+  }
   updateChildren(byId("unapplied"), [describeUnapplied(files.join(", "), failures)]);
   byId("unapplied").hidden = files.length === 0;
 }
@@ -52,15 +105,19 @@ function describeUnapplied(names, failures) {
   if (failures.length > 0) {
     return `The proxy has rejected ${names}, and keeps running what it had before. ${remedy}`;
   }
-  return `The proxy does not run the current content of ${names}. Reload, or undo the change.`;
+  const problem = `The proxy does not run the current content of ${names}.`;
+  if (rejectedPlan) {
+    return `${problem} The preview at ${formatTime(rejectedPlan.at)} has rejected the configuration. ${remedy}`;
+  }
+  return `${problem} Reload, or undo the change.`;
 }
 
 async function loadHistory(last) {
   const key = `${last.number} ${last.at}`;
   if (cachedHistory.key !== key) {
     const numbers = Array.from({ length: Math.min(HISTORY_SIZE, last.number - 1) }, (_, index) => last.number - 1 - index);
-    const reloads = await Promise.all(numbers.map((number) => getOptional(RELOADS_PATH + number)));
-    cachedHistory = { key, reloads: reloads.filter((reload) => reload && reload.outcome !== "running") };
+    const earlier = await Promise.all(numbers.map((number) => getOptional(RELOADS_PATH + number)));
+    cachedHistory = { key, reloads: earlier.filter(Boolean) };
   }
   return cachedHistory.reloads;
 }
@@ -72,9 +129,20 @@ const renderCollapsed = (reload) =>
  * Shows the reload plan and applies it if the user confirms. A reload reads the file again, so the
  * plan is shown again if the file changed while the dialog was open.
  *
- * @returns a result message, or undefined if the plan was rejected or the user canceled
+ * @returns a result message, or undefined if the plan was rejected, the user canceled, or a reload is under way
  */
 export async function planAndReload() {
+  if (isBusy()) {
+    return undefined;
+  }
+  try {
+    return await confirmAndApply();
+  } finally {
+    setStep(undefined);
+  }
+}
+
+async function confirmAndApply() {
   let confirmed;
   for (;;) {
     const plan = await loadPlan();
@@ -82,9 +150,9 @@ export async function planAndReload() {
       return undefined;
     }
     if (confirmed && confirmed.configHash === plan.configHash) {
-      const { outcome } = await post("api/v1/reload");
-      return `Reload ${formatCode(outcome)}.`;
+      return apply();
     }
+    setStep(undefined);
     const changed = (plan.virtualClusters ?? []).filter(({ change }) => change !== "unchanged");
     const outdated = confirmed && notice("warning", "The configuration file has changed. Review it again.");
     if (!(await confirm("Reload the configuration?", "Reload", outdated, ...renderPlan(plan, changed)))) {
@@ -94,14 +162,32 @@ export async function planAndReload() {
   }
 }
 
+async function apply() {
+  setStep("applying");
+  refreshNow();
+  try {
+    const reload = await post("api/v1/reload");
+    return isRunning(reload) ? "The reload is still running." : `Reload ${formatCode(reload.outcome)}.`;
+  } finally {
+    // The proxy answers a slow reload before its end, so the button must wait for the latest status.
+    // The next refresh reports an error.
+    await refreshReloads().catch(() => {});
+  }
+}
+
 /** Returns the result of a dry run, or undefined after showing why the configuration was rejected. */
 async function loadPlan() {
+  setStep("planning");
   try {
-    return await post("api/v1/reload?dryRun=true");
+    const plan = await post("api/v1/reload?dryRun=true");
+    rejectedPlan = undefined;
+    return plan;
   } catch (error) {
     if (!error.body?.outcome) {
       throw error;
     }
+    rejectedPlan = error.body;
+    setStep(undefined);
     await showMessage("Cannot apply this configuration", element("p", {}, error.message), ...renderReload(error.body));
     return undefined;
   }
@@ -141,7 +227,7 @@ function renderChanges(reload) {
   return [
     ...(reload.warnings ?? []).map((warning) => element("p", { class: "warning" }, warning)),
     reload.issues?.length > 0 &&
-      table(
+      stackedTable(
         "configuration issues",
         ["line", "key", "problem"],
         reload.issues.map(({ line, column, path, severity, message }) => [
@@ -153,7 +239,7 @@ function renderChanges(reload) {
     reload.sections?.length > 0 &&
       element("p", { class: "failure" }, `These changes require a process restart: ${reload.sections.join(", ")}.`),
     changed.length > 0 &&
-      table(
+      stackedTable(
         "changes by virtual cluster",
         ["virtual cluster", "change", "outcome", "details", "duration", "connections"],
         changed.map(clusterRow),

@@ -114,6 +114,69 @@ class DashboardReloadTest {
   }
 
   @Test
+  void shouldShowRunningReloadAndRefuseAnother() throws Exception {
+    // Holds the request back, and then answers as the proxy does when a reload takes long.
+    browser.evaluate(
+        """
+        {
+          const plainFetch = window.fetch;
+          const running = () => Response.json({ number: 1, outcome: 'running' }, { status: 202 });
+          let accepted = false;
+          window.fetch = async (path, init) => {
+            if (path === 'api/v1/reload') {
+              await new Promise(done => window.accept = done);
+              accepted = true;
+              return running();
+            }
+            return accepted && path === 'api/v1/reloads/1' ? running() : plainFetch(path, init);
+          };
+          window.restoreFetch = () => { window.fetch = plainFetch; };
+        }""");
+    fixture.writeConfig("6s", fixture.basePort());
+    planReload("Reload the configuration?");
+    browser.click("#prompt-confirm");
+
+    browser.awaitText("#reload-body", "A reload is running.");
+    assertThat(browser.text("#reload-plan[aria-disabled=true]")).isEqualTo("Reloading…");
+
+    browser.evaluate("accept()");
+    browser.awaitText("#toast", "The reload is still running.");
+    assertThat(browser.text("#reload-plan[aria-disabled=true]")).isEqualTo("Reloading…");
+
+    fixture.post("/api/v1/reload");
+    browser.evaluate("restoreFetch()");
+    browser.awaitText("#reload-plan[aria-disabled=false]", "Reload…");
+    assertThat(browser.text("#reload-body")).contains("applied").doesNotContain("running");
+  }
+
+  @Test
+  void shouldRememberRejectedPreviewUntilEditIsUndone() throws Exception {
+    browser.resize(390, 844);
+    fixture.writeConfig("soon", fixture.basePort());
+    planReload("Cannot apply this configuration");
+    browser.click("#prompt-cancel");
+
+    assertThat(browser.text("#reload-body")).contains("virtualClusters[0].drainTimeout");
+    browser.awaitText("#unapplied:not([hidden])", "has rejected the configuration");
+    assertThat(browser.overflowing(".table-scroll")).isEmpty();
+    saveScreenshotOfReloads("reload-rejected-phone.png");
+
+    fixture.writeConfig("10s", fixture.basePort());
+    browser.awaitText("#reload-body", "No reloads since the proxy started.");
+  }
+
+  @Test
+  void shouldFitCountsOfReloadOnPhone() throws Exception {
+    browser.resize(390, 844);
+    fixture.writeConfig("6s", fixture.basePort());
+    fixture.post("/api/v1/reload");
+
+    browser.awaitText("#reload-body tbody", "force-closed");
+    assertThat(browser.overflowing(".table-scroll")).isEmpty();
+    saveScreenshotOfReloads("reload-phone.png");
+  }
+
+  @Test
   void shouldGrayOutStoppedProxyAndForgetItsReloads() throws Exception {
     for (var drainTimeout : List.of("6s", "7s")) {
       fixture.writeConfig(drainTimeout, fixture.basePort());
@@ -160,6 +223,11 @@ class DashboardReloadTest {
             "draining → stopped",
             "serving → draining",
             "initializing → serving");
+  }
+
+  private void saveScreenshotOfReloads(String name) throws Exception {
+    browser.pointAt("#reload-body");
+    browser.screenshot(SCREENSHOT_DIR.resolve(name));
   }
 
   private String badgeColor() throws Exception {
