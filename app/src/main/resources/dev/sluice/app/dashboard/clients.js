@@ -4,7 +4,7 @@
 import { clusterPath, get, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { refreshNow } from "./live.js";
-import { byId, clientText, element, emptyState, formatBytes, formatCount, formatDuration, muted, notice, pluralize, showToast, tag, updateChildren } from "./page.js";
+import { byId, clientText, element, emptyState, formatAge, formatBytes, formatCount, formatDuration, muted, notice, pluralize, showToast, tag, updateChildren } from "./page.js";
 import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
 
 const PAGE_SIZE = 20;
@@ -18,7 +18,7 @@ const LONG_LIST = 2500;
 const column = (name, title, render, numeric = false) => ({ name, title, sort: name, numeric, render });
 
 const COLUMNS = [
-  column("clientId", "Client ID", (connection) => [clientText(connection.clientId, "no client ID"), renderRemovedVersions(connection)]),
+  column("clientId", "Client ID", (connection) => [clientText(connection.clientId, "no client ID"), renderLastError(connection), renderRemovedVersions(connection)]),
   column("principal", "Principal", ({ principal, brokerLogin }) => [clientText(principal), brokerLogin && muted(clientText(`as ${brokerLogin}`))]),
   column("address", "Address", ({ address, gateway }) => element("code", { title: `${address} through gateway ${gateway}` }, address)),
   column("software", "Software", ({ softwareName, softwareVersion }) => clientText([softwareName, softwareVersion].filter(Boolean).join(" "))),
@@ -127,6 +127,11 @@ function renderToggles() {
       renderToggle(key, title, by === key, () => changeQuery({ by: by === key ? undefined : key }), { class: "count-by" }),
     ),
   ];
+}
+
+/** A connection keeps its last error, so the age tells a past error from a current one. */
+function renderLastError({ lastError }) {
+  return lastError !== undefined && tag(`${lastError.api}: ${lastError.error}, ${formatAge(lastError.at)} ago`, "warning", `The last error from Kafka, at ${lastError.at}`);
 }
 
 function renderRemovedVersions({ removedApiVersions = [] }) {

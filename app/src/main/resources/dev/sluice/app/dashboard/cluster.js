@@ -9,7 +9,7 @@ import { renderDiagram } from "./diagram.js";
 import { findMarkers, renderHistory } from "./history.js";
 import { announce, byId, element, emptyState, formatAge, muted, notice, updateChildren } from "./page.js";
 import { renderPath } from "./path.js";
-import { describeRemovedApiRequests, describeState, findProblems, renderDisconnects, renderDrain, renderProblem, stateBadge } from "./status.js";
+import { describeRemovedApiRequests, describeState, describeWithTrouble, findProblems, renderDisconnects, renderDrain, renderProblem, renderTrouble, stateBadge } from "./status.js";
 
 /** The name of the virtual cluster that is shown, and what was last seen of it. */
 let shown;
@@ -32,7 +32,7 @@ export async function refreshCluster() {
   if (page !== shown) {
     return [];
   }
-  document.title = `${cluster.name} · ${cluster.state} · Sluice`;
+  document.title = `${cluster.name} · ${cluster.trouble?.summary ?? cluster.state} · Sluice`;
   updateChildren(byId("cluster-header"), renderHeader(cluster));
   updateChildren(byId("path"), renderPath(cluster));
   showCharts(traffic, findMarkers(cluster));
@@ -52,14 +52,15 @@ export async function refreshCluster() {
 const loadConfig = (path) => get(`${path}/config`).catch((error) => ({ error }));
 
 function renderHeader(cluster) {
-  const { name, state, since, reason, recentDisconnects = [] } = cluster;
+  const { name, state, since, reason, trouble, recentDisconnects = [] } = cluster;
   const problems = findProblems(cluster);
   return [
+    trouble && renderTrouble(trouble),
     element(
       "div",
       { class: "page-title" },
       element("h2", {}, name),
-      stateBadge(state, problems),
+      stateBadge(cluster, problems, describeWithTrouble(state, trouble)),
       element("p", { class: "muted" }, `for ${formatAge(since)}${state === "failed" ? "" : ` · ${reason.message}`}`),
       renderActions(cluster),
     ),

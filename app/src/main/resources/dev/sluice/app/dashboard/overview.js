@@ -5,9 +5,9 @@ import { renderActions } from "./actions.js";
 import { CLUSTERS_PATH, get } from "./api.js";
 import { renderActivity } from "./history.js";
 import { refreshNow } from "./live.js";
-import { announce, byId, element, emptyState, formatAge, formatCount, muted, pluralize, showToast, tag, updateChildren } from "./page.js";
+import { announce, byId, element, emptyState, escapeControls, formatAge, formatCount, muted, pluralize, showToast, tag, updateChildren } from "./page.js";
 import { planAndReload, refreshReloads } from "./reload.js";
-import { clusterLink, countDisconnects, describeReachable, describeRemovedApiRequests, describeState, findProblems, hasError, renderDrain, renderProblem, stateBadge, upstreamTone } from "./status.js";
+import { clusterLink, countDisconnects, describeReachable, describeRemovedApiRequests, describeState, describeWithTrouble, findProblems, hasError, renderDrain, renderProblem, renderTrouble, servingTone, stateBadge, upstreamTone } from "./status.js";
 import { clampOffset, renderCells, renderHead, renderPager, renderToggle, RowHold } from "./table.js";
 import { combine, formatLatency, formatRate, formatThroughput, sparkline } from "./traffic.js";
 
@@ -15,12 +15,13 @@ const STATES = ["failed", "draining", "initializing", "serving", "stopped"];
 const UPSTREAM_STATUSES = ["refused", "unreachable", "degraded", "unknown", "healthy"];
 const PAGE_SIZE = 25;
 const MAX_REASONS = 3;
+const MAX_TROUBLES = 5;
 const MAX_BLOCKERS = 2;
 const MAX_ANNOUNCED_CHANGES = 3;
 
 /** The filters besides those by state. */
 const WARNING_FILTERS = {
-  problems: { label: "with problems", matches: ({ problems }) => problems.length > 0 },
+  problems: { label: "with problems", matches: hasProblems },
   removed: {
     label: "with removed API versions",
     title: "Since the proxy started, clients have used API versions that Kafka 4.0 removed (KIP-896)",
@@ -45,7 +46,7 @@ const COLUMNS = [
     value: () => 0,
     render: renderName,
   },
-  { name: "state", title: "State", sort: "state", value: urgency, render: ({ state, since, problems }) => [stateBadge(state, problems), element("small", {}, `for ${formatAge(since)}`)] },
+  { name: "state", title: "State", sort: "state", value: urgency, render: (cluster) => [stateBadge(cluster, cluster.problems), element("small", {}, `for ${formatAge(cluster.since)}`)] },
   { name: "upstream", title: "Upstream", sort: "upstream", value: ({ upstream }) => UPSTREAM_STATUSES.indexOf(upstream?.status), render: renderUpstream },
   {
     name: "connections",
@@ -72,7 +73,9 @@ export async function refreshOverview() {
   const series = new Map(traffic.virtualClusters.map((each) => [each.name, each]));
   announceChanges(status.virtualClusters);
   clusters = status.virtualClusters.map((cluster) => withTraffic(cluster, series.get(cluster.name)));
-  showProxy(status);
+  const troubles = listTroubles(status);
+  showTroubles(troubles);
+  showProxy(status, troubles[0]);
   updateChildren(byId("totals"), renderTotals());
   showClusters();
   updateChildren(byId("activity"), [renderActivity(clusters)]);
@@ -89,22 +92,42 @@ const withTraffic = (cluster, series = {}) => ({
   connectionCounts: series.connections ?? [],
 });
 
-/** Orders by state, and within a state puts errors before warnings before healthy clusters. */
-function urgency({ state, problems }) {
-  const severity = hasError(problems) ? 0 : problems.length > 0 ? 1 : 2;
-  return STATES.indexOf(state) * 3 + severity;
+function hasProblems({ problems, trouble }) {
+  return problems.length > 0 || trouble !== undefined;
 }
 
-function showProxy({ state, ready, reasons }) {
-  byId("proxy").dataset.state = state;
-  byId("proxy").classList.toggle("has-error", clusters.some(({ problems }) => hasError(problems)));
+/** Orders by state, and within a state puts errors before warnings before healthy clusters. */
+function urgency(cluster) {
+  const severity = cluster.trouble?.severity === "error" || hasError(cluster.problems) ? 0 : hasProblems(cluster) ? 1 : 2;
+  return STATES.indexOf(cluster.state) * 3 + severity;
+}
+
+/** Returns the trouble of each virtual cluster, errors first. */
+function listTroubles({ virtualClusters }) {
+  const troubles = virtualClusters.filter(({ trouble }) => trouble).map(({ name, trouble }) => ({ name, ...trouble }));
+  return troubles.sort((a, b) => (b.severity === "error") - (a.severity === "error"));
+}
+
+function showTroubles(troubles) {
+  const omitted = troubles.length - MAX_TROUBLES;
+  updateChildren(byId("troubles"), [
+    ...troubles.slice(0, MAX_TROUBLES).map((trouble) => renderTrouble(trouble, trouble.name)),
+    omitted > 0 && muted(`and ${formatCount(omitted)} more`),
+  ]);
+}
+
+function showProxy({ state, ready, reasons }, worstTrouble) {
   const serving = clusters.filter((cluster) => cluster.state === "serving").length;
   const label = state === "partial" ? `${serving} of ${clusters.length} serving` : state;
-  updateChildren(byId("proxy"), [label]);
+  byId("proxy").dataset.state = state;
+  byId("proxy").dataset.tone = (state === "serving" ? servingTone(worstTrouble, clusters.flatMap(({ problems }) => problems)) : worstTrouble?.severity) ?? "";
+  updateChildren(byId("proxy"), [describeWithTrouble(label, worstTrouble)]);
   // The table shows the details that follow the colon.
   const summary = reasons.length > MAX_REASONS ? `${reasons.length} reasons` : reasons.map((reason) => reason.split(":")[0]).join(", ");
   updateChildren(byId("readiness"), [ready ? "Ready" : `Not ready: ${summary}`]);
-  document.title = `${label} · Sluice`;
+  // Readiness follows only the lifecycle, so "Ready" would reassure in an outage.
+  byId("readiness").hidden = ready && worstTrouble !== undefined;
+  document.title = `${worstTrouble?.summary ?? label} · Sluice`;
 }
 
 /** Announces state changes to screen readers. */
@@ -194,6 +217,7 @@ function renderName(cluster) {
   return [
     clusterLink(cluster.name),
     element("small", { title: addresses }, addresses),
+    cluster.trouble && tag(cluster.trouble.summary, cluster.trouble.severity, escapeControls(cluster.trouble.message)),
     disconnects > 0 && tag(pluralize(disconnects, "failed connection"), undefined, `In the last 5 minutes: ${cluster.recentDisconnects.map(({ summary }) => summary).join(", ")}`),
     cluster.removedApiRequests > 0 && tag("removed API versions", "warning", describeRemovedApiRequests(cluster)),
   ];

@@ -88,9 +88,18 @@ export function findProblems(cluster) {
 
 export const hasError = (problems) => problems.some(({ tone }) => tone === "error");
 
-/** Renders a virtual cluster's state, which is not green while clients cannot get in. */
-export const stateBadge = (state, problems) =>
-  element("span", { class: "badge", "data-state": state, "data-tone": state === "serving" && hasError(problems) && "warning" }, state);
+/** Returns the tone that replaces the green of "serving" while clients fail or cannot get in, or undefined. */
+export const servingTone = (trouble, problems) => trouble?.severity ?? (hasError(problems) ? "warning" : undefined);
+
+export const stateBadge = ({ state, trouble }, problems, label = state) =>
+  element("span", { class: "badge", "data-state": state, "data-tone": state === "serving" && servingTone(trouble, problems) }, label);
+
+/** Returns a badge's text. A virtual cluster stays "serving" in an outage, so that word must not stand alone. */
+export const describeWithTrouble = (label, trouble) => (trouble ? `${label} · ${trouble.summary}` : label);
+
+/** Renders the sentence that says what the clients of a virtual cluster suffer. It can contain a client ID. */
+export const renderTrouble = ({ severity, message }, name) =>
+  element("p", { class: "trouble notice", "data-key": name, "data-tone": severity }, name && clusterLink(name), name && ": ", escapeControls(message));
 
 export const renderProblem = ({ tone, message }) => notice(tone, message);
 

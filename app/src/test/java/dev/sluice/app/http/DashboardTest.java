@@ -2,6 +2,7 @@
 package dev.sluice.app.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.sluice.app.HeadlessBrowser;
@@ -14,7 +15,11 @@ import dev.sluice.proxy.lifecycle.Readiness;
 import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy;
 import dev.sluice.proxy.lifecycle.VirtualClusterFailurePolicy.Serve;
 import dev.sluice.proxy.protocol.Endpoint;
+import dev.sluice.proxy.protocol.MetadataProbeCodec;
+import dev.sluice.proxy.runtime.KafkaFrames;
 import dev.sluice.proxy.runtime.ProxyOperations;
+import dev.sluice.proxy.runtime.StubBroker;
+import dev.sluice.proxy.runtime.TestSocket;
 import dev.sluice.proxy.runtime.config.DrainConfig;
 import dev.sluice.proxy.runtime.config.GatewayConfig;
 import dev.sluice.proxy.runtime.config.GatewayConfig.NodeIdRange;
@@ -27,6 +32,7 @@ import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,10 +40,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -66,6 +79,7 @@ class DashboardTest {
   @AfterEach
   void stopProxy() throws Exception {
     browser.open("about:blank");
+    browser.resize(1280, 900);
     for (var resource : resources.reversed()) {
       resource.close();
     }
@@ -127,7 +141,7 @@ class DashboardTest {
           const original = window.fetch;
           const connection = { id: 1, address: '10.0.0.7:5000', principal: 'alice', brokerLogin: '<b>shop',
               ageMs: 0, requestsInFlight: 0, requestBytes: 0, responseBytes: 0 };
-          window.fetch = async (path, options) => Response.json({
+          window.fetch = async (path, options) => path.includes('/reloads/') ? original(path, options) : Response.json({
             ...await (await original(path, options)).json(),
             ...(path.includes('/connections') ? { total: 1, matched: 1, connections: [connection] } : { loginProblems: ['cannot serve user alice: rejected'] }),
           });
@@ -137,6 +151,103 @@ class DashboardTest {
     browser.awaitText("#cluster-header", "orders cannot serve user alice: rejected");
     browser.awaitText("#clients td.column-principal", "as <b>shop");
     assertThat(browser.text("#clients td.column-principal")).startsWith("alice");
+  }
+
+  @Test
+  void shouldTellFailingWritesFromHarmlessLossOfBrokerOnPhone() throws Exception {
+    int port = LoopbackPorts.consecutive(8);
+    var brokerPorts = List.of(port + 6, port + 7);
+    var writeError = new AtomicReference<>(Errors.NOT_ENOUGH_REPLICAS);
+    startBroker(port + 6, brokerPorts, writeError);
+    browser.resize(390, 844);
+    browser.open(
+        startProxy(
+            List.of(
+                clusterOfTwoBrokers("orders", port, port + 6),
+                clusterOfTwoBrokers("payments", port + 3, port + 6))));
+    browser.awaitText("#counts", "2 serving");
+    var producer = new TestSocket(connect(port + 3));
+
+    produceUntil(producer, () -> browser.text("#troubles").contains("Writes are failing"));
+
+    assertThat(browser.texts("#troubles [data-tone=error]"))
+        .singleElement()
+        .asString()
+        .startsWith("payments: Writes are failing")
+        .contains("NOT_ENOUGH_REPLICAS");
+    assertThat(browser.texts("#troubles [data-tone=warning]"))
+        .containsExactly("orders: 1 of 2 brokers is unreachable.");
+    assertThat(browser.texts("#troubles a")).containsExactly("payments", "orders");
+    assertThat(browser.texts("#clusters a")).containsExactly("payments", "orders");
+    assertThat(browser.text("#proxy[data-tone=error]")).contains("writes failing");
+    assertThat(browser.text("#overview .page-title")).doesNotContain("Ready");
+    assertThat(browser.title()).isEqualTo("writes failing · Sluice");
+    var headlineBottom = "document.getElementById('proxy').getBoundingClientRect().bottom";
+    assertThat(browser.evaluate(headlineBottom).asInt()).isLessThan(844);
+    browser.screenshot(SCREENSHOT_DIR.resolve("trouble-overview.png"));
+
+    browser.click("#troubles a");
+    produceUntil(
+        producer, () -> browser.text("#cluster:not([hidden])").startsWith("Writes are failing"));
+    assertThat(browser.text("#cluster-header .badge[data-tone=error]")).contains("writes failing");
+    assertThat(browser.title()).isEqualTo("payments · writes failing · Sluice");
+    browser.screenshot(SCREENSHOT_DIR.resolve("trouble-cluster.png"));
+    browser.pointAt("#clients");
+    browser.awaitText("#clients .tag", "Produce: NOT_ENOUGH_REPLICAS");
+    assertThat(browser.overflowing("html")).isEmpty();
+    browser.screenshot(SCREENSHOT_DIR.resolve("trouble-connections.png"));
+
+    writeError.set(Errors.NONE);
+    startBroker(port + 7, brokerPorts, writeError);
+    browser.click("#breadcrumb a");
+    produceUntil(producer, () -> browser.title().equals("serving · Sluice"));
+    assertThat(browser.text("#troubles")).isEmpty();
+    assertThat(browser.text("#proxy[data-tone='']")).isEqualTo("serving");
+    assertThat(browser.text("#overview .page-title")).contains("Ready");
+  }
+
+  @Test
+  void shouldNotLookHealthyWhileNoBrokerIsReachable() throws Exception {
+    browser.open(startProxy(List.of(cluster("orders", LoopbackPorts.consecutive(2)))));
+    browser.awaitText("#overview:not([hidden]) td.column-upstream", "unreachable");
+
+    assertThat(browser.title()).isEqualTo("brokers unreachable · Sluice");
+    assertThat(browser.text("#proxy[data-tone=error]")).contains("brokers unreachable");
+    assertThat(browser.text("#overview")).startsWith("orders: ").doesNotContain("Ready");
+  }
+
+  @Test
+  void shouldBoundTroublesAndEscapeClientId() throws Exception {
+    browser.open(startProxy(List.of(cluster("orders", LoopbackPorts.consecutive(2)))));
+    browser.awaitText("#clusters", "orders");
+    browser.evaluate(
+        """
+        {
+          const plainFetch = window.fetch;
+          const message = 'From <b>' + String.fromCodePoint(0x202e) + 'W'.repeat(200);
+          window.fetch = async (path, init) => {
+            if (path !== 'api/v1/virtual-clusters') return plainFetch(path, init);
+            const status = await (await plainFetch(path, init)).json();
+            const virtualClusters = [...'abcdefg'].map(name => ({
+              ...status.virtualClusters[0],
+              name,
+              trouble: { severity: name === 'g' ? 'error' : 'warning', summary: 'reads failing', message },
+            }));
+            return Response.json({ ...status, virtualClusters });
+          };
+          document.dispatchEvent(new Event('visibilitychange'));
+        }""");
+    browser.resize(390, 844);
+    browser.awaitText("#counts", "7 serving");
+
+    assertThat(browser.text("#troubles [data-tone=error]")).startsWith("g: ");
+    assertThat(browser.texts("#troubles a")).containsExactly("g", "a", "b", "c", "d");
+    assertThat(browser.text("#troubles"))
+        .contains("From <b>")
+        .doesNotContain(Character.toString(0x202e))
+        .endsWith("and 2 more");
+    assertThat(browser.title()).contains("reads failing");
+    assertThat(browser.overflowing("html")).isEmpty();
   }
 
   @Test
@@ -170,7 +281,7 @@ class DashboardTest {
     browser.awaitText("#cluster-header", "limits.maxConnectionsPerAddress of 2 is reached");
     connect(port);
     browser.awaitText("[data-key=too_many_connections]", "1 connection in the last 5 minutes");
-    assertThat(browser.text("#cluster-header .badge[data-tone=warning]")).isEqualTo("serving");
+    assertThat(browser.text("#cluster-header .badge[data-tone]")).startsWith("serving");
     assertThat(browser.text("#cluster-header")).doesNotContain("Accepting connections.");
     assertThat(browser.evaluate("fetch('readyz').then(response => response.status)").asInt())
         .isEqualTo(200);
@@ -312,6 +423,46 @@ class DashboardTest {
         .toList();
   }
 
+  /** Starts a broker that advertises all the ports, and answers every request as a write. */
+  private void startBroker(int port, List<Integer> brokerPorts, AtomicReference<Errors> writeError)
+      throws IOException {
+    var metadata = new MetadataResponseData();
+    for (int id = 0; id < brokerPorts.size(); id++) {
+      var broker = new MetadataResponseData.MetadataResponseBroker().setNodeId(id);
+      metadata.brokers().add(broker.setHost("127.0.0.1").setPort(brokerPorts.get(id)));
+    }
+    var metadataFrame =
+        KafkaFrames.response(ApiKeys.METADATA, MetadataProbeCodec.VERSION, 0, metadata);
+    resources.add(
+        new StubBroker(
+            new ServerSocket(port, 100, InetAddress.getLoopbackAddress()),
+            client -> answerWrites(client, writeError),
+            client -> client.write(metadataFrame)));
+  }
+
+  private static void answerWrites(TestSocket client, AtomicReference<Errors> error)
+      throws IOException {
+    for (var frame = client.tryReadFrame(); frame.isPresent(); frame = client.tryReadFrame()) {
+      short code = Objects.requireNonNull(error.get()).code();
+      var partition = new ProduceResponseData.PartitionProduceResponse().setErrorCode(code);
+      var topic = new ProduceResponseData.TopicProduceResponse().setName("topic");
+      var response = new ProduceResponseData();
+      response.responses().add(topic.setPartitionResponses(List.of(partition)));
+      int correlationId = KafkaFrames.correlationIdOfRequest(frame.get());
+      client.write(KafkaFrames.response(ApiKeys.PRODUCE, 9, correlationId, response));
+    }
+  }
+
+  private static void produceUntil(TestSocket producer, Callable<Boolean> condition) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> {
+              producer.write(KafkaFrames.produce(1, -1, 0)).readFrame();
+              return condition.call();
+            });
+  }
+
   private Socket connect(int port) throws IOException {
     var socket = new Socket(InetAddress.getLoopbackAddress(), port);
     resources.add(socket);
@@ -347,6 +498,10 @@ class DashboardTest {
     return "http://127.0.0.1:" + server.port() + "/";
   }
 
+  private static VirtualClusterConfig clusterOfTwoBrokers(String name, int port, int brokerPort) {
+    return cluster(name, "127.0.0.1", port, LimitsConfig.DEFAULT, brokerPort, /* lastNodeId= */ 1);
+  }
+
   private static VirtualClusterConfig cluster(String name, int port) {
     return cluster(name, "127.0.0.1", port);
   }
@@ -357,17 +512,27 @@ class DashboardTest {
 
   private static VirtualClusterConfig cluster(
       String name, String bindAddress, int port, LimitsConfig limits) {
+    return cluster(name, bindAddress, port, limits, /* brokerPort= */ 1, /* lastNodeId= */ 0);
+  }
+
+  private static VirtualClusterConfig cluster(
+      String name,
+      String bindAddress,
+      int port,
+      LimitsConfig limits,
+      int brokerPort,
+      int lastNodeId) {
     var gateway =
         new GatewayConfig(
             "local",
             Optional.of(bindAddress),
             new Endpoint("localhost", port),
-            new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("default", 0, 0))),
+            new NodeRouting.ByPort(port + 1, List.of(new NodeIdRange("default", 0, lastNodeId))),
             "localhost");
     return new VirtualClusterConfig(
         name,
         DrainConfig.ofTimeout(Duration.ofSeconds(1)),
-        List.of(new Endpoint("127.0.0.1", 1)),
+        List.of(new Endpoint("127.0.0.1", brokerPort)),
         List.of(gateway),
         limits,
         List.of(),
