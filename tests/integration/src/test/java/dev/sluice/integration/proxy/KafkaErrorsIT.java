@@ -68,7 +68,8 @@ class KafkaErrorsIT {
       if sys.argv[3]:
           config["api_version"] = tuple(map(int, sys.argv[3].split(".")))
       writes = reads = 0
-      producer = KafkaProducer(**config)
+      # After the first error, its idempotent producer fails every send without asking the broker.
+      producer = KafkaProducer(**config, **({} if sys.argv[3] else {"enable_idempotence": False}))
       for size in (1, 999, 999, 1, 999, 999):
           try:
               producer.send(topic, b"x" * size).get(60)
