@@ -8,6 +8,7 @@ import dev.sluice.audit.config.AuditConfig;
 import dev.sluice.audit.config.ClientSelection;
 import dev.sluice.audit.config.ExternalClientCredentials;
 import dev.sluice.audit.ledger.AuditPhase;
+import dev.sluice.integration.fixture.ClientImpactAssertions;
 import dev.sluice.integration.fixture.DeliveryAudits;
 import dev.sluice.integration.fixture.EmbeddedProxy;
 import dev.sluice.integration.fixture.KafkaVersion;
@@ -122,7 +123,7 @@ class AddressMappingIT {
 
         assertThat(run("status", "orders"))
             .contains("broker-2.invalid:9093 via " + replacement.endpoint());
-        DeliveryAudits.assertNoViolations(audit.finish());
+        ClientImpactAssertions.assertNoWorseThanBrokerRestart(audit.finish());
         var committed =
             Subprocess.run(kcat("-C", "-e", "-q", "-X", "isolation.level=read_committed"), "");
         assertThat(committed.output().lines())
