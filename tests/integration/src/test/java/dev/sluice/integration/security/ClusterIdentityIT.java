@@ -116,6 +116,7 @@ class ClusterIdentityIT {
                   () ->
                       assertThat(run(ExitStatus.WARNING, "status").lines())
                           .filteredOn(line -> line.contains(second.clusterId()))
+                          .filteredOn(line -> line.contains("is unreachable"))
                           .hasSize(LISTENERS.size()));
         } finally {
           first.node(1).start();
