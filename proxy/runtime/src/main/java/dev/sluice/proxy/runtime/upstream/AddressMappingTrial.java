@@ -13,7 +13,8 @@ import java.util.Set;
 
 /**
  * Tries the addresses whose mapping a reload changes, so that a mistyped pair does not replace one
- * that works. A broker that is down at both addresses does not block the reload.
+ * that works. A broker that is down does not block the reload, even if another broker answers at
+ * its current address.
  */
 public final class AddressMappingTrial {
   private final UpstreamCluster current;
@@ -83,7 +84,8 @@ public final class AddressMappingTrial {
     if (!revealsId) {
       return eventLoop.newSucceededFuture(findUnprovenBootstrapServer(address, expected.get()));
     }
-    var metadata = next.readMetadata(address, eventLoop);
+    var known = (sameTarget ? current : next).brokers().addresses();
+    var metadata = next.readMetadata(address, known, eventLoop);
     return NettyFutures.handle(
         metadata,
         eventLoop,
@@ -131,7 +133,7 @@ public final class AddressMappingTrial {
         currentProbe,
         eventLoop,
         _ ->
-            currentProbe.isSuccess()
+            currentProbe.isSuccess() && current.findMisrouting(address) == null
                 ? problem(mappingsOf(next).describe(address) + ": " + reason)
                 : eventLoop.newSucceededFuture(Optional.empty()));
   }

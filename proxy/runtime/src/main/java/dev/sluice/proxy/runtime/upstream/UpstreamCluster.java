@@ -539,8 +539,18 @@ public final class UpstreamCluster {
    * the one that advertises it. A failure names the address.
    */
   Future<ClusterMetadata> readMetadata(Endpoint address, EventLoop eventLoop) {
+    return readMetadata(address, brokers.addresses(), eventLoop);
+  }
+
+  /**
+   * Like {@link #readMetadata(Endpoint, EventLoop)}.
+   *
+   * @param known the last known address of each broker, because metadata omits a stopped broker
+   */
+  Future<ClusterMetadata> readMetadata(
+      Endpoint address, Map<Integer, Endpoint> known, EventLoop eventLoop) {
     var connection = connectorFor(credentials).connect(address, eventLoop);
-    return then(connection, eventLoop, channel -> readMetadataAndClose(channel, address));
+    return then(connection, eventLoop, channel -> readMetadataAndClose(channel, address, known));
   }
 
   /**
@@ -554,33 +564,30 @@ public final class UpstreamCluster {
         eventLoop,
         channel ->
             map(
-                readMetadataAndClose(channel, address),
+                readMetadataAndClose(channel, address, brokers.addresses()),
                 eventLoop,
                 metadata -> verify(BrokerRouteVerifier.of(channel), metadata)));
   }
 
-  private Future<ClusterMetadata> readMetadataAndClose(Channel channel, Endpoint address) {
+  private Future<ClusterMetadata> readMetadataAndClose(
+      Channel channel, Endpoint address, Map<Integer, Endpoint> known) {
     var eventLoop = channel.eventLoop();
     var metadata =
         recover(
             discovery.readMetadata(channel),
             eventLoop,
             cause -> eventLoop.newFailedFuture(noMetadata(address, cause)));
-    return then(metadata, eventLoop, listed -> verifyNodeId(channel, address, listed))
+    return then(metadata, eventLoop, listed -> verifyNodeId(channel, address, listed, known))
         .addListener(_ -> channel.close());
   }
 
   private Future<ClusterMetadata> verifyNodeId(
-      Channel channel, Endpoint address, ClusterMetadata metadata) {
+      Channel channel, Endpoint address, ClusterMetadata metadata, Map<Integer, Endpoint> known) {
     var eventLoop = channel.eventLoop();
-    var nodeIds =
-        metadata.brokers().entrySet().stream()
-            .filter(
-                broker ->
-                    AddressMappings.normalize(broker.getValue())
-                        .equals(AddressMappings.normalize(address)))
-            .map(Map.Entry::getKey)
-            .toList();
+    var listedIds = findIdsAt(address, metadata.brokers());
+    var stopped = new TreeMap<>(known);
+    stopped.keySet().removeAll(metadata.brokers().keySet());
+    var nodeIds = listedIds.isEmpty() ? findIdsAt(address, stopped) : listedIds;
     if (nodeIds.size() != 1 || metadata.clusterId().isEmpty()) {
       misroutedAddresses.remove(address);
       return eventLoop.newSucceededFuture(metadata);
@@ -606,6 +613,14 @@ public final class UpstreamCluster {
           misroutedAddresses.put(address, reason);
           return eventLoop.newFailedFuture(new IOException(reason));
         });
+  }
+
+  private static List<Integer> findIdsAt(Endpoint address, Map<Integer, Endpoint> addresses) {
+    var wanted = AddressMappings.normalize(address);
+    return addresses.entrySet().stream()
+        .filter(broker -> AddressMappings.normalize(broker.getValue()).equals(wanted))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   /**

@@ -63,6 +63,7 @@ class AddressMappingTest {
     private volatile boolean requiresSasl;
     private volatile boolean stalled;
     private volatile int nodeId = -1;
+    private volatile boolean listsSecond = true;
 
     private void serveDiscovery(TestSocket peer) throws IOException {
       if (requiresSasl) {
@@ -88,6 +89,7 @@ class AddressMappingTest {
                   .setNodeId(2)
                   .setHost(SECOND.host())
                   .setPort(SECOND.port()));
+      metadata.brokers().removeIf(broker -> broker.nodeId() == 2 && !listsSecond);
       return metadata;
     }
 
@@ -299,6 +301,31 @@ class AddressMappingTest {
       pairs.put(SECOND, moved.stub.endpoint());
 
       assertRejected(proxy, "another broker than broker 2");
+    }
+  }
+
+  @Test
+  void shouldRejectReloadThatLeadsStoppedBrokersClientsToAnother() throws Exception {
+    first.nodeId = 1;
+    try (var proxy = start(config())) {
+      await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.HEALTHY);
+      second.stub.stopAccepting();
+      first.listsSecond = false;
+      pairs.put(SECOND, first.stub.endpoint());
+
+      assertRejected(proxy, "another broker than broker 2");
+    }
+  }
+
+  @Test
+  void shouldAcceptCorrectedPairWhileItsBrokerIsDown() throws Exception {
+    second.nodeId = 1;
+    try (var proxy = start(config())) {
+      await().until(() -> proxy.status().upstream().status() == UpstreamHealth.Status.DEGRADED);
+      pairs.put(SECOND, new Endpoint("127.0.0.1", FreePorts.allocate()));
+
+      assertThat(awaitResult(proxy.proxy().reload(List.of(config()))).outcome())
+          .isEqualTo(Outcome.APPLIED);
     }
   }
 
