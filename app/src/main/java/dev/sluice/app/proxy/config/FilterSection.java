@@ -91,7 +91,20 @@ record FilterSection(
         value.isPresent()
             ? setting.findUnmetExpectation(value.get())
             : Optional.of(setting.kind().description());
-    expected.ifPresent(node::reject);
+    expected.ifPresent(text -> reject(node, setting, text));
     return expected.isEmpty() ? value : Optional.empty();
+  }
+
+  /** Names the item that spoils a list, if there is one. */
+  private static void reject(ConfigNode node, Setting<?> setting, String expected) {
+    if (setting.kind() == Setting.Kind.STRING_LIST && node.value().isArray() && !node.isSecret()) {
+      for (ConfigNode item : node.items()) {
+        if (setting.findUnmetExpectation(List.of(item.value().asText())).isPresent()) {
+          node.error("must be " + expected + ", but contains " + item.displayValue());
+          return;
+        }
+      }
+    }
+    node.reject(expected);
   }
 }

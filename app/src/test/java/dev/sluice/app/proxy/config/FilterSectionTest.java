@@ -69,6 +69,17 @@ class FilterSectionTest {
   }
 
   @Test
+  void shouldNameWrongItemOfList() {
+    var definition =
+        "filterDefinitions: [ { name: a, type: AuditLog, config: { apis: [ Fetch, Fech ] } } ]\n";
+
+    assertThat(issues(definition, "[ a ]"))
+        .singleElement()
+        .asString()
+        .endsWith("but contains 'Fech'");
+  }
+
+  @Test
   void shouldSuggestClosestTypeForUnknownFilter() {
     assertThat(issues("filterDefinitions: [ { name: a, type: TopicPrefx } ]\n", "[ a ]"))
         .containsExactly(
