@@ -117,7 +117,9 @@ class LegacyApiVersionsIT {
           assertThat(direct).as(name).isPresent();
           assertThat(exchange(proxy.bootstrapServers("plain"), request)).as(name).isEqualTo(direct);
           assertThat(exchange(proxy.bootstrapServers("tenant"), request)).as(name).isEmpty();
-          assertThat(tenantVersions.find(api.id).minVersion()).as(name).isEqualTo(oldestDecodable);
+          // Like Kafka 4, the proxy lists Produce version 0, or librdkafka would not compress.
+          short oldestListed = api == ApiKeys.PRODUCE ? 0 : oldestDecodable;
+          assertThat(tenantVersions.find(api.id).minVersion()).as(name).isEqualTo(oldestListed);
         }
       }
       assertThat(checked).isGreaterThan(25);
