@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import dev.sluice.proxy.runtime.cluster.VirtualClusterStatus;
 import dev.sluice.proxy.runtime.config.VirtualClusterConfig;
 import dev.sluice.proxy.runtime.metrics.RecentErrors;
+import dev.sluice.proxy.runtime.metrics.StalledWrite;
 import dev.sluice.proxy.runtime.upstream.BrokerHealth;
 import dev.sluice.proxy.runtime.upstream.UpstreamHealth;
 import java.time.Duration;
@@ -45,6 +46,7 @@ public record TroubleJson(String severity, String summary, String message) {
                     .impassableGateway()
                     .map(text -> new TroubleJson(ERROR, "clients refused", text)),
                 status.lastingError().map(TroubleJson::of),
+                status.stalledWrite().map(TroubleJson::of),
                 findUnreachable(status.upstream()),
                 findStalledLog(status.config(), logWait))
             .flatMap(Optional::stream)
@@ -68,6 +70,15 @@ public record TroubleJson(String severity, String summary, String message) {
                 lasting.clientId().map(", mostly from "::concat).orElse(""));
     return new TroubleJson(
         lasting.isOutage() ? ERROR : WARNING, writes ? "writes failing" : "reads failing", message);
+  }
+
+  private static TroubleJson of(StalledWrite stall) {
+    var message =
+        "Writes are stalling: a request%s has waited %d s for Kafka."
+            .formatted(
+                stall.clientId().isEmpty() ? "" : " from " + stall.clientId(),
+                stall.waited().toSeconds());
+    return new TroubleJson(WARNING, "writes stalling", message);
   }
 
   private static Optional<TroubleJson> findUnreachable(UpstreamHealth health) {

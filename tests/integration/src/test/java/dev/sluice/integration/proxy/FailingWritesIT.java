@@ -58,6 +58,23 @@ class FailingWritesIT {
 
       kafka.node(3).kill();
       long killedNanos = System.nanoTime();
+      // Kafka holds these writes until their timeout, and meanwhile reports no error.
+      for (int partition = 0; partition < 3; partition++) {
+        var _ = strict.producer().send(new ProducerRecord<>("strict", partition, "key", "value"));
+      }
+      await()
+          .atMost(SluiceProcess.TIMEOUT)
+          .untilAsserted(
+              () -> {
+                strict.send();
+                assertThat(browser.evaluate(FIRST_SCREEN).asText())
+                    .containsPattern("strict[^|]*Writes are (stalling|failing)");
+              });
+      System.out.println(
+          "After "
+              + Duration.ofNanos(System.nanoTime() - killedNanos)
+              + ": "
+              + browser.evaluate(FIRST_SCREEN));
 
       await()
           .atMost(SluiceProcess.TIMEOUT)

@@ -98,6 +98,7 @@ final class VirtualClusterReporter {
         resources.connectionLimiter().findReachedLimits(config.limits()),
         metrics.recentDisconnects().summarize(now),
         metrics.findLastingError(),
+        metrics.findStalledWrite(now),
         generation.flatMap(running -> running.upstream().findImpassableGateway()),
         drainManager.progress(),
         drainManager.lastReport(),

@@ -12,6 +12,7 @@ import dev.sluice.proxy.runtime.login.LoginProblem;
 import dev.sluice.proxy.runtime.login.LoginStatus;
 import dev.sluice.proxy.runtime.metrics.RecentDisconnects;
 import dev.sluice.proxy.runtime.metrics.RecentErrors;
+import dev.sluice.proxy.runtime.metrics.StalledWrite;
 import dev.sluice.proxy.runtime.tls.ServerTlsContext;
 import dev.sluice.proxy.runtime.upstream.DiscoveryStatus;
 import dev.sluice.proxy.runtime.upstream.UpstreamHealth;
@@ -35,6 +36,7 @@ import java.util.SortedSet;
  * @param reachedLimits the connection limits that keep clients out now
  * @param recentDisconnects the recent refusals and abnormal disconnects, by cause
  * @param lastingError the most serious error that the brokers keep sending to clients
+ * @param stalledWrite a recent write that Kafka has left unanswered for long
  * @param impassableGateway why a gateway refuses every client, with the remedy
  * @param drain the progress of the active drain or generation switch
  * @param lastDrain the report of the last completed one
@@ -63,6 +65,7 @@ public record VirtualClusterStatus(
     ConnectionLimiter.ReachedLimits reachedLimits,
     List<RecentDisconnects.Summary> recentDisconnects,
     Optional<RecentErrors.Lasting> lastingError,
+    Optional<StalledWrite> stalledWrite,
     Optional<String> impassableGateway,
     Optional<DrainProgress> drain,
     Optional<DrainReport> lastDrain,

@@ -61,6 +61,7 @@ public final class VirtualClusterMetrics {
   private final Map<ErrorKey, Counter> kafkaErrors = new ConcurrentHashMap<>();
 
   private final RecentDisconnects recentDisconnects = new RecentDisconnects();
+  private volatile @Nullable StalledWrite latestStall;
   private final RecentErrors produceErrors = new RecentErrors(ApiKeys.PRODUCE);
   private final RecentErrors fetchErrors = new RecentErrors(ApiKeys.FETCH);
   private volatile boolean removed;
@@ -187,6 +188,14 @@ public final class VirtualClusterMetrics {
         .max(
             Comparator.comparing(RecentErrors.Lasting::isOutage)
                 .thenComparingLong(RecentErrors.Lasting::percent));
+  }
+
+  public void recordStalledWrite(StalledWrite stall) {
+    latestStall = stall;
+  }
+
+  public Optional<StalledWrite> findStalledWrite(Instant now) {
+    return Optional.ofNullable(latestStall).filter(stall -> stall.isRecent(now));
   }
 
   public void recordFilterRejection() {

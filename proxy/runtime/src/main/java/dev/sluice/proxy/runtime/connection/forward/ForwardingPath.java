@@ -7,6 +7,7 @@ import dev.sluice.proxy.runtime.connection.state.ConnectionState;
 import dev.sluice.proxy.runtime.connection.state.ConnectionTimeouts;
 import dev.sluice.proxy.runtime.connection.state.InFlightRequests;
 import dev.sluice.proxy.runtime.connection.state.SharedConnectionContext;
+import dev.sluice.proxy.runtime.metrics.StalledWrite;
 import io.netty.channel.socket.SocketChannel;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class ForwardingPath {
   private final InFlightRequests inFlight = new InFlightRequests();
   private final LatestFetch latestFetch = new LatestFetch(inFlight);
+  private final WriteStallDetector writeStalls = new WriteStallDetector(inFlight);
   private final ClientInfo clientInfo = new ClientInfo();
   private final ConnectionState state;
   private final ConnectionTimeouts timeouts;
@@ -63,7 +65,8 @@ public final class ForwardingPath {
             filters,
             broker,
             responseWriter,
-            latestFetch);
+            latestFetch,
+            writeStalls);
     requestHandler =
         new RequestHandler(state, inFlight, timeouts, reads, filters, broker, frameReader);
     closer =
@@ -160,10 +163,27 @@ public final class ForwardingPath {
     return closer;
   }
 
-  /** Closes the connection if one of its timeouts has expired. Thread-safe. */
+  /**
+   * Closes the connection if one of its timeouts has expired, and reports a stalled write.
+   * Thread-safe.
+   */
   public void checkTimeouts(long nowNanos, NetworkConfig networkConfig) {
     if (memory.isInUse() || timeouts.mayHaveTimedOut(nowNanos, networkConfig)) {
       state.eventLoop().execute(() -> closer.closeIfTimedOut(nowNanos, networkConfig));
+    }
+    if (writeStalls.needsCheck()) {
+      state.eventLoop().execute(() -> reportStalledWrite(nowNanos));
+    }
+  }
+
+  private void reportStalledWrite(long nowNanos) {
+    var waited = writeStalls.check(nowNanos);
+    // The proxy reads no responses for a client that does not read its own.
+    if (waited.isPresent() && isWaitingForBroker() && state.clientChannel().isWritable()) {
+      var now = state.context().proxy().clock().instant();
+      state
+          .metrics()
+          .recordStalledWrite(new StalledWrite(clientInfo.clientId(), waited.get(), now));
     }
   }
 

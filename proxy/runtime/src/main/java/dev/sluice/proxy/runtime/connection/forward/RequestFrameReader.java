@@ -62,6 +62,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   private final RequestHeaderParser headerParser;
 
   private final LatestFetch latestFetch;
+  private final WriteStallDetector writeStalls;
 
   /** Whether the current frame is a Fetch request, which {@link #latestFetch} copies. */
   private boolean copyingFetch;
@@ -95,7 +96,8 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
       ConnectionFilters filters,
       BrokerConnection broker,
       ResponseWriter responseWriter,
-      LatestFetch latestFetch) {
+      LatestFetch latestFetch,
+      WriteStallDetector writeStalls) {
     this.state = state;
     this.inFlight = inFlight;
     this.clientInfo = clientInfo;
@@ -106,6 +108,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
     this.broker = broker;
     this.responseWriter = responseWriter;
     this.latestFetch = latestFetch;
+    this.writeStalls = writeStalls;
     this.headerParser = new RequestHeaderParser(state.limits().maxFrameSize());
   }
 
@@ -271,6 +274,7 @@ final class RequestFrameReader implements ConnectionFilters.RequestCallback {
   }
 
   private void track(boolean localResponse) {
+    writeStalls.onRequest(headerParser.apiKey());
     inFlight.add(
         headerParser.apiKey(),
         headerParser.apiVersion(),
