@@ -105,6 +105,11 @@ public final class NodeConnection {
 
   public <R extends AbstractResponse> R send(
       AbstractRequest.Builder<?> request, Class<R> responseType) throws IOException {
+    // After a throttled response, the client refuses to send for a while
+    // (NetworkClient.maybeThrottle).
+    if (!NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs)) {
+      throw new IOException("node " + node.id() + " throttles Sluice's requests");
+    }
     long nowMs = Time.SYSTEM.milliseconds();
     var clientRequest =
         client.newClientRequest(node.idString(), request, nowMs, true, timeoutMs, null);

@@ -95,6 +95,9 @@ public final class SyntheticClusterServer implements AutoCloseable {
   /** Brokers that last caught up with the metadata log a minute ago. */
   public final Set<Integer> laggingBrokers = ConcurrentHashMap.newKeySet();
 
+  /** The throttle time in responses to ListOffsets. */
+  public volatile int throttleMs;
+
   /** The offsets of every partition. */
   volatile ReplicationProbe.Offsets offsets = new ReplicationProbe.Offsets(0, 0);
 
@@ -258,7 +261,7 @@ public final class SyntheticClusterServer implements AutoCloseable {
 
   private ApiMessage listOffsets(ListOffsetsRequestData request) {
     boolean consumer = request.replicaId() == ListOffsetsRequest.CONSUMER_REPLICA_ID;
-    var response = new ListOffsetsResponseData();
+    var response = new ListOffsetsResponseData().setThrottleTimeMs(throttleMs);
     for (var topic : request.topics()) {
       var result = new ListOffsetsResponseData.ListOffsetsTopicResponse().setName(topic.name());
       for (var partition : topic.partitions()) {
