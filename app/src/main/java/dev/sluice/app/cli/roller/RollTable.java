@@ -404,7 +404,7 @@ public final class RollTable {
   }
 
   private static String formatHint(RollPlan.ParallelismHint hint) {
-    return "With --max-parallel %d, the %d brokers restart in %s. Use it if the other brokers can carry the load."
+    return "With --max-parallel %d, the %d brokers restart in %s instead of %2$d. Use it if the other brokers can carry the load."
         .formatted(hint.maxParallel(), hint.brokerCount(), formatBatchCount(hint.batchCount()));
   }
 

@@ -245,7 +245,7 @@ class RollTableTest {
     assertThat(
             RollTable.format(new RollPlan(done, List.of(), List.of(), hint, List.of()), List.of())
                 .getLast())
-        .startsWith("With --max-parallel 2, the 6 brokers restart in 3 batches.");
+        .startsWith("With --max-parallel 2, the 6 brokers restart in 3 batches instead of 6.");
   }
 
   @Test

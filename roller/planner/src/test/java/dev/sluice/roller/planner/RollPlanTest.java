@@ -134,14 +134,16 @@ class RollPlanTest {
   }
 
   @Test
-  void shouldSuggestRackSizedBatchesOnlyWhenPolicyIsTheLimit() {
-    var generator = new ReplicaPlacementGenerator(6, 1);
+  void shouldSuggestRackSizedBatchesOnlyIfTheyHalveTheRoll() {
+    var generator = new ReplicaPlacementGenerator(9, 1);
     var rackAware = generator.snapshot(generator.rackAware(600, 3, 3, 2, 0));
     var random = generator.snapshot(generator.random(600, 3, 2));
+    var six = new ReplicaPlacementGenerator(6, 1);
 
-    assertThat(hint(rackAware, RollPolicy.DEFAULT)).contains(new RollPlan.ParallelismHint(2, 6, 4));
+    assertThat(hint(rackAware, RollPolicy.DEFAULT)).contains(new RollPlan.ParallelismHint(3, 9, 4));
     assertThat(hint(rackAware, PARALLEL)).isEmpty();
     assertThat(hint(random, RollPolicy.DEFAULT)).isEmpty();
+    assertThat(hint(six.snapshot(six.rackAware(600, 3, 3, 2, 0)), RollPolicy.DEFAULT)).isEmpty();
   }
 
   @Test

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  * @param nextDecision the current decision, which may be a halt even if there are steps
  * @param steps the steps in execution order
  * @param blocked the nodes that require an action but are in no step
- * @param parallelismHint present if brokers restart one at a time only because of the policy
+ * @param parallelismHint present if only the policy keeps the brokers from needing half the batches
  * @param warnings the nodes that may stay down, the offline log directories and unavailable
  *     partitions that the cluster has now, and the hosts that a hook could take down unchecked
  */

@@ -288,8 +288,7 @@ public final class RollPlanBuilder {
   }
 
   /**
-   * Returns a value for {@code maxParallel} that restarts the brokers in fewer batches, if any
-   * does.
+   * Returns a value for {@code maxParallel} that at least halves the brokers' batches, if any does.
    *
    * @param trialCount the number of other brokers that restart alone before these brokers
    */
@@ -299,7 +298,7 @@ public final class RollPlanBuilder {
     int rackSize = Math.ceilDiv(brokerCount, TYPICAL_RACK_COUNT);
     int[] largestBatch = BatchSolver.solve(partitions.batchConstraints(ids, rackSize)).getFirst();
     int batchCount = predictBatches(partitions, ids, largestBatch.length).size();
-    if (batchCount >= ids.size()) {
+    if (2 * (trialCount + batchCount) > trialCount + ids.size()) {
       return Optional.empty();
     }
     return Optional.of(
