@@ -38,6 +38,7 @@ public final class AdminClients implements AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration PROTOCOL_CHECK_DELAY = Duration.ofSeconds(2);
+  private static final Duration PORT_CHECK_DELAY = Duration.ofMillis(200);
 
   /** Outlasts the request timeout, so that one frozen controller does not fail the attempt. */
   private static final Duration CONTROLLER_TRIAL_TIMEOUT = Duration.ofSeconds(5);
@@ -350,6 +351,16 @@ public final class AdminClients implements AutoCloseable {
     } catch (KafkaException _) {
       return false;
     }
+  }
+
+  /** Returns whether nothing listens at any bootstrap address of the brokers or controllers. */
+  public boolean areAllPortsClosed() throws InterruptedException {
+    if (brokersRespond(PORT_CHECK_DELAY)) {
+      return false;
+    }
+    return Stream.of(brokers, controllers)
+        .flatMap(client -> client.bootstrapAddresses().stream())
+        .allMatch(ClosedPortProbe::isClosed);
   }
 
   /** Returns whether any broker responds, even with an error. */

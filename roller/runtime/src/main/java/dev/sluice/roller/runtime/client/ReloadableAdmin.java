@@ -102,6 +102,10 @@ final class ReloadableAdmin {
     return client.config();
   }
 
+  synchronized List<String> bootstrapAddresses() {
+    return List.copyOf(bootstrapAddresses);
+  }
+
   /**
    * Adds bootstrap addresses. No request may be in flight.
    *

@@ -76,16 +76,24 @@ public final class RollSession implements AutoCloseable {
 
   private static String fetchClusterId(AdminClients adminClients, String servers)
       throws IOException, InterruptedException {
+    String prefix = "Cannot fetch the cluster ID from " + servers + ": ";
+    String listSeveral =
+        " List several bootstrap servers, separated by commas, in case one is stopped.";
+    if (adminClients.areAllPortsClosed()) {
+      throw new ClusterUnreachableException(
+          prefix
+              + "connection refused. Check the address, and that Kafka is running."
+              + listSeveral);
+    }
     try {
       return adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
     } catch (ExecutionException e) {
       String message =
-          "Cannot fetch the cluster ID from %s: %s. Check the address and the client settings (--command-config or kafka.propertiesFile)."
-              .formatted(servers, e.getMessage());
+          prefix
+              + e.getMessage()
+              + ". Check the address and the client settings (--command-config or kafka.propertiesFile).";
       if (AdminClients.isTimeout(e)) {
-        throw new ClusterUnreachableException(
-            message
-                + " List several bootstrap servers, separated by commas, in case one is stopped.");
+        throw new ClusterUnreachableException(message + listSeveral);
       }
       throw new IOException(message, e);
     }
@@ -161,7 +169,8 @@ public final class RollSession implements AutoCloseable {
       return Optional.empty();
     }
     try (var clients = openAdminClients(environment, servers)) {
-      return clients.brokersRespond(FALLBACK_DELAY) ? Optional.empty() : inventory;
+      boolean responds = !clients.areAllPortsClosed() && clients.brokersRespond(FALLBACK_DELAY);
+      return responds ? Optional.empty() : inventory;
     } catch (ClusterUnreachableException _) {
       return inventory;
     }
