@@ -14,6 +14,7 @@ import dev.sluice.audit.ledger.AuditMetric;
 import dev.sluice.audit.ledger.AuditPhase;
 import dev.sluice.audit.ledger.IntervalIncidents;
 import dev.sluice.integration.fixture.DeliveryAudits;
+import dev.sluice.integration.fixture.JavaClients;
 import dev.sluice.integration.fixture.KafkaVersion;
 import dev.sluice.integration.fixture.RollScript;
 import dev.sluice.integration.fixture.SecuredCluster;
@@ -25,13 +26,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.PatternType;
@@ -43,24 +44,36 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Measures what clients see while three brokers are restarted by {@code sluice roll run}, and by a
- * script that waits for each broker's port and then for the ISR. It runs only when it is named, and
- * asserts no duration.
+ * Measures what clients see while three brokers with 1,500 partitions are restarted by {@code
+ * sluice roll run}, and by a script that waits for each broker's port and for the ISR, and then
+ * elects the preferred leaders. It runs only when it is named, and asserts no duration.
  *
- * <p>The system properties {@code clients}, {@code rate}, {@code backoffs} and {@code kafka} select
- * the audit's clients, the records per second of each producer, the values of {@code
- * replica.fetch.backoff.ms} and the {@link KafkaVersion}.
+ * <p>The system properties {@code clients}, {@code rate}, {@code rounds}, {@code backoffs} and
+ * {@code kafka} select the audit's clients, their rate, the number of rolls with each tool, the
+ * values of {@code replica.fetch.backoff.ms} and the {@link KafkaVersion}.
  */
 @Isolated
 @SuppressWarnings("NullAway.Init") // The test method starts the cluster and the audit.
 class RollImpactBenchmark {
 
   private static final List<Integer> BROKERS = List.of(1, 2, 3);
+  private static final String SLUICE = "Sluice";
+  private static final String SCRIPT = "script";
   private static final String APP = "app";
   private static final String ROLLER = "roller";
-  private static final LoadProfile LOAD = new LoadProfile(Integer.getInteger("rate", 10), 200);
+  private static final int ROUNDS = Integer.getInteger("rounds", 2);
+  private static final int IDLE_TOPICS = 24;
+  private static final int IDLE_TOPIC_PARTITIONS = 50;
+
+  /** The producers share these partitions. */
+  private static final int BUSY_PARTITIONS = 300;
+
+  /** The records per second of each producer. Far more would overload two cores. */
+  private static final int RATE = Integer.getInteger("rate", 60);
+
+  private static final double MIN_SHARE_OF_RATE = 0.9;
   private static final ClientSelection CLIENTS =
-      ClientSelection.parse(System.getProperty("clients", "java-idempotent,java-classic,others"));
+      ClientSelection.parse(System.getProperty("clients", "java-idempotent,java-classic"));
 
   /** How long a period is watched if nothing else ends it. */
   private static final Duration WATCH_TIME = Duration.ofSeconds(10);
@@ -76,9 +89,11 @@ class RollImpactBenchmark {
 
   private record Library(String name, String producer, String consumer) {}
 
-  /** The statistics by client, for each time that a period occurred. */
-  private final Map<Period, List<Map<String, IntervalIncidents>>> samples =
-      new EnumMap<>(Period.class);
+  /** The statistics by client, for one time that a period occurred. */
+  private record Sample(String tool, Period period, Map<String, IntervalIncidents> byClient) {}
+
+  private final List<Sample> samples = new ArrayList<>();
+  private String tool = SLUICE;
 
   private Period period = Period.STEADY;
   private SecuredCluster cluster;
@@ -95,12 +110,18 @@ class RollImpactBenchmark {
   void shouldMeasureImpactOnClients(String backoffMs) throws Exception {
     try (var startedCluster = startCluster(backoffMs)) {
       cluster = startedCluster;
+      createIdleTopics();
       try (var startedAudit = DeliveryAudits.start(auditConfig())) {
         audit = startedAudit;
         audit.enterPhase(AuditPhase.EVENT);
         var title = "replica.fetch.backoff.ms=" + backoffMs + ", ";
-        measure(title + "sluice roll run", this::rollWithSluice);
-        measure(title + "script", this::rollWithScript);
+        assertFullRate();
+        // The tools take turns, because the speed of a shared machine drifts.
+        for (int round = 0; round < ROUNDS; round++) {
+          measure(SLUICE, this::rollWithSluice);
+          measure(SCRIPT, this::rollWithScript);
+        }
+        print(title);
         measureCostOfDeadBroker(title);
         assertThat(audit.finish().total(AuditMetric.LOST)).isZero();
       }
@@ -115,6 +136,24 @@ class RollImpactBenchmark {
         config ->
             RollScript.withBenchmarkSettings(config)
                 .withProperty("replica.fetch.backoff.ms", backoffMs));
+  }
+
+  private void createIdleTopics() throws Exception {
+    for (int i = 0; i < IDLE_TOPICS; i++) {
+      var topic = new NewTopic("idle-" + i, IDLE_TOPIC_PARTITIONS, (short) BROKERS.size());
+      getResult(cluster.admin().createTopics(List.of(topic)).all());
+      JavaClients.awaitTopicOnAllBrokers(cluster.admin(), topic.name());
+    }
+  }
+
+  /** The audit lowers its rate on an overloaded machine, which would shorten every pause. */
+  private void assertFullRate() throws InterruptedException {
+    long before = audit.sentCount();
+    watch();
+    double expected = WATCH_TIME.toSeconds() * RATE * libraries().size();
+    assertThat((audit.sentCount() - before) / expected)
+        .as("the share of the rate that the audit sustains")
+        .isGreaterThan(MIN_SHARE_OF_RATE);
   }
 
   private AuditConfig auditConfig() throws Exception {
@@ -132,7 +171,8 @@ class RollImpactBenchmark {
         .withDirectBootstrapServers(cluster.kafka().bootstrapServers())
         .withClients(CLIENTS)
         .withClientsDir(DeliveryAudits.CLIENTS_DIR)
-        .withLoad(LOAD)
+        .withPartitions(BUSY_PARTITIONS / libraries().size())
+        .withLoad(new LoadProfile(RATE, 200))
         .withClientConfigs(cluster.clientConfig(APP))
         .withSecurity(
             new ExternalClientCredentials(
@@ -148,14 +188,11 @@ class RollImpactBenchmark {
     void run() throws Exception;
   }
 
-  private void measure(String title, Roll roll) throws Exception {
+  private void measure(String name, Roll roll) throws Exception {
     var _ = DeliveryAudits.awaitProgress(audit);
-    samples.clear();
-    watch();
+    tool = name;
     roll.run();
-    watch();
     enter(Period.STEADY);
-    print(title);
   }
 
   /**
@@ -197,15 +234,14 @@ class RollImpactBenchmark {
     }
   }
 
-  /** The final preferred leader election simulates Kafka's automatic leader rebalance. */
   private void rollWithScript() throws Exception {
     for (int id : BROKERS) {
       restart(id);
       awaitPort(id);
       RollScript.awaitFullIsr(cluster.admin());
+      getResult(cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions());
+      watch(); // As Sluice does. The next stop would otherwise overlap with this election.
     }
-    watch();
-    getResult(cluster.admin().electLeaders(ElectionType.PREFERRED, null).partitions());
   }
 
   private void restart(int id) {
@@ -257,7 +293,7 @@ class RollImpactBenchmark {
 
   /** Attributes what has happened since the previous call to the period that ends. */
   private void enter(Period next) {
-    samples.computeIfAbsent(period, _ -> new ArrayList<>()).add(audit.takeIntervalStats());
+    samples.add(new Sample(tool, period, audit.takeIntervalStats()));
     period = next;
   }
 
@@ -270,37 +306,64 @@ class RollImpactBenchmark {
         .toList();
   }
 
+  /** Prints medians of the restarts, with each restart's figure in parentheses, and totals. */
   private void print(String title) {
-    System.out.println(title);
+    System.out.println(title + ROUNDS * BROKERS.size() + " restarts with each tool");
     System.out.println(
-        "| Library | Period | Failed sends | Rebalances | Warnings | Slowest send in each (s) | Slowest delivery in each (s) |");
+        "| Library | Tool | Slowest send (s) | At the stop | At the return | Slowest delivery (s) | Sends above 1 s | Failed sends | Rebalances | Warnings |");
     for (var library : libraries()) {
-      samples.forEach(
-          (name, intervals) -> {
-            var producer = intervals.stream().map(it -> it.get(library.producer())).toList();
-            var consumer = intervals.stream().map(it -> it.get(library.consumer())).toList();
-            System.out.printf(
-                "| %s | %s | %d | %d | %d | %s | %s |%n",
-                library.name(),
-                name.name().toLowerCase(Locale.ROOT),
-                count(producer, AuditMetric.EXCEPTIONS),
-                count(consumer, AuditMetric.REBALANCES),
-                count(producer, AuditMetric.WARNINGS, AuditMetric.ERRORS)
-                    + count(
-                        consumer, AuditMetric.WARNINGS, AuditMetric.ERRORS, AuditMetric.EXCEPTIONS),
-                latencies(producer),
-                latencies(consumer));
-          });
+      for (String name : samples.stream().map(Sample::tool).distinct().toList()) {
+        var stops = statsOf(name, Period.STOP, library.producer());
+        var returns = statsOf(name, Period.RETURN, library.producer());
+        var readsAtStops = statsOf(name, Period.STOP, library.consumer());
+        var readsAtReturns = statsOf(name, Period.RETURN, library.consumer());
+        var producer = Stream.concat(stops.stream(), returns.stream()).toList();
+        var consumer = Stream.concat(readsAtStops.stream(), readsAtReturns.stream()).toList();
+        System.out.printf(
+            "| %s | %s | %s | %s | %s | %s | %d | %d | %d | %d |%n",
+            library.name(),
+            name,
+            slowest(stops, returns),
+            slowest(stops, stops),
+            slowest(returns, returns),
+            slowest(readsAtStops, readsAtReturns),
+            producer.stream().mapToLong(IntervalIncidents::slowRecords).sum(),
+            count(producer, AuditMetric.EXCEPTIONS),
+            count(consumer, AuditMetric.REBALANCES),
+            count(producer, AuditMetric.WARNINGS, AuditMetric.ERRORS)
+                + count(
+                    consumer, AuditMetric.WARNINGS, AuditMetric.ERRORS, AuditMetric.EXCEPTIONS));
+      }
     }
+  }
+
+  private List<IntervalIncidents> statsOf(String name, Period wanted, String client) {
+    return samples.stream()
+        .filter(sample -> sample.tool().equals(name) && sample.period() == wanted)
+        .map(sample -> sample.byClient().get(client))
+        .toList();
   }
 
   private static long count(List<IntervalIncidents> intervals, AuditMetric... metrics) {
     return intervals.stream().flatMapToLong(it -> Stream.of(metrics).mapToLong(it::count)).sum();
   }
 
-  private static String latencies(List<IntervalIncidents> intervals) {
-    return intervals.stream()
-        .map(it -> String.format(Locale.ROOT, "%.2f", it.maxLatency().toMillis() / 1e3))
-        .collect(Collectors.joining(" "));
+  /** Takes two periods of each restart, and describes the highest latency of each restart. */
+  private static String slowest(List<IntervalIncidents> first, List<IntervalIncidents> second) {
+    List<Long> millis = new ArrayList<>();
+    for (int i = 0; i < first.size(); i++) {
+      millis.add(
+          Math.max(first.get(i).maxLatency().toMillis(), second.get(i).maxLatency().toMillis()));
+    }
+    List<Long> sorted = millis.stream().sorted().toList();
+    long median = (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
+    return seconds(median)
+        + millis.stream()
+            .map(RollImpactBenchmark::seconds)
+            .collect(Collectors.joining(" ", " (", ")"));
+  }
+
+  private static String seconds(long millis) {
+    return String.format(Locale.ROOT, "%.2f", millis / 1e3);
   }
 }

@@ -23,6 +23,7 @@ public final class ClientIncidents {
   private final Map<AuditPhase, Stats> statsByPhase = new EnumMap<>(AuditPhase.class);
   private Stats intervalStats = new Stats();
   private long maxIntervalLatencyNanos;
+  private long slowIntervalRecords;
   private AuditPhase currentPhase = AuditPhase.WARM_UP;
   private long lastProgressNanos = NEVER;
   private boolean stopped;
@@ -72,6 +73,9 @@ public final class ClientIncidents {
   /** Records the time from a record's send to its acknowledgement or its first delivery. */
   synchronized void recordLatency(long nanos) {
     maxIntervalLatencyNanos = Math.max(maxIntervalLatencyNanos, nanos);
+    if (nanos > IntervalIncidents.SLOW_LATENCY.toNanos()) {
+      slowIntervalRecords++;
+    }
   }
 
   /** Ends the current pause and ignores later ones. Called when the load stops. */
@@ -111,7 +115,9 @@ public final class ClientIncidents {
         new IntervalIncidents(
             new TreeMap<>(intervalStats.incidentsByMessage),
             Duration.ofNanos(intervalStats.longestPauseNanos),
-            Duration.ofNanos(maxIntervalLatencyNanos));
+            Duration.ofNanos(maxIntervalLatencyNanos),
+            slowIntervalRecords);
+    slowIntervalRecords = 0;
     intervalStats = new Stats();
     maxIntervalLatencyNanos = 0;
     return snapshot;

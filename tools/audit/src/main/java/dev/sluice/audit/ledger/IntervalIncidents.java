@@ -14,9 +14,15 @@ import java.util.TreeMap;
  * @param longestPause the longest time without any progress that ended in the interval
  * @param maxLatency the longest time from a send until a producer got the acknowledgement, or a
  *     consumer got the record. Unlike the pause, it shows a stall of only one partition.
+ * @param slowRecords the number of records for which that time exceeded {@link #SLOW_LATENCY}
  */
 public record IntervalIncidents(
-    SortedMap<String, Long> incidentsByMessage, Duration longestPause, Duration maxLatency) {
+    SortedMap<String, Long> incidentsByMessage,
+    Duration longestPause,
+    Duration maxLatency,
+    long slowRecords) {
+
+  public static final Duration SLOW_LATENCY = Duration.ofSeconds(1);
 
   public IntervalIncidents {
     incidentsByMessage = Collections.unmodifiableSortedMap(new TreeMap<>(incidentsByMessage));

@@ -61,6 +61,15 @@ class ClientIncidentsTest {
   }
 
   @Test
+  void shouldCountSlowRecordsOfEachInterval() {
+    incidents.recordLatency(millis(1_000));
+    incidents.recordLatency(millis(1_001));
+
+    assertThat(incidents.takeIntervalStats().slowRecords()).isEqualTo(1);
+    assertThat(incidents.takeIntervalStats().slowRecords()).isZero();
+  }
+
+  @Test
   void shouldLimitDistinctMessages() {
     for (int i = 0; i < 1_000; i++) {
       incidents.record(AuditMetric.WARNINGS, "kind " + i);
