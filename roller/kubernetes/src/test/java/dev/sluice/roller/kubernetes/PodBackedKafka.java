@@ -21,6 +21,7 @@ import dev.sluice.roller.planner.snapshot.ReplicationStatus;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
 import dev.sluice.roller.planner.snapshot.StartupConfig;
 import dev.sluice.roller.runtime.ClusterStateSource;
+import dev.sluice.roller.runtime.Elections;
 import dev.sluice.roller.runtime.RollActionExecutor;
 import dev.sluice.roller.runtime.StepExecutor;
 import dev.sluice.roller.runtime.model.Observation;
@@ -37,7 +38,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.apache.kafka.common.TopicPartition;
 
 /**
  * Simulates brokers that share one partition and are healthy exactly when their pods are ready.
@@ -139,7 +139,7 @@ final class PodBackedKafka implements ClusterStateSource, RollActionExecutor {
   }
 
   @Override
-  public void electPreferredLeaders(List<TopicPartition> partitions) {}
+  public void electPreferredLeaders(Elections elections) {}
 
   @Override
   public List<String> logTail(int nodeId) {

@@ -38,6 +38,7 @@ import dev.sluice.roller.planner.snapshot.Reassignments;
 import dev.sluice.roller.planner.snapshot.ServerInfo;
 import dev.sluice.roller.planner.snapshot.StartupConfig;
 import dev.sluice.roller.planner.snapshot.StorageReport;
+import dev.sluice.roller.runtime.Elections;
 import dev.sluice.roller.runtime.RollActionExecutor;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.RollLoop;
@@ -61,7 +62,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -469,7 +469,7 @@ class RollControllerHaltTest {
     }
 
     @Override
-    public void electPreferredLeaders(List<TopicPartition> partitions) {}
+    public void electPreferredLeaders(Elections elections) {}
 
     @Override
     public List<String> logTail(int nodeId) {

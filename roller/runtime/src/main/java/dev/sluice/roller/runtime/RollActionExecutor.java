@@ -3,7 +3,6 @@ package dev.sluice.roller.runtime;
 
 import dev.sluice.roller.planner.config.ConfigOperation;
 import java.util.List;
-import org.apache.kafka.common.TopicPartition;
 
 /** Applies the planner's decisions to a cluster. Use only on the roll thread. */
 public interface RollActionExecutor {
@@ -28,8 +27,8 @@ public interface RollActionExecutor {
     return List.of();
   }
 
-  /** Runs a preferred leader election for the partitions on a best-effort basis. */
-  void electPreferredLeaders(List<TopicPartition> partitions) throws InterruptedException;
+  /** Runs as many of the elections as fit before the next observation, on a best-effort basis. */
+  void electPreferredLeaders(Elections elections) throws InterruptedException;
 
   /** Returns the last lines of a node's log, for diagnosing a failed restart. */
   List<String> logTail(int nodeId);

@@ -24,8 +24,6 @@ import dev.sluice.roller.planner.pod.RevisionHistory;
 import dev.sluice.roller.planner.policy.MaintenanceWindow;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
-import dev.sluice.roller.planner.snapshot.PartitionCursor;
-import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import java.time.Duration;
@@ -34,12 +32,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,9 +43,6 @@ import org.slf4j.LoggerFactory;
  * <p>Call {@link #run} only once. {@link #stopAfterBatch} may be called from any thread.
  */
 public final class RollLoop {
-
-  /** The most leader elections in one request. Any others follow after the next observation. */
-  private static final int MAX_ELECTIONS = 10_000;
 
   /**
    * How often to check, between two observations, whether a command or hook has ended. The check is
@@ -159,7 +150,9 @@ public final class RollLoop {
           return completeWithHalt(halt, history);
         }
         case RollDecision.Wait wait -> {
-          electPreferredLeaders(snapshot, wait);
+          Duration pause = scheduler.nextPause(wait, elapsedSince(startNanos));
+          long pauseStartNanos = System.nanoTime();
+          executor.electPreferredLeaders(Elections.of(snapshot, wait));
           history = history.after(wait);
           save(history, now);
           if (canStopDuring(wait) && shouldStop(now, followsSchedule(wait, history))) {
@@ -168,7 +161,8 @@ public final class RollLoop {
           if (stopRequested && isLongWatch(wait)) {
             return complete(stopped(snapshot, wait, initialHistory, history), now);
           }
-          pause(scheduler.nextPause(wait, elapsedSince(startNanos)), history);
+          // The time of the elections counts as part of the pause.
+          pause(pause.minus(elapsedSince(pauseStartNanos)), history);
         }
         case RollDecision.Execute batch -> {
           // Journal the nodes that have just passed their checks. They then need not pass again if
@@ -376,49 +370,6 @@ public final class RollLoop {
       journal.saveManagedConfigs(history.managedConfigs());
     }
     journal.checkpoint(history, now);
-  }
-
-  /**
-   * Moves leadership back to the changed brokers that cannot pass their checks without it. An
-   * election also brings back a single-replica partition that Kafka leaves offline after its
-   * directory ID has changed.
-   */
-  private void electPreferredLeaders(ClusterSnapshot snapshot, RollDecision.Wait wait)
-      throws InterruptedException {
-    Set<Integer> awaitingLeadership = nodesAwaiting(wait, Check.LEADERSHIP);
-    Set<Integer> awaitingLogs = nodesAwaiting(wait, Check.STORAGE, Check.OFFLINE_PARTITIONS);
-    if (awaitingLeadership.isEmpty() && awaitingLogs.isEmpty()) {
-      return;
-    }
-    PartitionTable table = snapshot.partitions().toOptional().orElse(PartitionTable.EMPTY);
-    List<TopicPartition> elections = new ArrayList<>();
-    table.forEach(
-        partition -> {
-          if (elections.size() < MAX_ELECTIONS
-              && needsElection(partition, awaitingLeadership, awaitingLogs)) {
-            elections.add(new TopicPartition(partition.topic(), partition.partition()));
-          }
-        });
-    executor.electPreferredLeaders(elections);
-  }
-
-  private static boolean needsElection(
-      PartitionCursor partition, Set<Integer> awaitingLeadership, Set<Integer> awaitingLogs) {
-    int preferredId = partition.replica(0);
-    if (partition.isOffline()) {
-      // Kafka leaves a partition with one replica offline if the ID of its directory changes, as it
-      // does when a missing volume comes back (ReplicationControlManager.LeaderAcceptor). An
-      // election brings the partition online.
-      return partition.replicaCount() == 1 && awaitingLogs.contains(preferredId);
-    }
-    return partition.awaitsPreferredLeader(preferredId) && awaitingLeadership.contains(preferredId);
-  }
-
-  private static Set<Integer> nodesAwaiting(RollDecision decision, Check... checks) {
-    return decision.nodes().stream()
-        .filter(node -> Stream.of(checks).anyMatch(node::awaits))
-        .map(NodeAssessment::nodeId)
-        .collect(Collectors.toSet());
   }
 
   /**

@@ -217,7 +217,9 @@ public final class FakeRollCluster implements ClusterStateSource, RollActionExec
   }
 
   @Override
-  public void electPreferredLeaders(List<TopicPartition> partitions) {
+  public void electPreferredLeaders(Elections elections) {
+    List<TopicPartition> partitions = new ArrayList<>(elections.offline());
+    elections.byBroker().values().forEach(partitions::addAll);
     partitions.forEach(partition -> actions.add("elect " + partition));
     if (partitions.contains(new TopicPartition("unreplicated", 0))) {
       unreplicatedOffline = !isUp(2);

@@ -62,6 +62,11 @@ public final class RollSimulation implements Simulation {
   /** Each condition that needs an operator occurs in one of this many seeds. */
   private static final int HALT_SEED_INTERVAL = 50;
 
+  /** In three of this many seeds, a broker gets back only one partition for each observation. */
+  private static final int SLICE_SEED_INTERVAL = 19;
+
+  private static final Set<Integer> SLICE_SEED_REMAINDERS = Set.of(3, 4, 16);
+
   private final Trace trace = new Trace();
   private final VirtualTime time = new VirtualTime();
   private final SimKafkaCluster cluster;
@@ -95,6 +100,9 @@ public final class RollSimulation implements Simulation {
             random, onlyTrouble || lastDigit == BAD_LEADERS || seed % CALM_SEED_INTERVAL == 3);
     cluster = new SimKafkaCluster(faults, random, time, trace);
     cluster.hasOnlyBackgroundTrouble = onlyTrouble;
+    if (hasSlices(seed)) {
+      cluster.electionSliceSize = 1;
+    }
     if (seed % CONFIG_SEED_INTERVAL == 0) {
       cluster.configs = Optional.of(new SimConfigs(cluster));
       if (seed % (2 * CONFIG_SEED_INTERVAL) == 0) {
@@ -210,6 +218,14 @@ public final class RollSimulation implements Simulation {
       checker.afterEvent();
     }
     time.runUntil(end);
+  }
+
+  static boolean hasSlices(long seed) {
+    return SLICE_SEED_REMAINDERS.contains(Math.floorMod(seed, SLICE_SEED_INTERVAL));
+  }
+
+  Set<String> faultsBetweenSlices() {
+    return roller.faultsBetweenSlices;
   }
 
   /** Returns the number of decisions that failed their recheck. */

@@ -104,6 +104,19 @@ class RollSimulationTest {
     runner(command).runAll(LongStream.range(FIRST_SEED_COUNT, DEFAULT_SEED_COUNT));
   }
 
+  @Test
+  @Tag("integration")
+  void shouldPreserveInvariantsIfRollerOrLeaderDiesBetweenSlices() {
+    var runner = runner(Command.RUN);
+
+    assertThat(
+            LongStream.range(0, 300)
+                .filter(RollSimulation::hasSlices)
+                .mapToObj(runner::run)
+                .flatMap(simulation -> simulation.faultsBetweenSlices().stream()))
+        .contains("roller", "leader");
+  }
+
   @ParameterizedTest
   @EnumSource
   @Tag("integration")

@@ -61,6 +61,9 @@ final class SimKafkaCluster {
   /** Whether the change is good, and the only faults are {@link BackgroundTrouble}. */
   boolean hasOnlyBackgroundTrouble;
 
+  /** How many partitions a broker gets back between two observations. */
+  int electionSliceSize = Integer.MAX_VALUE;
+
   String badRevision = "";
 
   /**
@@ -304,16 +307,22 @@ final class SimKafkaCluster {
     scheduleReplicaCatchUp(node, node.epoch);
   }
 
-  void electPreferredLeader(SimNode node) {
+  /** Elects one slice of the node's partitions, and returns whether any of them are left. */
+  boolean electPreferredLeader(SimNode node) {
+    int elected = 0;
     for (SimPartition partition : partitions) {
       if (leader >= 0
           && partition.preferredLeader == node.id
           && partition.isInSync(node.id)
           && !partition.isOffline()
           && partition.leader != node.id) {
+        if (elected++ == electionSliceSize) {
+          return true;
+        }
         setLeader(partition, node.id);
       }
     }
+    return false;
   }
 
   private void setLeader(SimPartition partition, int nodeId) {

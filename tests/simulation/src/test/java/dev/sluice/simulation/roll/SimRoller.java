@@ -39,7 +39,9 @@ import dev.sluice.simulation.VirtualTime;
 import dev.sluice.simulation.roll.PlannerUnderTest.Input;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,6 +66,9 @@ final class SimRoller {
   private final Consumer<RollDecision> onDecision;
   private final SeededRandom random;
   private final VirtualTime time;
+
+  /** Who has died between two slices of an election. */
+  final Set<String> faultsBetweenSlices = new HashSet<>();
 
   private RollPolicy policy;
   private List<RestartRequest> requests = List.of();
@@ -190,13 +195,36 @@ final class SimRoller {
     schedule(1_000, 1_000, this::startRun);
   }
 
-  /** Moves leadership back to the restarted brokers that wait for it. */
-  static void electPreferredLeaders(SimKafkaCluster cluster, RollDecision decision) {
+  /**
+   * Moves leadership back to the restarted brokers that wait for it, and returns those that wait
+   * for another slice.
+   */
+  static List<SimNode> electPreferredLeaders(SimKafkaCluster cluster, RollDecision decision) {
+    List<SimNode> betweenSlices = new ArrayList<>();
     for (NodeAssessment node : decision.nodes()) {
-      if (decision instanceof RollDecision.Wait && node.awaits(Check.LEADERSHIP)) {
-        cluster.electPreferredLeader(cluster.nodes.get(node.nodeId()));
+      SimNode broker = cluster.nodes.get(node.nodeId());
+      if (decision instanceof RollDecision.Wait
+          && node.awaits(Check.LEADERSHIP)
+          && cluster.electPreferredLeader(broker)) {
+        betweenSlices.add(broker);
       }
     }
+    return betweenSlices;
+  }
+
+  /** Kills the roller or the new leader between two slices. Returns whether the roller died. */
+  private boolean maybeFailBetweenSlices(SimNode leader) {
+    if (finalRoll || cluster.faults.calm() || !leader.isServing() || !random.oneIn(4)) {
+      return false;
+    }
+    if (random.oneIn(2)) {
+      faultsBetweenSlices.add("leader");
+      cluster.crash(leader, /* staysDown= */ false);
+      return false;
+    }
+    faultsBetweenSlices.add("roller");
+    crash();
+    return true;
   }
 
   /** Like {@code RollRunner}, refuses to abandon a node in the middle of its steps. */
@@ -316,12 +344,16 @@ final class SimRoller {
     if (finalRoll || !cluster.faults.rollerCrashes() || !random.oneIn(40)) {
       return false;
     }
+    crash();
+    return true;
+  }
+
+  private void crash() {
     cluster.trace.append(time.now() + " roller crashed");
     commands.onRollerCrashed();
     running = false;
     marks.expireLock();
     schedule(2_000, 40_000, this::startRun);
-    return true;
   }
 
   /** One roller process. */
@@ -450,7 +482,11 @@ final class SimRoller {
       blameChecker.afterDecision(decision, finalRollIsRetry ? 0 : 1);
       checker.checkCorrection(decision, history);
       outcomeChecker.afterDecision(decision, policy);
-      electPreferredLeaders(cluster, decision);
+      for (SimNode leader : electPreferredLeaders(cluster, decision)) {
+        if (maybeFailBetweenSlices(leader)) {
+          return;
+        }
+      }
       if (decision instanceof RollDecision.Execute batch) {
         history = history.afterObservation(decision.nodes(), decision.time());
         save(history);

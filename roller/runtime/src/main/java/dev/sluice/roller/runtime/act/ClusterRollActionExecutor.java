@@ -3,6 +3,7 @@ package dev.sluice.roller.runtime.act;
 
 import dev.sluice.roller.planner.config.ConfigKeyCatalog;
 import dev.sluice.roller.planner.config.ConfigOperation;
+import dev.sluice.roller.runtime.Elections;
 import dev.sluice.roller.runtime.RollActionExecutor;
 import dev.sluice.roller.runtime.StepExecutor;
 import dev.sluice.roller.runtime.client.AdminClients;
@@ -16,17 +17,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ElectLeadersOptions;
-import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.ClusterAuthorizationException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.apache.kafka.common.Node;
 
 /**
  * Updates configs and elects leaders in a Kafka cluster. The steps of a restart go to the {@link
@@ -34,13 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterRollActionExecutor implements RollActionExecutor {
 
-  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
-
-  /** The controller rejects more than 10,000 elections (ReplicationControlManager.electLeaders). */
-  private static final int ELECTION_BATCH_SIZE = 1_000;
-
   private static final int LOG_TAIL_LINES = 15;
-  private static final Logger LOG = LoggerFactory.getLogger(ClusterRollActionExecutor.class);
 
   private final AdminClients adminClients;
   private final Platform platform;
@@ -50,11 +40,12 @@ public final class ClusterRollActionExecutor implements RollActionExecutor {
   private final Duration reconfigurationTimeout;
   private final ConfigKeyCatalog keyCatalog = ConfigKeyCatalogLoader.load();
 
-  private boolean electionDenied;
+  private final LeaderElector elector;
 
   /**
    * Creates an executor.
    *
+   * @param brokers supplies the registered brokers of the latest observation, by ID
    * @param reconfigurationTimeout applies separately to a config update being accepted and taking
    *     effect
    */
@@ -62,7 +53,9 @@ public final class ClusterRollActionExecutor implements RollActionExecutor {
       AdminClients adminClients,
       Platform platform,
       List<RollNode> nodes,
+      Supplier<Map<Integer, Node>> brokers,
       Duration reconfigurationTimeout) {
+    this.elector = new LeaderElector(adminClients, brokers);
 
     this.adminClients = adminClients;
     this.platform = platform;
@@ -100,26 +93,8 @@ public final class ClusterRollActionExecutor implements RollActionExecutor {
   }
 
   @Override
-  public void electPreferredLeaders(List<TopicPartition> partitions) throws InterruptedException {
-    var options = new ElectLeadersOptions().timeoutMs((int) ELECTION_TIMEOUT.toMillis());
-    for (int from = 0; from < partitions.size(); from += ELECTION_BATCH_SIZE) {
-      int to = Math.min(from + ELECTION_BATCH_SIZE, partitions.size());
-      Set<TopicPartition> batch = Set.copyOf(partitions.subList(from, to));
-      try {
-        var response = adminClients.brokers().electLeaders(ElectionType.PREFERRED, batch, options);
-        AdminClients.get(response.partitions(), ELECTION_TIMEOUT);
-      } catch (ExecutionException | TimeoutException e) {
-        LOG.debug("The preferred leader election for {} partitions failed", batch.size(), e);
-        // The next observation retries, and automatic leader rebalancing eventually does the same.
-        // A missing ACL fails the whole request (ControllerApis.handleElectLeaders).
-        if (e.getCause() instanceof ClusterAuthorizationException && !electionDenied) {
-          electionDenied = true;
-          LOG.warn(
-              "Cannot elect preferred leaders without the Alter ACL on the cluster; waiting for Kafka's automatic leader rebalancing");
-        }
-        return;
-      }
-    }
+  public void electPreferredLeaders(Elections elections) throws InterruptedException {
+    elector.elect(elections);
   }
 
   @Override

@@ -70,7 +70,7 @@ public final class FetchBackoffProbe {
       return Optional.empty();
     }
     return Optional.of(
-        "Each broker restart can delay sends by about a second. To shorten that, set %s=50 in the properties of %s."
+        "Each change of a leader can delay sends by an extra second. To avoid that, set %s=50 in the properties of %s."
             .formatted(KEY, PlannerMessageFormat.nodes(ids)));
   }
 

@@ -221,7 +221,7 @@ public final class RollRunner {
     try (var nodes = new ClusterObserver(cluster.context().withRequest(scope), cluster.clock());
         var checks = setup.withChecks(nodes, /* changesNodes= */ true)) {
       var observer = new LockCheckingObserver(checks, lock, marker);
-      RollLoop loop = newLoop(observer, journal, listener, config);
+      RollLoop loop = newLoop(observer, nodes, journal, listener, config);
       cancellation.register(loop);
       RollPolicy policy = setup.effectivePolicy(scope, options);
       if (lock.isPresent()) {
@@ -279,6 +279,7 @@ public final class RollRunner {
 
   private RollLoop newLoop(
       ClusterStateSource observer,
+      ClusterObserver nodes,
       RollJournal journal,
       RollListener listener,
       RollLoopConfig config) {
@@ -287,6 +288,7 @@ public final class RollRunner {
             cluster.context().adminClients(),
             cluster.context().platform(),
             cluster.context().nodes(),
+            nodes::brokers,
             ALTER_CONFIGS_TIMEOUT);
     List<RollListener> listeners = new ArrayList<>(platformListeners);
     listeners.add(listener);

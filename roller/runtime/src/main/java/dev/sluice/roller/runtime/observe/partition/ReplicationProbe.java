@@ -100,7 +100,9 @@ public final class ReplicationProbe {
         heldBack.add(entry.getKey().toString());
       }
     }
-    return new ReplicationStatus(advanced, heldBack);
+    // Partitions that the broker has just taken over are compared only in the next sample.
+    boolean comparedAll = previous.keySet().containsAll(current.keySet());
+    return new ReplicationStatus(advanced && comparedAll, heldBack);
   }
 
   private static Map<TopicPartition, Offsets> fetchOffsets(

@@ -48,6 +48,16 @@ class ReplicationProbeTest {
   }
 
   @Test
+  void shouldNotVouchForLatestSliceBeforeComparingIt() {
+    assertThat(compare(1, 1)).isEqualTo(IDLE);
+    assertThat(compare(2, 2)).isEqualTo(ADVANCING);
+    var both = Map.of(FIRST, new Offsets(3, 3), SECOND, new Offsets(5, 5));
+
+    assertThat(compare(both)).isEqualTo(IDLE);
+    assertThat(compare(both)).isEqualTo(ADVANCING);
+  }
+
+  @Test
   void shouldStallIfOnePartitionDoesWhileAnotherAdvances() {
     assertThat(compare(1, 1)).isEqualTo(IDLE);
     assertThat(compare(Map.of(FIRST, new Offsets(1, 1), SECOND, new Offsets(5, 9))))
