@@ -176,11 +176,21 @@ final class LeaderElector {
     /** A withheld high watermark counts too, because only a leader withholds one. */
     @Override
     public Set<TopicPartition> findLed(Collection<TopicPartition> partitions) throws IOException {
+      return ask(broker -> EndOffsets.highWatermarks(broker, partitions).keySet());
+    }
+
+    @Override
+    public Map<TopicPartition, Long> logEnds(Collection<TopicPartition> partitions)
+        throws IOException {
+      return ask(broker -> EndOffsets.logEnds(broker, partitions));
+    }
+
+    private <T> T ask(NodeConnection.Exchange<T> exchange) throws IOException {
       if (connection.isEmpty()) {
         throw new IOException("no connection");
       }
       try {
-        return EndOffsets.highWatermarks(connection.get(), partitions).keySet();
+        return exchange.run(connection.get());
       } catch (KafkaException e) {
         throw new IOException(e);
       }

@@ -5,12 +5,15 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.internals.Topic;
 
 /**
  * Divides the partitions whose leadership returns to one broker into slices.
@@ -18,6 +21,9 @@ import org.apache.kafka.common.TopicPartition;
  * <p>A new leader syncs a file for each partition of an election, one after another
  * (ReplicaManager.applyLocalLeadersDelta), while the clients of all those partitions wait. A slice
  * therefore has about as many partitions as the broker takes over in {@link #TARGET_TIME}.
+ *
+ * <p>Topics without writes go first. A broker that has just started is slowest with its first
+ * slices, and no producer waits for those topics.
  *
  * <p>Does no I/O. Not thread-safe.
  */
@@ -31,23 +37,64 @@ final class SliceQueue {
   /** Bounds the pause if the broker's disk suddenly slows down. */
   static final int MAX_SIZE = 50;
 
+  /** Finding the topics with writes takes one more observation, which a few slices do not repay. */
+  static final int MAX_UNSORTED_PARTITIONS = 100;
+
+  /** The order in which the topics return. */
+  private enum TopicUse {
+    IDLE,
+    WRITTEN,
+    COORDINATOR
+  }
+
   private final Deque<TopicPartition> queue = new ArrayDeque<>();
 
   /** The partitions whose election has failed, the latest failure last. */
   private final Set<TopicPartition> postponed = new LinkedHashSet<>();
 
+  /** The broker's log end offsets after each of the first two observations. */
+  private final List<Map<TopicPartition, Long>> samples = new ArrayList<>();
+
+  private final Set<String> writtenTopics = new HashSet<>();
   private int size = FIRST_SIZE;
 
   /** Replaces the queue with the partitions that a new observation shows under other leaders. */
   void refill(List<TopicPartition> waiting) {
     postponed.retainAll(new HashSet<>(waiting));
     queue.clear();
-    for (TopicPartition partition : waiting) {
-      if (!postponed.contains(partition)) {
-        queue.add(partition);
-      }
-    }
+    waiting.stream()
+        .filter(partition -> !postponed.contains(partition))
+        .sorted(Comparator.comparing(this::useOf))
+        .forEachOrdered(queue::add);
     queue.addAll(postponed);
+  }
+
+  private TopicUse useOf(TopicPartition partition) {
+    if (Topic.isInternal(partition.topic())) {
+      return TopicUse.COORDINATOR;
+    }
+    return writtenTopics.contains(partition.topic()) ? TopicUse.WRITTEN : TopicUse.IDLE;
+  }
+
+  /** Returns whether the order of the slices still depends on a call of {@link #onLogEnds}. */
+  boolean needsLogEnds() {
+    return samples.size() < 2 && queue.size() > MAX_UNSORTED_PARTITIONS;
+  }
+
+  /** Takes the broker's log end offsets. A topic has writes if one grew since the first call. */
+  void onLogEnds(Map<TopicPartition, Long> logEnds) {
+    samples.add(logEnds);
+    logEnds.forEach(
+        (partition, logEnd) -> {
+          if (logEnd > samples.getFirst().getOrDefault(partition, logEnd)) {
+            writtenTopics.add(partition.topic());
+          }
+        });
+    refill(partitions());
+  }
+
+  List<TopicPartition> partitions() {
+    return List.copyOf(queue);
   }
 
   boolean isEmpty() {

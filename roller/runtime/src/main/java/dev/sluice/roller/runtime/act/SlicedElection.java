@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.TopicPartition;
 import org.slf4j.Logger;
@@ -39,13 +40,34 @@ record SlicedElection(SliceQueue slices, Kafka kafka, InstantSource clock, Insta
     /** Returns the partitions for which the broker answers as their leader. */
     Set<TopicPartition> findLed(Collection<TopicPartition> partitions) throws IOException;
 
+    /** Returns the log end offsets of the broker's replicas. */
+    Map<TopicPartition, Long> logEnds(Collection<TopicPartition> partitions) throws IOException;
+
     void sleep(Duration duration) throws InterruptedException;
   }
 
-  /** Elects at least one slice, and stops after one that fails completely or gets no answer. */
+  /**
+   * Elects at least one slice, and stops after one that fails completely or gets no answer. Only
+   * the first run of a long queue elects nothing, because it cannot tell yet which topics are idle.
+   */
   void run() throws InterruptedException {
+    if (slices.needsLogEnds()) {
+      slices.onLogEnds(readLogEnds());
+    }
+    if (slices.needsLogEnds()) {
+      return;
+    }
     while (!slices.isEmpty() && electSlice() && timeLeft().compareTo(timeForAnotherSlice()) > 0) {
       kafka.sleep(PAUSE);
+    }
+  }
+
+  private Map<TopicPartition, Long> readLogEnds() {
+    try {
+      return kafka.logEnds(slices.partitions());
+    } catch (IOException e) {
+      LOG.debug("Cannot read the broker's offsets, so all its topics count as idle", e);
+      return Map.of();
     }
   }
 

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,6 +25,9 @@ class SlicedElectionTest implements SlicedElection.Kafka {
   private static final Duration WINDOW = Duration.ofSeconds(2);
   private static final Duration OBSERVATION = Duration.ofSeconds(1);
   private static final Duration ROUND_TRIP = Duration.ofMillis(5);
+
+  /** The only partition whose log grows. */
+  private static final TopicPartition WRITTEN = new TopicPartition("written", 7);
 
   private final SliceQueue queue = new SliceQueue();
   private final List<List<TopicPartition>> slices = new ArrayList<>();
@@ -63,6 +67,7 @@ class SlicedElectionTest implements SlicedElection.Kafka {
   @Test
   void shouldSizeSlicesBySpeedOfLeader() throws Exception {
     timePerPartition = Duration.ofNanos(1_000);
+    runOnce(partitions(4_000)); // This run only reads the offsets.
     runOnce(partitions(4_000));
     assertThat(slices.getLast()).hasSize(SliceQueue.MAX_SIZE);
 
@@ -109,8 +114,37 @@ class SlicedElectionTest implements SlicedElection.Kafka {
         .hasSameElementsAs(all.subList(0, SliceQueue.FIRST_SIZE));
   }
 
+  @Test
+  void shouldReturnIdleTopicsFirstAndCoordinatorsLast() throws Exception {
+    List<TopicPartition> all = new ArrayList<>(partitions("__consumer_offsets", 50));
+    all.addAll(partitions(WRITTEN.topic(), 50));
+    all.addAll(partitions("idle", 50));
+
+    while (ledFrom.size() < all.size()) {
+      runOnce(all);
+    }
+
+    assertThat(slices.stream().flatMap(List::stream).map(TopicPartition::topic).toList())
+        .isSortedAccordingTo(
+            Comparator.comparing(List.of("idle", WRITTEN.topic(), "__consumer_offsets")::indexOf));
+  }
+
+  @Test
+  void shouldElectFromSecondObservationIfOffsetsCannotBeRead() throws Exception {
+    reachable = false;
+
+    runOnce(partitions(4_000));
+    runOnce(partitions(4_000));
+
+    assertThat(slices).hasSize(1);
+  }
+
   private static List<TopicPartition> partitions(int count) {
-    return IntStream.range(0, count).mapToObj(index -> new TopicPartition("t", index)).toList();
+    return partitions("t", count);
+  }
+
+  private static List<TopicPartition> partitions(String topic, int count) {
+    return IntStream.range(0, count).mapToObj(index -> new TopicPartition(topic, index)).toList();
   }
 
   private void runOnce(List<TopicPartition> all) throws InterruptedException {
@@ -143,6 +177,19 @@ class SlicedElectionTest implements SlicedElection.Kafka {
     Set<TopicPartition> led = new HashSet<>(partitions);
     led.removeIf(partition -> ledFrom.getOrDefault(partition, Instant.MAX).isAfter(now));
     return led;
+  }
+
+  @Override
+  public Map<TopicPartition, Long> logEnds(Collection<TopicPartition> partitions)
+      throws IOException {
+    if (!reachable) {
+      throw new IOException("connection refused");
+    }
+    now = now.plus(ROUND_TRIP);
+    Map<TopicPartition, Long> logEnds = new HashMap<>();
+    partitions.forEach(partition -> logEnds.put(partition, 1_000L));
+    logEnds.replace(WRITTEN, now.toEpochMilli());
+    return logEnds;
   }
 
   @Override
