@@ -69,7 +69,13 @@ class RollImpactBenchmark {
   private static final int BUSY_PARTITIONS = 300;
 
   /** The records per second of each producer. Far more would overload two cores. */
-  private static final int RATE = Integer.getInteger("rate", 60);
+  private static final int RATE = Integer.getInteger("rate", 20);
+
+  /**
+   * Each record makes a follower fetch all partitions of one fetcher thread again. With Kafka's
+   * default of one thread, that saturates two cores, and ordinary sends take up to a second.
+   */
+  private static final String REPLICA_FETCHERS = "8";
 
   private static final double MIN_SHARE_OF_RATE = 0.9;
   private static final ClientSelection CLIENTS =
@@ -135,6 +141,7 @@ class RollImpactBenchmark {
         _ -> version,
         config ->
             RollScript.withBenchmarkSettings(config)
+                .withProperty("num.replica.fetchers", REPLICA_FETCHERS)
                 .withProperty("replica.fetch.backoff.ms", backoffMs));
   }
 
