@@ -22,8 +22,8 @@ import org.apache.kafka.common.internals.Topic;
  * (ReplicaManager.applyLocalLeadersDelta), while the clients of all those partitions wait. A slice
  * therefore has about as many partitions as the broker takes over in {@link #TARGET_TIME}.
  *
- * <p>Topics without writes go first. A broker that has just started is slowest with its first
- * slices, and no producer waits for those topics.
+ * <p>Topics that seem idle go first, because a broker that has just started is slowest with its
+ * first slices. The coordinators' topics go last, because groups and transactions wait for them.
  *
  * <p>Does no I/O. Not thread-safe.
  */
@@ -37,8 +37,8 @@ final class SliceQueue {
   /** Bounds the pause if the broker's disk suddenly slows down. */
   static final int MAX_SIZE = 50;
 
-  /** Finding the topics with writes takes one more observation, which a few slices do not repay. */
-  static final int MAX_UNSORTED_PARTITIONS = 100;
+  /** Finding the topics with writes takes a second, which a few slices do not repay. */
+  private static final int MAX_UNSAMPLED_PARTITIONS = 100;
 
   /** The order in which the topics return. */
   private enum TopicUse {
@@ -52,10 +52,8 @@ final class SliceQueue {
   /** The partitions whose election has failed, the latest failure last. */
   private final Set<TopicPartition> postponed = new LinkedHashSet<>();
 
-  /** The broker's log end offsets after each of the first two observations. */
-  private final List<Map<TopicPartition, Long>> samples = new ArrayList<>();
-
   private final Set<String> writtenTopics = new HashSet<>();
+  private boolean sampled;
   private int size = FIRST_SIZE;
 
   /** Replaces the queue with the partitions that a new observation shows under other leaders. */
@@ -78,15 +76,15 @@ final class SliceQueue {
 
   /** Returns whether the order of the slices still depends on a call of {@link #onLogEnds}. */
   boolean needsLogEnds() {
-    return samples.size() < 2 && queue.size() > MAX_UNSORTED_PARTITIONS;
+    return !sampled && queue.size() > MAX_UNSAMPLED_PARTITIONS;
   }
 
-  /** Takes the broker's log end offsets. A topic has writes if one grew since the first call. */
-  void onLogEnds(Map<TopicPartition, Long> logEnds) {
-    samples.add(logEnds);
-    logEnds.forEach(
+  /** Takes two samples of the broker's log end offsets. A topic has writes if an offset grew. */
+  void onLogEnds(Map<TopicPartition, Long> earlier, Map<TopicPartition, Long> later) {
+    sampled = true;
+    later.forEach(
         (partition, logEnd) -> {
-          if (logEnd > samples.getFirst().getOrDefault(partition, logEnd)) {
+          if (logEnd > earlier.getOrDefault(partition, logEnd)) {
             writtenTopics.add(partition.topic());
           }
         });

@@ -28,6 +28,9 @@ record SlicedElection(SliceQueue slices, Kafka kafka, InstantSource clock, Insta
   /** An election that Sluice has stopped waiting for can still take effect. */
   private static final Duration MIN_ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
+  /** A topic counts as idle if it gets no write in this time. */
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
   private static final Logger LOG = LoggerFactory.getLogger(SlicedElection.class);
 
@@ -46,28 +49,27 @@ record SlicedElection(SliceQueue slices, Kafka kafka, InstantSource clock, Insta
     void sleep(Duration duration) throws InterruptedException;
   }
 
-  /**
-   * Elects at least one slice, and stops after one that fails completely or gets no answer. Only
-   * the first run of a long queue elects nothing, because it cannot tell yet which topics are idle.
-   */
+  /** Elects slices until the deadline, or until one fails completely or gets no answer. */
   void run() throws InterruptedException {
     if (slices.needsLogEnds()) {
-      slices.onLogEnds(readLogEnds());
-    }
-    if (slices.needsLogEnds()) {
-      return;
+      sampleLogEnds();
+      if (!timeLeft().isPositive()) {
+        return;
+      }
     }
     while (!slices.isEmpty() && electSlice() && timeLeft().compareTo(timeForAnotherSlice()) > 0) {
       kafka.sleep(PAUSE);
     }
   }
 
-  private Map<TopicPartition, Long> readLogEnds() {
+  private void sampleLogEnds() throws InterruptedException {
     try {
-      return kafka.logEnds(slices.partitions());
+      Map<TopicPartition, Long> earlier = kafka.logEnds(slices.partitions());
+      kafka.sleep(SAMPLE_INTERVAL);
+      slices.onLogEnds(earlier, kafka.logEnds(slices.partitions()));
     } catch (IOException e) {
-      LOG.debug("Cannot read the broker's offsets, so all its topics count as idle", e);
-      return Map.of();
+      LOG.debug("Cannot read the broker's offsets to find the topics with writes", e);
+      slices.onLogEnds(Map.of(), Map.of());
     }
   }
 

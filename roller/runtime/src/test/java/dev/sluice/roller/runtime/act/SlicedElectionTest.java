@@ -67,7 +67,6 @@ class SlicedElectionTest implements SlicedElection.Kafka {
   @Test
   void shouldSizeSlicesBySpeedOfLeader() throws Exception {
     timePerPartition = Duration.ofNanos(1_000);
-    runOnce(partitions(4_000)); // This run only reads the offsets.
     runOnce(partitions(4_000));
     assertThat(slices.getLast()).hasSize(SliceQueue.MAX_SIZE);
 
@@ -124,19 +123,20 @@ class SlicedElectionTest implements SlicedElection.Kafka {
       runOnce(all);
     }
 
+    List<String> order = List.of("idle", WRITTEN.topic(), "__consumer_offsets");
     assertThat(slices.stream().flatMap(List::stream).map(TopicPartition::topic).toList())
-        .isSortedAccordingTo(
-            Comparator.comparing(List.of("idle", WRITTEN.topic(), "__consumer_offsets")::indexOf));
+        .isSortedAccordingTo(Comparator.comparingInt(order::indexOf));
   }
 
-  @Test
-  void shouldElectFromSecondObservationIfOffsetsCannotBeRead() throws Exception {
-    reachable = false;
+  /** A broker that passes its earlier checks only now and then gets a new queue each time. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldElectAfterFirstObservation(boolean answers) throws Exception {
+    reachable = answers;
 
     runOnce(partitions(4_000));
-    runOnce(partitions(4_000));
 
-    assertThat(slices).hasSize(1);
+    assertThat(slices).isNotEmpty();
   }
 
   private static List<TopicPartition> partitions(int count) {
