@@ -59,8 +59,11 @@ public record ConfigDigests(
       return node.items().stream().map(ConfigDigests::canonical).toList();
     }
     // A new process may get another secret from its environment, but no other setting.
-    var text = node.value().asText();
-    return TextNode.valueOf(node.isSecret() ? node.unexpandedText().orElse(text) : text);
+    var placeholder = node.unexpandedText();
+    if (placeholder.isPresent() && node.isSecret()) {
+      return TextNode.valueOf(placeholder.get());
+    }
+    return TextNode.valueOf(node.value().asText());
   }
 
   /**
