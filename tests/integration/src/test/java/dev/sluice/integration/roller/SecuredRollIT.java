@@ -166,7 +166,12 @@ class SecuredRollIT {
         "\"resumed\" : false");
     var config = cluster.clientConfig(USER);
     assertExit(
-        check(config, "--node=1", "--wait", "-o=json"), 0, "\"safe\" : true", "\"single-0\"");
+        check(config, "--node=1", "--wait", "-o=json"),
+        0,
+        "\"safe\" : true",
+        "\"single-0\"",
+        "Cannot connect to the dedicated controllers",
+        "does not use TLS");
     assertExit(check(config, "--node=42"), 1, "Unknown node ID 42");
   }
 

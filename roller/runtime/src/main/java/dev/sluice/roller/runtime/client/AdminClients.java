@@ -38,6 +38,7 @@ public final class AdminClients implements AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration PROTOCOL_CHECK_DELAY = Duration.ofSeconds(2);
+  private static final Duration CONTROLLER_PROTOCOL_CHECK_DELAY = Duration.ofMillis(500);
   private static final Duration PORT_CHECK_DELAY = Duration.ofMillis(200);
 
   /** Outlasts the request timeout, so that one frozen controller does not fail the attempt. */
@@ -144,8 +145,15 @@ public final class AdminClients implements AutoCloseable {
       return Optional.of("the addresses do not resolve");
     }
     Admin admin = controllers().get();
+    long startNanos = System.nanoTime();
     try {
-      String actualId = get(admin.describeCluster().clusterId(), CONTROLLER_TRIAL_TIMEOUT);
+      KafkaFuture<String> response = admin.describeCluster().clusterId();
+      Optional<String> mismatch = findMismatchIfSilent(response, addresses.getFirst());
+      if (mismatch.isPresent()) {
+        return mismatch;
+      }
+      Duration timeLeft = CONTROLLER_TRIAL_TIMEOUT.minusNanos(System.nanoTime() - startNanos);
+      String actualId = get(response, timeLeft);
       if (!actualId.equals(clusterId)) {
         return Optional.of("they belong to cluster " + actualId);
       }
@@ -163,6 +171,21 @@ public final class AdminClients implements AutoCloseable {
         return Optional.empty();
       }
       return Optional.of(ParallelProbeRunner.errorMessage(e));
+    }
+  }
+
+  /**
+   * The controllers' listener often has another security protocol than the brokers' listener. The
+   * Admin client would then retry until its timeout, and delay every command. Only one controller
+   * is probed, because each that is behind a firewall takes seconds.
+   */
+  private Optional<String> findMismatchIfSilent(KafkaFuture<?> response, String address)
+      throws ExecutionException, InterruptedException {
+    try {
+      get(response, CONTROLLER_PROTOCOL_CHECK_DELAY);
+      return Optional.empty();
+    } catch (TimeoutException _) {
+      return SecurityProtocolProbe.findMismatch(address, controllerConfig());
     }
   }
 
