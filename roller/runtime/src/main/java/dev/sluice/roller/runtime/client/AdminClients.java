@@ -38,7 +38,7 @@ public final class AdminClients implements AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration PROTOCOL_CHECK_DELAY = Duration.ofSeconds(2);
-  private static final Duration CONTROLLER_PROTOCOL_CHECK_DELAY = Duration.ofMillis(500);
+  private static final Duration CONTROLLER_PROTOCOL_CHECK_DELAY = Duration.ofSeconds(1);
   private static final Duration PORT_CHECK_DELAY = Duration.ofMillis(200);
 
   /** Outlasts the request timeout, so that one frozen controller does not fail the attempt. */
@@ -185,7 +185,9 @@ public final class AdminClients implements AutoCloseable {
       get(response, CONTROLLER_PROTOCOL_CHECK_DELAY);
       return Optional.empty();
     } catch (TimeoutException _) {
-      return SecurityProtocolProbe.findMismatch(address, controllerConfig());
+      Optional<String> mismatch = SecurityProtocolProbe.findMismatch(address, controllerConfig());
+      // Another controller may have accepted the client during the probe.
+      return response.isDone() ? Optional.empty() : mismatch;
     }
   }
 

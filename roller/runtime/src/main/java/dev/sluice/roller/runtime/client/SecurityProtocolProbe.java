@@ -41,12 +41,6 @@ final class SecurityProtocolProbe {
    */
   static Optional<String> findMismatch(
       String bootstrapAddresses, Map<String, Object> clientConfig) {
-    String protocol =
-        clientConfig
-            .getOrDefault(AdminClientConfig.SECURITY_PROTOCOL_CONFIG, "PLAINTEXT")
-            .toString()
-            .strip()
-            .toUpperCase(Locale.ROOT);
     List<String> addresses =
         Stream.of(bootstrapAddresses.split(","))
             .map(String::strip)
@@ -55,6 +49,11 @@ final class SecurityProtocolProbe {
             .toList();
     for (String address : addresses) {
       try {
+        // AdminClientConfig resolves the variables of config providers.
+        String protocol =
+            new AdminClientConfig(clientConfig)
+                .getString(AdminClientConfig.SECURITY_PROTOCOL_CONFIG)
+                .toUpperCase(Locale.ROOT);
         var node = new Node(0, Utils.getHost(address), Utils.getPort(address));
         String prefix =
             "security.protocol is %s, but the listener at %s ".formatted(protocol, address);
