@@ -22,6 +22,7 @@ import dev.sluice.integration.fixture.SecuredRoller;
 import dev.sluice.integration.fixture.SluiceProcess;
 import dev.sluice.localcluster.CommandPlatformConfig;
 import dev.sluice.localcluster.LocalNode;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -272,7 +273,7 @@ class RollImpactBenchmark {
   private void printCostOfTwoBrokers(String title) throws Exception {
     var nodes = List.of(cluster.kafka().node(1), cluster.kafka().node(2));
     long cpuMs = nodes.stream().mapToLong(RollImpactBenchmark::cpuMs).sum();
-    long logBytes = nodes.stream().mapToLong(node -> node.logFile().toFile().length()).sum();
+    var logs = nodes.stream().map(node -> LogPosition.of(node.logFile().toFile())).toList();
     watch();
     System.out.printf(
         "%s: each broker uses %d%% of a core and logs %d kB in %d s%n",
@@ -281,10 +282,21 @@ class RollImpactBenchmark {
             * 100
             / nodes.size()
             / WATCH_TIME.toMillis(),
-        (nodes.stream().mapToLong(node -> node.logFile().toFile().length()).sum() - logBytes)
-            / nodes.size()
-            / 1_000,
+        logs.stream().mapToLong(LogPosition::bytesSince).sum() / nodes.size() / 1_000,
         WATCH_TIME.toSeconds());
+  }
+
+  /** The end of a node's log, which may be rotated once before {@link #bytesSince} is called. */
+  private record LogPosition(File log, long length, File rotated, long rotatedAt) {
+    static LogPosition of(File log) {
+      var rotated = new File(log + ".1");
+      return new LogPosition(log, log.length(), rotated, rotated.lastModified());
+    }
+
+    long bytesSince() {
+      long rotatedBytes = rotated.lastModified() == rotatedAt ? 0 : rotated.length();
+      return rotatedBytes + log.length() - length;
+    }
   }
 
   private static long cpuMs(LocalNode node) {
