@@ -92,7 +92,7 @@ record StatusCommandOutput(
           "the status command must print the process start time as since=... or systemd's ExecMainStartTimestamp, so that restarts can be detected");
     }
     boolean ready = running && !"false".equals(fields.get("ready"));
-    String reason = fields.getOrDefault("reason", describeUnit(fields, state));
+    String reason = fields.getOrDefault("reason", describeState(fields, state));
     Optional<Duration> age =
         since.isPresent() ? parseAge(fields, since.get(), running) : Optional.empty();
     Optional<String> fingerprint = running ? parseFingerprint(fields) : Optional.empty();
@@ -208,6 +208,14 @@ record StatusCommandOutput(
     }
     Optional<Instant> startedAt = parseInstant(fields.getOrDefault("ExecMainStartTimestamp", ""));
     return SystemdExits.parse(fields).map(ended -> new LastExit(ended, startedAt));
+  }
+
+  private static String describeState(Map<String, String> fields, ProcessState state) {
+    String exit = fields.getOrDefault("exit", "");
+    if ("failed".equals(fields.get("state")) && exit.matches(EXIT_STATUS)) {
+      return "its exit status is " + exit;
+    }
+    return describeUnit(fields, state);
   }
 
   private static String describeUnit(Map<String, String> fields, ProcessState state) {

@@ -147,6 +147,14 @@ class CommandPlatformTest {
   }
 
   @Test
+  void shouldDescribeFailedProcessByItsExitStatus() throws IOException {
+    assertThat(StatusCommandOutput.parse("state=failed\nexit=137").reason())
+        .isEqualTo("its exit status is 137");
+    assertThat(StatusCommandOutput.parse("state=running\nsince=1700000000\nexit=137").reason())
+        .isEmpty();
+  }
+
+  @Test
   void shouldParseSystemctlOutput() throws IOException {
     var active =
         StatusCommandOutput.parse(
