@@ -19,6 +19,7 @@
   <modules>
     <module>proxy/lifecycle</module>
     <module>roller/planner</module>
+    <module>sasl</module>
     <module>proxy/protocol</module>
     <module>proxy/filter-api</module>
     <module>proxy/builtin-filters</module>
@@ -428,6 +429,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>sluice-builtin-filters</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>sluice-sasl</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -28,6 +28,10 @@
       <artifactId>sluice-roller-planner</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>sluice-sasl</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
     </dependency>
@@ -99,7 +103,7 @@
                 <configuration>
                   <rules>
                     <bannedDependencies>
-                      <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner.</message>
+                      <message>roller must not depend on Netty, Fabric8 or any Sluice module other than planner and sasl.</message>
                       <excludes>
                         <exclude>dev.sluice:*</exclude>
                         <exclude>io.netty:*</exclude>
@@ -107,6 +111,7 @@
                       </excludes>
                       <includes>
                         <include>dev.sluice:sluice-roller-planner</include>
+                        <include>dev.sluice:sluice-sasl</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

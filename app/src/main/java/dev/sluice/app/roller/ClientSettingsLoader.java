@@ -2,7 +2,7 @@
 package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.KafkaClientConfig;
-import dev.sluice.proxy.runtime.tls.OAuthAllowLists;
+import dev.sluice.sasl.OAuthAllowLists;
 import dev.sluice.proxy.runtime.tls.TlsMaterialException;
 import dev.sluice.roller.runtime.client.ClientSettings;
 import dev.sluice.roller.runtime.client.PropertiesFile;

@@ -36,7 +36,8 @@ class ArchitectureRulesTest {
         .contains(
             "dev.sluice.proxy.lifecycle",
             "dev.sluice.roller.planner",
-            "dev.sluice.proxy.protocol",
+            "dev.sluice.sasl",
+"dev.sluice.proxy.protocol",
             "dev.sluice.proxy.filter.api",
             "dev.sluice.proxy.filter.builtin.prefix",
             "dev.sluice.proxy.runtime",

@@ -18,6 +18,7 @@ class ModuleDependenciesTest {
 
   private static final String LIFECYCLE = "dev.sluice.proxy.lifecycle..";
   private static final String PLANNER = "dev.sluice.roller.planner..";
+  private static final String SASL = "dev.sluice.sasl..";
   private static final String PROTOCOL = "dev.sluice.proxy.protocol..";
   private static final String PROXY = "dev.sluice.proxy.runtime..";
   private static final String ROLLER = "dev.sluice.roller.runtime..";
@@ -49,10 +50,12 @@ class ModuleDependenciesTest {
 
   @ArchTest
   static final ArchRule PROXY_DEPENDS_ONLY_ON_PROXY_MODULES =
-      dependsOnlyOn(PROXY, PROXY, LIFECYCLE, PROTOCOL, FILTER_API);
+      dependsOnlyOn(PROXY, PROXY, LIFECYCLE, PROTOCOL, FILTER_API, SASL);
 
   @ArchTest
-  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER = dependsOnlyOn(ROLLER, ROLLER, PLANNER);
+  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER_AND_SASL = dependsOnlyOn(ROLLER, ROLLER, PLANNER, SASL);
+
+  @ArchTest static final ArchRule SASL_IS_INDEPENDENT = dependsOnlyOn(SASL, SASL);
 
   @ArchTest
   static final ArchRule ONLY_NODE_CONNECTION_USES_KAFKAS_NETWORK_CLIENT =

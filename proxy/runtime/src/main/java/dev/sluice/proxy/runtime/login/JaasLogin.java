@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.login;
 
-import dev.sluice.proxy.runtime.tls.OAuthAllowLists;
+import dev.sluice.sasl.OAuthAllowLists;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.sluice.proxy.runtime.tls;
+package dev.sluice.sasl;
 
 import java.util.LinkedHashSet;
 import java.util.List;
