@@ -16,7 +16,7 @@ public final class CommandPlatformConfig {
       set -eu
       folder=$1 verb=$2 id=$3
       if [ "$verb" = log ]; then
-        tail -n 20 "$folder/server-$id/server.log" || true
+        tail -n 1000 "$folder/server-$id/server.log" || true
         grep -E 'Exception|^Error' "$folder/server-$id/server.out" | tail -n 3
         exit
       fi

@@ -5,6 +5,7 @@ import dev.sluice.roller.kubernetes.client.KubernetesApiException;
 import dev.sluice.roller.kubernetes.client.NamespacedApi;
 import dev.sluice.roller.kubernetes.model.ContainerInfo;
 import dev.sluice.roller.kubernetes.model.PodInfo;
+import dev.sluice.roller.runtime.platform.LogTail;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -12,7 +13,10 @@ import java.util.Optional;
 /** Reads the log of a pod's Kafka container. */
 public final class PodLogReader {
 
-  private static final int MAX_LOG_BYTES = 64 << 10;
+  /** More than are shown, because {@link LogTail} leaves some out. */
+  private static final int MAX_LOG_LINES = 2_000;
+
+  private static final int MAX_LOG_BYTES = 2 << 20;
 
   private final NamespacedApi api;
   private final String containerName;
@@ -46,8 +50,8 @@ public final class PodLogReader {
     try {
       String name =
           pod.kafkaContainer().name().isEmpty() ? containerName : pod.kafkaContainer().name();
-      Optional<String> log = api.readLog(pod.name(), name, maxLines, MAX_LOG_BYTES, previous);
-      return log.map(text -> text.lines().toList()).orElse(List.of());
+      Optional<String> log = api.readLog(pod.name(), name, MAX_LOG_LINES, MAX_LOG_BYTES, previous);
+      return log.map(text -> LogTail.of(text, maxLines)).orElse(List.of());
     } catch (KubernetesApiException e) {
       return List.of("(failed to read the log: " + e.getMessage() + ")");
     }

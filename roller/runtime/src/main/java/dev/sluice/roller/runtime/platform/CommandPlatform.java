@@ -410,8 +410,7 @@ public final class CommandPlatform implements Platform {
       return List.of();
     }
     try {
-      List<String> lines = run(commands.log().get(), node).lines().toList();
-      return lines.subList(Math.max(0, lines.size() - maxLines), lines.size());
+      return LogTail.of(run(commands.log().get(), node), maxLines);
     } catch (IOException e) {
       return List.of("(failed to read the log: " + e.getMessage() + ")");
     } catch (InterruptedException _) {

@@ -386,8 +386,10 @@ log() {
     needs journal journalctl -u "$unit" $journal_options
     return
   fi
-  # Stack frames, the lines of a shutdown and the renewals of Sluice's lock would push the error out of a plain tail.
-  journal=$(printf '%s\n' "$journal" | grep -v -E '^[[:space:]]|sluice-roll-(lock|mark)|Quota types enabled')
+  # Stack frames, the lines of a shutdown, the renewals of Sluice's lock and its Kerberos logins would push the error
+  # out of a plain tail.
+  journal=$(printf '%s\n' "$journal" |
+    grep -v -E '^[[:space:]]|sluice-roll-(lock|mark)|Quota types enabled|Successfully authenticated client')
   errors='(^|[^A-Z_])(ERROR|FATAL)[^A-Z_]|^(Caused by|Error|Exception|Invalid|Unrecognized)'
   {
     printf '%s\n' "$journal" | grep -n -A 1 -E "$errors" | grep -v '^--' | tail -n 9
