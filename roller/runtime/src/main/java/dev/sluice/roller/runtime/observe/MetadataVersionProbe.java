@@ -59,19 +59,33 @@ public final class MetadataVersionProbe {
     }
     for (var response : responses.entrySet()) {
       try {
-        int level = awaitLevels(response.getValue(), SLOW_BROKER_TIMEOUT).finalized();
-        if (level == 0) {
-          throw new IOException(
-              "Broker %d runs in ZooKeeper mode or is older than Kafka 3.3: it reports no metadata.version. Sluice rolls only KRaft clusters of Kafka 3.6 or later."
-                  .formatted(response.getKey()));
-        }
-        if (!new MetadataVersion(level).supportsBootstrapControllers()) {
+        Optional<MetadataVersion> version =
+            requireKraft(response.getKey(), awaitLevels(response.getValue(), SLOW_BROKER_TIMEOUT));
+        if (version.isPresent() && !version.get().supportsBootstrapControllers()) {
           clients.disableControllerClient();
         }
       } catch (ExecutionException | TimeoutException _) {
         // The first observation reports this broker.
       }
     }
+  }
+
+  /**
+   * Returns a broker's version, or empty for Confluent Server, whose levels are not Kafka's.
+   *
+   * @throws IOException unless the broker runs in KRaft mode
+   */
+  static Optional<MetadataVersion> requireKraft(int brokerId, NodeLevels levels)
+      throws IOException {
+    if (levels.isConfluent()) {
+      return Optional.empty();
+    }
+    if (levels.finalized() == 0) {
+      throw new IOException(
+          "Broker %d runs in ZooKeeper mode or is older than Kafka 3.3: it reports no metadata.version. Sluice rolls only KRaft clusters of Kafka 3.6 or later."
+              .formatted(brokerId));
+    }
+    return Optional.of(new MetadataVersion(levels.finalized()));
   }
 
   /** Waits until any of the requests has succeeded or failed. */
@@ -141,14 +155,11 @@ public final class MetadataVersionProbe {
     return admin.describeFeatures(options).featureMetadata();
   }
 
-  /** Uses level 0 for an absent feature, as Kafka does (QuorumFeatures.DISABLED). */
   private static NodeLevels awaitLevels(KafkaFuture<FeatureMetadata> response, Duration timeout)
       throws ExecutionException, InterruptedException, TimeoutException {
     FeatureMetadata features = AdminClients.get(response, timeout);
-    var finalized = features.finalizedFeatures().get(MetadataVersion.FEATURE);
     var supported = features.supportedFeatures().get(MetadataVersion.FEATURE);
-    return new NodeLevels(
-        finalized == null ? 0 : finalized.maxVersionLevel(),
-        supported == null ? 0 : supported.maxVersion());
+    return NodeLevels.of(
+        features.finalizedFeatures(), supported == null ? 0 : supported.maxVersion());
   }
 }

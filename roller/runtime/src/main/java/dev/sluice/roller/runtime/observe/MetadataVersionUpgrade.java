@@ -3,8 +3,10 @@ package dev.sluice.roller.runtime.observe;
 
 import dev.sluice.roller.runtime.client.MetadataVersion;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
+import org.apache.kafka.clients.admin.FinalizedVersionRange;
 
 /**
  * An upgrade of {@code metadata.version} that the operator can finalize. Sluice only reports it,
@@ -15,15 +17,34 @@ import java.util.SortedSet;
 record MetadataVersionUpgrade(
     MetadataVersion current, MetadataVersion target, SortedSet<Integer> uncheckedNodes) {
 
-  /** The level that a node knows to be finalized, and the highest level that it supports. */
-  record NodeLevels(int finalized, int supported) {}
+  /**
+   * The level that a node knows to be finalized, and the highest level that it supports. An absent
+   * feature has level 0, as in Kafka (QuorumFeatures.DISABLED).
+   *
+   * @param isConfluent whether {@code confluent.metadata.version} is finalized, which Confluent
+   *     Server uses in place of {@code metadata.version}
+   */
+  record NodeLevels(int finalized, int supported, boolean isConfluent) {
+
+    static NodeLevels of(Map<String, FinalizedVersionRange> finalized, int supported) {
+      return new NodeLevels(
+          levelOf(finalized, MetadataVersion.FEATURE),
+          supported,
+          levelOf(finalized, "confluent.metadata.version") > 0);
+    }
+
+    private static int levelOf(Map<String, FinalizedVersionRange> finalized, String feature) {
+      FinalizedVersionRange range = finalized.get(feature);
+      return range == null ? 0 : range.maxVersionLevel();
+    }
+  }
 
   /** Returns the highest upgrade that all the given nodes support, if there is one. */
   static Optional<MetadataVersionUpgrade> find(
       List<NodeLevels> nodes, SortedSet<Integer> uncheckedNodes) {
     int current = nodes.stream().mapToInt(NodeLevels::finalized).max().orElse(0);
     int target = nodes.stream().mapToInt(NodeLevels::supported).min().orElse(0);
-    if (target <= current) {
+    if (target <= current || nodes.stream().anyMatch(NodeLevels::isConfluent)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -2,14 +2,17 @@
 package dev.sluice.roller.runtime.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.roller.planner.config.DynamicConfigSupport;
 import dev.sluice.roller.runtime.client.MetadataVersion;
 import dev.sluice.roller.runtime.observe.MetadataVersionUpgrade.NodeLevels;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.kafka.clients.admin.FinalizedVersionRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,8 +22,7 @@ class MetadataVersionUpgradeTest {
   @ParameterizedTest
   @ValueSource(ints = {21, 25, 33, 90})
   void shouldSuggestHighestVersionThatEveryNodeSupports(int supported) {
-    assertThat(
-            message(Set.of(), new NodeLevels(14, 99), new NodeLevels(14, supported)).orElseThrow())
+    assertThat(message(Set.of(), levels(14, 99), levels(14, supported)).orElseThrow())
         .startsWith("metadata.version is 3.6-IV2, and every node supports")
         .endsWith(
             "kafka-features.sh --bootstrap-server kafka:9092 upgrade --feature metadata.version="
@@ -55,19 +57,38 @@ class MetadataVersionUpgradeTest {
 
   @Test
   void shouldSuggestNothingWhileOneNodeRunsOldVersion() {
-    assertThat(message(Set.of(), new NodeLevels(21, 33), new NodeLevels(21, 21))).isEmpty();
+    assertThat(message(Set.of(), levels(21, 33), levels(21, 21))).isEmpty();
   }
 
   @Test
   void shouldSuggestNothingWhenOneNodeHasNotSeenFinalization() {
-    assertThat(message(Set.of(), new NodeLevels(21, 33), new NodeLevels(33, 33))).isEmpty();
+    assertThat(message(Set.of(), levels(21, 33), levels(33, 33))).isEmpty();
   }
 
   @Test
   void shouldNameUncheckedControllers() {
-    assertThat(message(Set.of(101), new NodeLevels(21, 33)).orElseThrow())
+    assertThat(message(Set.of(101), levels(21, 33)).orElseThrow())
         .contains("every running broker supports 4.4-IV2", "nodes [101]")
         .doesNotContain("every node");
+  }
+
+  @Test
+  void shouldAcceptConfluentServerAndSuggestNothing() throws Exception {
+    var finalized = new FinalizedVersionRange((short) 121, (short) 121);
+    var confluent = NodeLevels.of(Map.of("confluent.metadata.version", finalized), 21);
+
+    assertThat(MetadataVersionProbe.requireKraft(1, confluent)).isEmpty();
+    assertThat(message(Set.of(), confluent)).isEmpty();
+  }
+
+  @Test
+  void shouldRefuseBrokerThatHasFinalizedNeitherVersion() {
+    assertThatThrownBy(() -> MetadataVersionProbe.requireKraft(2, NodeLevels.of(Map.of(), 21)))
+        .hasMessageStartingWith("Broker 2 runs in ZooKeeper mode");
+  }
+
+  private static NodeLevels levels(int finalized, int supported) {
+    return new NodeLevels(finalized, supported, false);
   }
 
   private static Optional<String> message(Set<Integer> unchecked, NodeLevels... nodes) {
