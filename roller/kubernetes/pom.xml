@@ -154,6 +154,7 @@
                       <includes>
                         <include>dev.sluice:sluice-roller-planner</include>
                         <include>dev.sluice:sluice-roller-runtime</include>
+                        <include>dev.sluice:sluice-sasl</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

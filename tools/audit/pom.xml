@@ -112,6 +112,7 @@
                         <include>dev.sluice:sluice-proxy-runtime:*:*:test</include>
                         <include>dev.sluice:sluice-proxy-protocol:*:*:test</include>
                         <include>dev.sluice:sluice-proxy-lifecycle:*:*:test</include>
+                        <include>dev.sluice:sluice-sasl:*:*:test</include>
                       </includes>
                     </bannedDependencies>
                   </rules>

@@ -2,10 +2,10 @@
 package dev.sluice.app.roller;
 
 import dev.sluice.app.roller.config.KafkaClientConfig;
-import dev.sluice.sasl.OAuthAllowLists;
 import dev.sluice.proxy.runtime.tls.TlsMaterialException;
 import dev.sluice.roller.runtime.client.ClientSettings;
 import dev.sluice.roller.runtime.client.PropertiesFile;
+import dev.sluice.sasl.OAuthAllowLists;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Optional;

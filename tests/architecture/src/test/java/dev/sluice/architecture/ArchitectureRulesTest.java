@@ -37,7 +37,7 @@ class ArchitectureRulesTest {
             "dev.sluice.proxy.lifecycle",
             "dev.sluice.roller.planner",
             "dev.sluice.sasl",
-"dev.sluice.proxy.protocol",
+            "dev.sluice.proxy.protocol",
             "dev.sluice.proxy.filter.api",
             "dev.sluice.proxy.filter.builtin.prefix",
             "dev.sluice.proxy.runtime",

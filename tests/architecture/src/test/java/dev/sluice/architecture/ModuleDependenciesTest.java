@@ -53,7 +53,8 @@ class ModuleDependenciesTest {
       dependsOnlyOn(PROXY, PROXY, LIFECYCLE, PROTOCOL, FILTER_API, SASL);
 
   @ArchTest
-  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER_AND_SASL = dependsOnlyOn(ROLLER, ROLLER, PLANNER, SASL);
+  static final ArchRule ROLLER_DEPENDS_ONLY_ON_PLANNER_AND_SASL =
+      dependsOnlyOn(ROLLER, ROLLER, PLANNER, SASL);
 
   @ArchTest static final ArchRule SASL_IS_INDEPENDENT = dependsOnlyOn(SASL, SASL);
 

@@ -209,9 +209,12 @@ public final class BrokerLogin {
       return true;
     }
     var age = Duration.ofNanos(System.nanoTime() - last.nanos());
-    return last.error().isPresent()
-        ? acceptedSinceAttempt || age.compareTo(RETRY_INTERVAL) >= 0
-        : age.compareTo(TRIAL_INTERVAL) >= 0;
+    if (last.error().isPresent()) {
+      return acceptedSinceAttempt || age.compareTo(RETRY_INTERVAL) >= 0;
+    }
+    // A token or ticket that is not renewed will soon expire.
+    boolean mayExpire = sasl().isPresent() && sasl().get().isRenewalFailing();
+    return age.compareTo(mayExpire ? RETRY_INTERVAL : TRIAL_INTERVAL) >= 0;
   }
 
   public LoginStatus status() {

@@ -4,11 +4,12 @@ package dev.sluice.proxy.runtime.login;
 import dev.sluice.proxy.runtime.config.InitializationException;
 import dev.sluice.proxy.runtime.config.LoginConfig;
 import dev.sluice.proxy.runtime.tls.TextFile;
+import dev.sluice.sasl.JaasFile;
+import dev.sluice.sasl.SecretFilter;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -23,14 +24,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.clients.CommonClientConfigs;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.config.SslConfigs;
-import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
@@ -45,15 +45,13 @@ import org.apache.kafka.common.security.ssl.DefaultSslEngineFactory;
  */
 public final class ClientProperties {
 
-  private static final Pattern SECRET_KEYS = Pattern.compile("(?i).*(password|secret).*");
-
   /** A file, and how its errors are reported. */
   private record Origin(Path path, String configKey, String errorCode) {}
 
   private final Origin file;
   private final SecurityProtocol protocol;
   private final Map<String, Object> properties;
-  private final List<String> secrets = new ArrayList<>();
+  private SecretFilter secrets = new SecretFilter(Map.of(), List.of());
 
   private ClientProperties(Origin file, Map<String, Object> properties, boolean tls)
       throws InitializationException {
@@ -95,7 +93,7 @@ public final class ClientProperties {
       throw invalid(
           file,
           login.usesSasl()
-              ? "has no sasl.jaas.config."
+              ? "has no sasl.jaas.config. A login cannot use a JAAS file."
               : "has sasl.jaas.config, but its security.protocol does not use SASL.");
     }
     return login.validate();
@@ -198,39 +196,24 @@ public final class ClientProperties {
               .max(Comparator.comparingInt(String::length));
       throw invalid(file, "has an invalid value" + key.map(" for "::concat).orElse("") + ".");
     }
-    config
-        .values()
-        .forEach(
-            (_, value) -> {
-              if (value instanceof Password password) {
-                secrets.add(password.value());
-              }
-            });
-    config
-        .originals()
-        .forEach(
-            (key, value) -> {
-              if (SECRET_KEYS.matcher(key).matches()) {
-                secrets.add(value.toString());
-              }
-            });
-    if (usesSasl()) {
-      validateJaas(config);
-    }
-    secrets.removeIf(value -> value.isBlank() || value.equals("true") || value.equals("false"));
-    secrets.sort(Comparator.comparingInt(String::length).reversed());
+    secrets = new SecretFilter(values(), usesSasl() ? loadLoginModules(config) : List.of());
     return this;
   }
 
-  private void validateJaas(AbstractConfig config) throws InitializationException {
+  private List<AppConfigurationEntry> loadLoginModules(AbstractConfig config)
+      throws InitializationException {
     try {
-      for (var entry : JaasContext.loadClientContext(config.values()).configurationEntries()) {
+      var entries = JaasContext.loadClientContext(config.values()).configurationEntries();
+      for (var entry : entries) {
         Class.forName(entry.getLoginModuleName(), false, getClass().getClassLoader());
-        entry.getOptions().values().forEach(value -> secrets.add(String.valueOf(value)));
       }
+      return entries;
     } catch (ClassNotFoundException _) {
       throw invalid(file, "names a login module in sasl.jaas.config that is not installed.");
-    } catch (RuntimeException _) {
+    } catch (RuntimeException e) {
+      if (config.getPassword(SaslConfigs.SASL_JAAS_CONFIG) == null) {
+        throw invalid(file, "has no sasl.jaas.config, and " + JaasFile.describeFailure(e) + ".");
+      }
       throw invalid(
           file,
           "has no valid sasl.jaas.config. Use the form: LOGIN_MODULE required key=\"value\" ...;");
@@ -258,22 +241,8 @@ public final class ClientProperties {
     return file.path();
   }
 
-  /** Returns the message of the root cause without passwords and JAAS option values. */
+  /** See {@link SecretFilter#describe}. */
   public String describe(Throwable failure) {
-    var root = failure;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
-    var message =
-        root instanceof NoSuchFileException
-            ? root.getMessage() + " does not exist"
-            : Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
-    for (var secret : secrets) {
-      // A short user name must not be replaced within other words.
-      message =
-          message.replaceAll(
-              "(?<!\\p{Alnum})" + Pattern.quote(secret) + "(?!\\p{Alnum})", Password.HIDDEN);
-    }
-    return message.replaceAll("//[^/@\\s]+@", "//" + Password.HIDDEN + "@").replaceAll("\\s+", " ");
+    return secrets.describe(failure);
   }
 }

@@ -11,6 +11,7 @@ import dev.sluice.proxy.runtime.login.BrokerLogin;
 import dev.sluice.proxy.runtime.login.JaasLogin;
 import dev.sluice.proxy.runtime.net.NettyFutures;
 import dev.sluice.proxy.runtime.net.UnexpectedErrors;
+import dev.sluice.sasl.CredentialsUnavailableException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -99,6 +100,9 @@ public final class BrokerAuthenticator {
   private final RequestSender sender;
   private final Promise<Channel> result;
 
+  /** Whether the next token is being made, which can need the identity provider. */
+  private boolean awaitsProvider;
+
   BrokerAuthenticator(Channel channel, BrokerLogin login, RequestSender sender) {
     this.channel = channel;
     this.broker = BrokerRouteVerifier.of(channel).endpoint();
@@ -119,15 +123,7 @@ public final class BrokerAuthenticator {
       succeed(0);
       return result;
     }
-    NettyFutures.onTimeout(
-        result,
-        channel.eventLoop(),
-        TIMEOUT,
-        () ->
-            fail(
-                new IOException(
-                    "the broker or the identity provider has not responded within "
-                        + DurationFormat.format(TIMEOUT))));
+    NettyFutures.onTimeout(result, channel.eventLoop(), TIMEOUT, this::onTimeout);
     var sasl = login.sasl().get();
     send(
         new SaslHandshakeRequestData().setMechanism(sasl.mechanism()),
@@ -145,14 +141,28 @@ public final class BrokerAuthenticator {
     return result;
   }
 
+  private void onTimeout() {
+    var reason = " has not responded within " + DurationFormat.format(TIMEOUT);
+    if (awaitsProvider) {
+      fail(new CredentialsUnavailableException("it" + reason));
+    } else {
+      fail(new IOException("the broker" + reason));
+    }
+  }
+
   private void respond(JaasLogin.Conversation conversation, SaslAuthenticateResponseData last) {
     if (last.errorCode() != Errors.NONE.code()) {
+      // Kafka also rejects good credentials when it refuses to renew a session.
+      if (BrokerSession.of(channel) == null) {
+        login.sasl().ifPresent(JaasLogin::onRejected);
+      }
       var reason = Objects.requireNonNullElse(last.errorMessage(), "");
       fail(
           new LoginRejectedException(
               reason.isBlank() ? Errors.forCode(last.errorCode()).name() : reason));
       return;
     }
+    awaitsProvider = true;
     conversation
         .respond(last.authBytes())
         .thenAcceptAsync(token -> sendOrFinish(conversation, token, last), channel.eventLoop())
@@ -164,6 +174,7 @@ public final class BrokerAuthenticator {
       JaasLogin.Conversation conversation,
       Optional<byte[]> token,
       SaslAuthenticateResponseData last) {
+    awaitsProvider = false;
     if (token.isEmpty()) {
       succeed(last.sessionLifetimeMs());
       return;
@@ -225,7 +236,8 @@ public final class BrokerAuthenticator {
 
   private void fail(Throwable cause) {
     // The provider's retries can outlast the connection that has waited for them.
-    if (cause.getCause() instanceof JaasLogin.ProviderException) {
+    if (cause instanceof CredentialsUnavailableException
+        || cause.getCause() instanceof CredentialsUnavailableException) {
       var message =
           "the identity provider has issued no token or ticket for the login in %s: %s"
               .formatted(login.file(), login.describe(cause));

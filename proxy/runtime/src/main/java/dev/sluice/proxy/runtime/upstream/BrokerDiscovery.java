@@ -570,10 +570,6 @@ final class BrokerDiscovery {
   }
 
   private void onFailure(Throwable cause) {
-    if (cause instanceof LoginRejectedException) {
-      sasl.ifPresent(
-          JaasLogin::logOut); // The next attempt gets a new token, or reads a rotated keytab.
-    }
     boolean timedOut = cause instanceof SocketTimeoutException;
     if (!timedOut) {
       anonymousAllowed = false;

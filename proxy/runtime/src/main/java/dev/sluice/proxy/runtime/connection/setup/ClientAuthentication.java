@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import org.apache.kafka.common.config.SaslConfigs;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -50,6 +51,10 @@ final class ClientAuthentication {
    * tokens are Kerberos tickets, which Active Directory limits to 64 KiB.
    */
   static final int MAX_REQUEST_BYTES = 128 * 1024;
+
+  /** The client has already proved its identity to the KDC, so its credentials are not at fault. */
+  private static final String TICKET_REJECTED =
+      "the broker rejected the client's Kerberos ticket. A ticket is for the host name that the client connects to, so that name must be the one in this broker's principal. Otherwise, check the clocks and the broker's keytab.";
 
   private final ConnectionState state;
   private final ClientInfo clientInfo;
@@ -121,6 +126,11 @@ final class ClientAuthentication {
     return failed;
   }
 
+  /** Returns whether the client's latest handshake has asked for Kerberos. */
+  boolean usesKerberos() {
+    return requestedMechanism.equals(SaslConfigs.GSSAPI_MECHANISM);
+  }
+
   /** Returns whether the complete request must be passed to {@link #onRequest}. */
   boolean observes(RequestHeaderParser header) {
     return header.apiKey() == ApiKeys.API_VERSIONS.id
@@ -181,7 +191,11 @@ final class ClientAuthentication {
       setLoginError(Errors.UNSUPPORTED_SASL_MECHANISM);
     } else if (body instanceof SaslAuthenticateResponseData response && current != null) {
       if (response.errorCode() != Errors.NONE.code()) {
-        setLoginError(Errors.forCode(response.errorCode()));
+        if (usesKerberos()) {
+          state.setLoginError(TICKET_REJECTED);
+        } else {
+          setLoginError(Errors.forCode(response.errorCode()));
+        }
         onFailed();
       } else if (current.isCompletedBy(response.authBytes(), response.sessionLifetimeMs())) {
         onLogin(current.login());

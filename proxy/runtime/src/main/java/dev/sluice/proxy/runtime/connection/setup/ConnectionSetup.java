@@ -168,7 +168,7 @@ public final class ConnectionSetup implements SetupStages {
     boolean wasAuthenticated = state.isAuthenticated();
     authentication.onResponse(apiKey, version, frame);
     if (authentication.hasFailed()) {
-      route.closeIfLoginWasMisrouted();
+      route.closeIfLoginWasMisrouted(authentication.usesKerberos());
     }
     boolean loggedIn = !wasAuthenticated && state.isAuthenticated();
     return !state.isClosing() && !(loggedIn && route.maybeVerifyBeforeLogin(forwardLater));

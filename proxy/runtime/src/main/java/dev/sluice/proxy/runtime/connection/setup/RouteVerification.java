@@ -123,9 +123,17 @@ final class RouteVerification {
    * Closes the connection if the login that has failed was at a server that stands in for the
    * requested broker. That server may belong to another cluster with other users, and clients give
    * up after a rejected login. With a wrong password, they get the error from the right broker.
+   *
+   * @param kerberos whether the client has sent a ticket. Usually only one broker can read it, so
+   *     any server that the proxy has chosen may be the wrong one, even on the bootstrap port.
    */
-  void closeIfLoginWasMisrouted() {
-    if (!route().isVerified() && state.context().upstream().clusterId().isPresent()) {
+  void closeIfLoginWasMisrouted(boolean kerberos) {
+    boolean standsIn = !route().isVerified();
+    if (kerberos && (standsIn || state.nodeId().isEmpty())) {
+      state.close(
+          DisconnectCause.AUTHENTICATION_FAILED,
+          route().endpoint() + " has rejected a Kerberos ticket that may be for another broker");
+    } else if (standsIn && state.context().upstream().clusterId().isPresent()) {
       state.close(
           broker.unreachableCause(),
           "%s cannot be reached, and the bootstrap server %s has rejected the client's login"
