@@ -1197,6 +1197,7 @@ final class PlannerMutants {
         obstacles.lockFailure(),
         obstacles.missingAcls(),
         List.of(),
+        obstacles.expiredCertificates(),
         obstacles.unmanagedNodes(),
         obstacles.pause(),
         obstacles.otherRolls());
@@ -1208,6 +1209,7 @@ final class PlannerMutants {
         Optional.empty(),
         obstacles.missingAcls(),
         obstacles.permanentErrors(),
+        obstacles.expiredCertificates(),
         obstacles.unmanagedNodes(),
         obstacles.pause(),
         obstacles.otherRolls());

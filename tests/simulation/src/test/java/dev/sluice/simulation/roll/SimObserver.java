@@ -222,6 +222,7 @@ final class SimObserver {
               Optional.empty(),
               List.of(),
               cluster.rejectsCredentials ? List.of("cannot authenticate") : List.of(),
+              List.of(),
               cluster.hasUnmanagedNode
                   ? Map.of(cluster.nodes.size(), "its host is unknown")
                   : Map.of(),

@@ -7,6 +7,7 @@ import dev.sluice.roller.planner.model.BlockedNode;
 import dev.sluice.roller.planner.model.HaltReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.SafetyRule;
+import dev.sluice.roller.planner.snapshot.ExpiredCertificate;
 import dev.sluice.roller.planner.snapshot.Obstacles;
 import dev.sluice.roller.planner.verify.ClientChecks;
 import java.time.Instant;
@@ -17,6 +18,8 @@ import java.util.TreeSet;
 
 /** Finds what blocks a roll in a way that waiting cannot end. */
 record BlockerDetector(ClusterAssessment cluster) {
+
+  private static final int MAX_CERTIFICATES = 6;
 
   /**
    * Returns a reason to halt if a node is blocked by something that only the operator can change: a
@@ -61,6 +64,33 @@ record BlockerDetector(ClusterAssessment cluster) {
     }
     if (!obstacles.permanentErrors().isEmpty()) {
       return Optional.of(new HaltReason.PermanentErrors(obstacles.permanentErrors()));
+    }
+    return Optional.empty();
+  }
+
+  /**
+   * Returns a reason to halt if a node that needs a restart, or has just had one, cannot connect to
+   * another node. A node's own expired certificate is no obstacle, because its restart renews that.
+   */
+  Optional<HaltReason> findExpiredCertificates() {
+    List<ExpiredCertificate> expired = cluster.snapshot().obstacles().expiredCertificates();
+    for (NodeAssessment node : cluster.nodes()) {
+      boolean restarts =
+          (node.selected() && node.needsRestart())
+              || (node.isChanging()
+                  && cluster.history().forNode(node.nodeId()).pendingRestart().isPresent());
+      if (restarts && expired.stream().anyMatch(it -> it.locksOut(node.nodeId()))) {
+        List<String> named =
+            expired.stream().limit(MAX_CERTIFICATES).map(ExpiredCertificate::description).toList();
+        int others = expired.size() - named.size();
+        String message =
+            "%s%s. %s If the nodes accept expired certificates, pass --ignore-listener with the listener's name."
+                .formatted(
+                    String.join("; ", named),
+                    others == 0 ? "" : "; and " + others + " more",
+                    ExpiredCertificate.REMEDY);
+        return Optional.of(new HaltReason.PermanentErrors(List.of(message)));
+      }
     }
     return Optional.empty();
   }

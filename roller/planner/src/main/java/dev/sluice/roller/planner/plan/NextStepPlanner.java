@@ -111,6 +111,7 @@ public final class NextStepPlanner {
   public RollDecision decide() {
     return waitForRunningSteps()
         .or(this::haltOnNodeFailure)
+        .or(this::haltOnExpiredCertificates)
         .or(this::waitForChangedNodes)
         .or(this::repairOrHaltAfterIncident)
         .or(this::haltOnRejectedConfig)
@@ -173,6 +174,11 @@ public final class NextStepPlanner {
       }
     }
     return Optional.of(halt(failure.get()));
+  }
+
+  /** Halts if a restarted node cannot rejoin the cluster. Repairs and rollbacks go first. */
+  private Optional<RollDecision> haltOnExpiredCertificates() {
+    return blockers.findExpiredCertificates().filter(_ -> !repairsGoFirst()).map(this::halt);
   }
 
   /** Waits until the nodes of the last batch pass their checks, unless Kafka denies access. */
@@ -439,6 +445,7 @@ public final class NextStepPlanner {
     return configRejection().isPresent()
         || ((hasIncidents() || mustWaitForPods()) && changesHealthyNode)
         || !nodesToWaitFor().isEmpty()
+        || haltOnExpiredCertificates().isPresent()
         || new HaltDetector(nodes, history, policy).detect().isPresent();
   }
 

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  * @param lockFailure why the roller does not hold the cluster's lock now
  * @param missingAcls missing cluster ACLs that make requests fail, so that retrying is futile
  * @param permanentErrors authentication, authorization and version errors that have persisted
+ * @param expiredCertificates those that keep a restarted node from connecting to the others
  * @param unmanagedNodes by node ID, why a member of the cluster is not among the nodes
  * @param pause whether the operator has paused the roll
  * @param otherRolls empty for a roll, which has taken the lock and has read the marks itself
@@ -24,6 +25,7 @@ public record Obstacles(
     Optional<String> lockFailure,
     List<String> missingAcls,
     List<String> permanentErrors,
+    List<ExpiredCertificate> expiredCertificates,
     Map<Integer, String> unmanagedNodes,
     Pause pause,
     List<OtherRoll> otherRolls) {
@@ -34,6 +36,7 @@ public record Obstacles(
           Optional.empty(),
           List.of(),
           List.of(),
+          List.of(),
           Map.of(),
           Pause.NONE,
           List.of());
@@ -41,12 +44,20 @@ public record Obstacles(
   public Obstacles {
     missingAcls = List.copyOf(missingAcls);
     permanentErrors = List.copyOf(permanentErrors);
+    expiredCertificates = List.copyOf(expiredCertificates);
     unmanagedNodes = Collections.unmodifiableMap(new TreeMap<>(unmanagedNodes));
   }
 
   public Obstacles withConcurrentRoll(Optional<String> description) {
     return new Obstacles(
-        description, lockFailure, missingAcls, permanentErrors, unmanagedNodes, pause, otherRolls);
+        description,
+        lockFailure,
+        missingAcls,
+        permanentErrors,
+        expiredCertificates,
+        unmanagedNodes,
+        pause,
+        otherRolls);
   }
 
   public Obstacles withLockFailure(String reason) {
@@ -55,6 +66,7 @@ public record Obstacles(
         Optional.of(reason),
         missingAcls,
         permanentErrors,
+        expiredCertificates,
         unmanagedNodes,
         pause,
         otherRolls);
@@ -62,7 +74,26 @@ public record Obstacles(
 
   public Obstacles withUnmanagedNodes(Map<Integer, String> reasons) {
     return new Obstacles(
-        concurrentRoll, lockFailure, missingAcls, permanentErrors, reasons, pause, otherRolls);
+        concurrentRoll,
+        lockFailure,
+        missingAcls,
+        permanentErrors,
+        expiredCertificates,
+        reasons,
+        pause,
+        otherRolls);
+  }
+
+  public Obstacles withExpiredCertificates(List<ExpiredCertificate> certificates) {
+    return new Obstacles(
+        concurrentRoll,
+        lockFailure,
+        missingAcls,
+        permanentErrors,
+        certificates,
+        unmanagedNodes,
+        pause,
+        otherRolls);
   }
 
   public Obstacles withPause(Pause newPause) {
@@ -71,6 +102,7 @@ public record Obstacles(
         lockFailure,
         missingAcls,
         permanentErrors,
+        expiredCertificates,
         unmanagedNodes,
         newPause,
         otherRolls);
@@ -78,7 +110,14 @@ public record Obstacles(
 
   public Obstacles withOtherRolls(List<OtherRoll> rolls) {
     return new Obstacles(
-        concurrentRoll, lockFailure, missingAcls, permanentErrors, unmanagedNodes, pause, rolls);
+        concurrentRoll,
+        lockFailure,
+        missingAcls,
+        permanentErrors,
+        expiredCertificates,
+        unmanagedNodes,
+        pause,
+        rolls);
   }
 
   /** Returns a copy that also has the given missing ACLs and permanent errors. */
@@ -88,6 +127,7 @@ public record Obstacles(
         lockFailure,
         Stream.concat(missingAcls.stream(), acls.stream()).toList(),
         Stream.concat(permanentErrors.stream(), errors.stream()).toList(),
+        expiredCertificates,
         unmanagedNodes,
         pause,
         otherRolls);

@@ -4,12 +4,15 @@ package dev.sluice.roller.runtime.client;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
 import dev.sluice.roller.runtime.model.RollNode;
+import dev.sluice.sasl.CredentialsUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -25,6 +28,7 @@ import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
 import org.apache.kafka.common.errors.MismatchedEndpointTypeException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.utils.Utils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +51,7 @@ public final class AdminClients implements AutoCloseable {
   private final ReloadableAdmin brokers;
   private final ReloadableAdmin controllers;
   private volatile boolean controllersResponded;
+  private Set<String> loginWarnings = Set.of();
 
   /** Whether the operator has named the controllers, or their discovered addresses were tried. */
   private boolean triedControllers;
@@ -80,7 +85,7 @@ public final class AdminClients implements AutoCloseable {
           new ReloadableAdmin(
               AdminClientConfig.BOOTSTRAP_CONTROLLERS_CONFIG, controllers, controllerSettings));
     } catch (IOException | RuntimeException e) {
-      brokerClient.closeAdmin(Duration.ZERO); // Avoid leaking a client on every retry.
+      brokerClient.close(Duration.ZERO); // Avoid leaking a client on every retry.
       throw e;
     }
   }
@@ -93,6 +98,66 @@ public final class AdminClients implements AutoCloseable {
   public void reloadCredentials() throws InterruptedException {
     brokers.reload();
     controllers.reload();
+    warnAboutLogins();
+  }
+
+  /** Logs each warning once, for as long as it holds. */
+  private synchronized void warnAboutLogins() {
+    Set<String> warnings = new LinkedHashSet<>();
+    for (ClientLogin login : logins().toList()) {
+      login
+          .describeEndingTicket()
+          .ifPresent(
+              end -> warnings.add(end + ". From then on, a roll waits until you run kinit."));
+    }
+    findLoginProblem()
+        .ifPresent(
+            problem ->
+                warnings.add(problem + ". Sluice keeps trying, and stops no node meanwhile."));
+    for (String warning : warnings) {
+      if (!loginWarnings.contains(warning)) {
+        LOG.warn("{}", warning);
+      }
+    }
+    loginWarnings = warnings;
+  }
+
+  private Stream<ClientLogin> logins() {
+    return Stream.concat(brokers.login().stream(), controllers.login().stream());
+  }
+
+  /** Gets new tokens or tickets, and so updates {@link #findLoginProblem}. Blocks. */
+  public void renewLogins() throws InterruptedException {
+    for (ClientLogin login : logins().toList()) {
+      login.renew();
+    }
+  }
+
+  /** Returns why the latest attempt to get a token or ticket has failed, if it has. */
+  public Optional<String> findLoginProblem() {
+    return logins().flatMap(login -> login.findProblem().stream()).findFirst();
+  }
+
+  /** Returns why there is no Kerberos ticket for the first bootstrap server, if so. Blocks. */
+  public Optional<String> findServiceTicketProblem() {
+    String host = Utils.getHost(brokers.bootstrapAddresses().getFirst());
+    try {
+      if (host != null) {
+        brokers.login().ifPresent(login -> login.checkServiceTicket(host));
+      }
+      return Optional.empty();
+    } catch (CredentialsUnavailableException e) {
+      return Optional.ofNullable(e.getMessage());
+    }
+  }
+
+  /** Names the bootstrap addresses of the TLS clients whose certificate has expired. Blocks. */
+  public Optional<String> describeExpiredCertificates() {
+    return CertificateProbe.describeExpired(
+        Stream.of(brokers, controllers)
+            .filter(ReloadableAdmin::usesTls)
+            .flatMap(client -> client.bootstrapAddresses().stream())
+            .toList());
   }
 
   /**
@@ -129,6 +194,12 @@ public final class AdminClients implements AutoCloseable {
       return;
     }
     controllers.closeAdmin(Duration.ZERO);
+    Optional<String> expired =
+        controllers.usesTls() ? CertificateProbe.describeExpired(addresses) : Optional.empty();
+    if (expired.isPresent()) {
+      LOG.warn("Cannot connect to the dedicated controllers: {}.", expired.get());
+      return;
+    }
     LOG.warn(
         "Cannot connect to the dedicated controllers at {}, so their storage and listeners are not verified: {}. Pass --controller-command-config if their listener needs other client settings than the brokers, or --bootstrap-controller if they have other addresses.",
         String.join(",", addresses),
@@ -142,7 +213,8 @@ public final class AdminClients implements AutoCloseable {
   private Optional<String> findControllerProblem(String clusterId, List<String> addresses)
       throws InterruptedException {
     if (controllers().isEmpty()) {
-      return Optional.of("the addresses do not resolve");
+      Optional<String> login = ClientLogin.of(controllerConfig()).flatMap(ClientLogin::findProblem);
+      return Optional.of(login.orElse("the addresses do not resolve"));
     }
     Admin admin = controllers().get();
     long startNanos = System.nanoTime();
@@ -414,7 +486,7 @@ public final class AdminClients implements AutoCloseable {
 
   @Override
   public void close() {
-    brokers.closeAdmin(CLOSE_TIMEOUT);
-    controllers.closeAdmin(CLOSE_TIMEOUT);
+    brokers.close(CLOSE_TIMEOUT);
+    controllers.close(CLOSE_TIMEOUT);
   }
 }

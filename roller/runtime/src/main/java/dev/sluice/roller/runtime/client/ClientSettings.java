@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.client;
 
+import dev.sluice.sasl.JaasFile;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
@@ -45,10 +46,17 @@ public record ClientSettings(Map<String, String> properties, Optional<SSLContext
    */
   public static String describeFailure(Throwable failure) {
     var causes = Stream.iterate(failure, Objects::nonNull, Throwable::getCause).toList();
-    if (causes.stream()
-        .flatMap(cause -> Stream.of(cause.getStackTrace()))
-        .anyMatch(frame -> frame.getClassName().endsWith(".JaasContext"))) {
-      return "sasl.jaas.config is missing or invalid. Check the quotes and the final semicolon: <login module class> required username=\"...\" password=\"...\";";
+    var jaasMethods =
+        causes.stream()
+            .flatMap(cause -> Stream.of(cause.getStackTrace()))
+            .filter(frame -> frame.getClassName().endsWith(".JaasContext"))
+            .map(StackTraceElement::getMethodName)
+            .toList();
+    if (jaasMethods.contains("defaultContext")) {
+      return "sasl.jaas.config is not set, and " + JaasFile.describeFailure(failure) + ".";
+    }
+    if (!jaasMethods.isEmpty()) {
+      return "sasl.jaas.config is invalid. Check the quotes and the final semicolon: <login module class> required username=\"...\" password=\"...\";";
     }
     if (causes.stream().anyMatch(LoginException.class::isInstance)) {
       return "the JAAS login failed. Check the login module class and its options in sasl.jaas.config.";

@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.client;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,6 +15,7 @@ import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.clients.NetworkClientUtils;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -55,20 +57,38 @@ public final class NodeConnection {
    * @param timeoutMs applies separately to connecting and to each request
    * @return empty if connecting times out
    * @throws IOException if the connection is refused or closed, or a request times out
+   * @throws org.apache.kafka.common.KafkaException if the login fails
    */
   public static <T> Optional<T> exchange(
       Node node, Map<String, Object> clientConfig, int timeoutMs, Exchange<T> exchange)
       throws IOException {
     AdminClientConfig config = new AdminClientConfig(clientConfig);
+    Optional<ClientLogin> login =
+        ClientLogin.of(clientConfig).filter(_ -> ClientLogin.usesSasl(config));
+    login.ifPresent(it -> it.await(Duration.ofMillis(timeoutMs)));
     LogContext logContext = new LogContext("[sluice-roller handshake] ");
     ApiVersions apiVersions = new ApiVersions();
     try (Metrics metrics = new Metrics();
         Selector selector = newSelector(config, metrics, logContext);
         NetworkClient client = newClient(selector, node, timeoutMs, apiVersions, logContext)) {
-      if (!NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs)) {
+      if (!connect(client, node, timeoutMs, login)) {
         return Optional.empty();
       }
       return Optional.of(exchange.run(new NodeConnection(client, apiVersions, node, timeoutMs)));
+    }
+  }
+
+  private static boolean connect(
+      NetworkClient client, Node node, int timeoutMs, Optional<ClientLogin> login)
+      throws IOException {
+    try {
+      return NetworkClientUtils.awaitReady(client, node, Time.SYSTEM, timeoutMs);
+    } catch (SaslAuthenticationException e) {
+      login.ifPresent(ClientLogin::onRejected);
+      throw e;
+    } catch (IOException e) {
+      login.ifPresent(it -> it.checkServiceTicket(node.host()));
+      throw e;
     }
   }
 

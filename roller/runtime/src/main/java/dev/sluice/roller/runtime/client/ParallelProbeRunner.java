@@ -3,11 +3,13 @@ package dev.sluice.roller.runtime.client;
 
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
 import dev.sluice.roller.planner.snapshot.Observed;
+import dev.sluice.sasl.SecretFilter;
 import java.io.UncheckedIOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,10 +20,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.security.sasl.SaslException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.IllegalSaslStateException;
 import org.apache.kafka.common.errors.SslAuthenticationException;
+import org.ietf.jgss.GSSException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -127,8 +131,17 @@ public final class ParallelProbeRunner implements AutoCloseable {
     String message = String.valueOf(cause.getMessage()).strip().replace('\n', ' ');
     String description =
         message.isBlank() || message.equals("null") ? cause.getClass().getSimpleName() : message;
-    if (cause instanceof SslAuthenticationException && cause.getCause() != null) {
+    Optional<CertificateExpiry> expiry = CertificateExpiry.findIn(cause);
+    if (expiry.isPresent()) {
+      description = expiry.get().describe();
+    } else if (cause instanceof SslAuthenticationException && cause.getCause() != null) {
       description += ": " + errorMessage(cause.getCause());
+    } else if (cause.getCause() instanceof SaslException sasl
+        && sasl.getCause() instanceof GSSException) {
+      // Kafka buries the reason in a long text (SaslClientAuthenticator.createSaslToken).
+      description =
+          "Kerberos has failed: %s. Check sasl.kerberos.service.name, and that the host name is the one in the node's principal"
+              .formatted(SecretFilter.rootCause(cause).getMessage());
     } else if (cause instanceof IllegalSaslStateException) {
       description += ". Check security.protocol: the listener may not use SASL";
     } else if (cause instanceof ClusterAuthorizationException && message.startsWith("Request ")) {

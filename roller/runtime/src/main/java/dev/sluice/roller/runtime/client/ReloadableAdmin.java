@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.runtime.client;
 
+import dev.sluice.sasl.CredentialsUnavailableException;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
@@ -74,6 +75,12 @@ final class ReloadableAdmin {
     void close(Duration timeout) {
       admin.ifPresent(open -> open.close(timeout));
     }
+
+    /** Also ends the login, which a client with the same config would share. */
+    void closeWithLogin(Duration timeout) {
+      close(timeout);
+      ClientLogin.of(config).ifPresent(ClientLogin::close);
+    }
   }
 
   /**
@@ -102,6 +109,16 @@ final class ReloadableAdmin {
     return client.config();
   }
 
+  /** Returns the login of the Admin client, if there is one that needs a token or ticket. */
+  Optional<ClientLogin> login() {
+    Client current = client;
+    return current.admin().flatMap(_ -> ClientLogin.of(current.config()));
+  }
+
+  boolean usesTls() {
+    return protocol(client.credentials()).endsWith("SSL");
+  }
+
   synchronized List<String> bootstrapAddresses() {
     return List.copyOf(bootstrapAddresses);
   }
@@ -121,9 +138,9 @@ final class ReloadableAdmin {
       client =
           new Client(
               createAdmin(previous.config(), all), previous.config(), previous.credentials());
-    } catch (KafkaException _) {
-      // The exception can quote a password.
-      LOG.warn("Cannot add {} to the bootstrap servers", added);
+    } catch (KafkaException e) {
+      LOG.warn(
+          "Cannot add {} to the bootstrap servers: {}", added, ClientSettings.describeFailure(e));
       return false;
     }
     bootstrapAddresses.addAll(added);
@@ -151,7 +168,7 @@ final class ReloadableAdmin {
           throw new IOException("A change of security.protocol requires a restart.");
         }
         client = verify(createClient(credentials));
-        Thread.ofVirtual().start(() -> previous.close(DRAIN_TIMEOUT));
+        Thread.ofVirtual().start(() -> previous.closeWithLogin(DRAIN_TIMEOUT));
         LOG.info("Reloaded the Kafka credentials for {}", target());
       }
       lastProblem = "";
@@ -183,12 +200,12 @@ final class ReloadableAdmin {
       AdminClients.get(candidate.admin().get().describeCluster(options).clusterId(), LOGIN_TIMEOUT);
     } catch (ExecutionException | TimeoutException e) {
       if (e.getCause() instanceof AuthenticationException) {
-        candidate.close(Duration.ZERO);
+        candidate.closeWithLogin(Duration.ZERO);
         throw new IOException(
             "Cannot authenticate with the new ones: " + ParallelProbeRunner.errorMessage(e), e);
       }
     } catch (InterruptedException e) {
-      candidate.close(Duration.ZERO);
+      candidate.closeWithLogin(Duration.ZERO);
       throw e;
     }
     return candidate;
@@ -238,6 +255,7 @@ final class ReloadableAdmin {
         AdminClientConfig.METADATA_RECOVERY_REBOOTSTRAP_TRIGGER_MS_CONFIG, REBOOTSTRAP_TRIGGER_MS);
     config.putIfAbsent(AdminClientConfig.METADATA_MAX_AGE_CONFIG, METADATA_MAX_AGE_MS);
     config.putIfAbsent(AdminClientConfig.ENABLE_METRICS_PUSH_CONFIG, "false");
+    Optional<ClientLogin> login = ClientLogin.install(config, "Sluice's login for " + target());
     try {
       if (credentials.settings().sslContext().isPresent()) {
         PreloadedSslEngineFactory.install(config, credentials.settings().sslContext().get());
@@ -248,6 +266,10 @@ final class ReloadableAdmin {
       }
       return new Client(createAdmin(config, List.copyOf(bootstrapAddresses)), config, credentials);
     } catch (RuntimeException e) {
+      login.ifPresent(ClientLogin::close);
+      if (e instanceof CredentialsUnavailableException) {
+        throw new IOException(e.getMessage() + ".");
+      }
       // The cause is omitted because --debug would print it, and it can quote a password.
       String kafkaError = ClientSettings.describeFailure(e);
       String message =
@@ -265,6 +287,7 @@ final class ReloadableAdmin {
     if (!enabled) {
       return Optional.empty();
     }
+    ClientLogin.of(config).ifPresent(ClientLogin::await);
     Map<String, Object> adminConfig = new HashMap<>(config);
     adminConfig.put(bootstrapKey, bootstrap);
     return Optional.of(Admin.create(adminConfig));
@@ -276,5 +299,11 @@ final class ReloadableAdmin {
     Client previous = client;
     client = new Client(Optional.empty(), previous.config(), previous.credentials());
     previous.close(timeout);
+  }
+
+  /** Closes the Admin client and its login. */
+  synchronized void close(Duration timeout) {
+    closeAdmin(timeout);
+    client.closeWithLogin(timeout);
   }
 }

@@ -406,19 +406,20 @@ public final class ClusterObserver implements ClusterStateSource, AutoCloseable 
     listenerProbe.addDiscoveredAddresses(brokers, controllers);
   }
 
-  private static List<NodeProbeResults> awaitNodeProbes(
-      List<PendingNodeProbes> nodeProbes, @Nullable String loginFailure)
-      throws InterruptedException {
+  private List<NodeProbeResults> awaitNodeProbes(
+      List<PendingNodeProbes> nodeProbes, @Nullable String rejection) throws InterruptedException {
     List<NodeProbeResults> results = new ArrayList<>();
     for (PendingNodeProbes probes : nodeProbes) {
-      NodeProbeResults result = probes.awaitAll();
-      if (loginFailure != null) {
-        // Rejected credentials hide part of the cluster. Without a process status, every node
-        // counts as unknown, which blocks all actions.
-        Observed<PlatformStatus> unknown = Observed.missing(loginFailure);
-        result = new NodeProbeResults(result.node(), unknown, result.recovery(), result.listener());
-      }
-      results.add(result);
+      results.add(probes.awaitAll());
+    }
+    String loginFailure = context.adminClients().findLoginProblem().orElse(rejection);
+    if (loginFailure != null) {
+      // A failed login hides part of the cluster, and a node may be unable to start while the KDC
+      // or the OAuth provider fails. Without a process status, every node counts as unknown, which
+      // blocks all actions.
+      Observed<PlatformStatus> unknown = Observed.missing(loginFailure);
+      results.replaceAll(
+          it -> new NodeProbeResults(it.node(), unknown, it.recovery(), it.listener()));
     }
     return results;
   }

@@ -2,12 +2,14 @@
 package dev.sluice.roller.runtime.observe;
 
 import dev.sluice.roller.planner.config.DesiredConfig;
+import dev.sluice.roller.planner.snapshot.ExpiredCertificate;
 import dev.sluice.roller.planner.snapshot.NodeRole;
 import dev.sluice.roller.planner.snapshot.Observed;
 import dev.sluice.roller.planner.snapshot.Observed.Known;
 import dev.sluice.roller.planner.snapshot.Observed.Missing;
 import dev.sluice.roller.planner.snapshot.PartitionTable;
 import dev.sluice.roller.runtime.client.AdminClients;
+import dev.sluice.roller.runtime.client.CertificateProbe;
 import dev.sluice.roller.runtime.client.MissingAclCollector;
 import dev.sluice.roller.runtime.client.NodeConfigProbe;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner;
@@ -61,6 +63,7 @@ public final class NodeDiscovery {
   private final Set<Integer> observerIds = new TreeSet<>();
   private final Map<Integer, Node> controllerListeners = new TreeMap<>();
 
+  private List<String> quorumBootstrapServers = List.of();
   private volatile boolean authenticationFailed;
 
   private record Brokers(Map<Integer, Node> byId, boolean includesFenced) {}
@@ -186,6 +189,18 @@ public final class NodeDiscovery {
       throws IOException {
     if (response instanceof Missing<?>(String reason)
         && result.nodes().stream().noneMatch(node -> node.roles().contains(role))) {
+      Optional<String> expired = adminClients.describeExpiredCertificates();
+      if (expired.isEmpty()) {
+        expired = CertificateProbe.describeExpired(quorumBootstrapServers);
+      }
+      if (expired.isPresent()) {
+        throw new IOException(
+            "Cannot discover the %ss: %s. %s"
+                .formatted(
+                    role.name().toLowerCase(Locale.ROOT),
+                    expired.get(),
+                    ExpiredCertificate.REMEDY));
+      }
       String remedy =
           authenticationFailed
               ? "Check the credentials in --command-config and --controller-command-config, or in the 'kafka' section of the configuration file."
@@ -286,6 +301,10 @@ public final class NodeDiscovery {
     for (Node broker : unfenced.subList(0, Math.min(unfenced.size(), MAX_CONFIG_ATTEMPTS))) {
       try {
         var config = NodeConfigProbe.describe(adminClients.brokers(), broker.id(), attemptTimeout);
+        var servers = config.get("controller.quorum.bootstrap.servers");
+        if (servers != null && servers.value() != null) {
+          quorumBootstrapServers = List.of(servers.value().strip().split("\\s*,\\s*"));
+        }
         var entry = config.get(DesiredConfig.VOTERS_KEY);
         Map<Integer, Node> voters =
             parseVoters(entry == null ? "" : Objects.toString(entry.value(), ""));

@@ -88,6 +88,16 @@ public final class RollSession implements AutoCloseable {
     try {
       return adminClients.fetchClusterId(CLUSTER_ID_TIMEOUT);
     } catch (ExecutionException e) {
+      Optional<String> ticketProblem = adminClients.findServiceTicketProblem();
+      if (ticketProblem.isPresent()) {
+        throw new IOException(ticketProblem.get() + ".");
+      }
+      Optional<String> expired = adminClients.describeExpiredCertificates();
+      if (expired.isPresent()) {
+        throw new IOException(
+            "Cannot connect to Kafka: %s. Use a listener whose certificate is valid, or follow 'Replace expired certificates' in the guide to secured clusters."
+                .formatted(expired.get()));
+      }
       String message =
           prefix
               + e.getMessage()

@@ -43,10 +43,7 @@ record AdvertisedListener(
    */
   static List<AdvertisedListener> parse(
       Map<String, String> config, int nodeId, String defaultHost) {
-    List<String> controllerNames =
-        split(config, "controller.listener.names").stream()
-            .map(AdvertisedListener::normalize)
-            .toList();
+    List<String> controllerNames = controllerNames(config);
     Map<String, MatchResult> endpoints = new TreeMap<>(endpoints(config, "listeners"));
     Map<String, MatchResult> advertised = endpoints(config, "advertised.listeners");
     if (!advertised.isEmpty()) {
@@ -70,6 +67,12 @@ record AdvertisedListener(
       listeners.add(new AdvertisedListener(name, host, port, protocol, mechanism, controller));
     }
     return listeners;
+  }
+
+  static List<String> controllerNames(Map<String, String> config) {
+    return split(config, "controller.listener.names").stream()
+        .map(AdvertisedListener::normalize)
+        .toList();
   }
 
   private static Optional<String> firstSaslMechanism(
@@ -113,7 +116,7 @@ record AdvertisedListener(
    * Returns a listener's protocol. Only a controller listener may lack one, and then uses plaintext
    * (KafkaConfig.effectiveListenerSecurityProtocolMap).
    */
-  private static SecurityProtocol protocol(Map<String, String> config, String listener) {
+  static SecurityProtocol protocol(Map<String, String> config, String listener) {
     for (String mapping : split(config, "listener.security.protocol.map")) {
       String[] nameAndProtocol = mapping.split(":", 2);
       if (nameAndProtocol.length == 2 && normalize(nameAndProtocol[0]).equals(listener)) {

@@ -5,6 +5,7 @@ import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.ListenerProperty.Kind;
 import dev.sluice.roller.planner.snapshot.ListenerReport.Check;
 import dev.sluice.roller.planner.snapshot.ServedCertificate;
+import dev.sluice.roller.runtime.client.CertificateInspector;
 import dev.sluice.roller.runtime.client.NodeConnection;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner;
 import dev.sluice.roller.runtime.client.PreloadedSslEngineFactory;

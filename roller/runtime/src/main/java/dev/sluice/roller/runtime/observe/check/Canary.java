@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ConnectionFailure;
 import dev.sluice.roller.runtime.client.AdminClients;
+import dev.sluice.roller.runtime.client.ClientLogin;
 import dev.sluice.roller.runtime.client.ClientSettings;
 import dev.sluice.roller.runtime.client.ConnectionProbe;
 import dev.sluice.roller.runtime.client.ParallelProbeRunner;
@@ -86,6 +87,7 @@ final class Canary implements AutoCloseable {
           adminClients.brokerConfig().get(CommonClientConfigs.BOOTSTRAP_SERVERS_CONFIG));
       config.put(CommonClientConfigs.ENABLE_METRICS_PUSH_CONFIG, false);
       config.put(CommonClientConfigs.METRIC_REPORTER_CLASSES_CONFIG, List.of());
+      var _ = ClientLogin.install(config, "the canary's login");
       configs.put(client, config);
       workers.put(
           client,
@@ -149,7 +151,9 @@ final class Canary implements AutoCloseable {
     try {
       while (true) {
         try {
-          start(clientWorkers, requireNonNull(configs.get(client)));
+          Map<String, Object> config = requireNonNull(configs.get(client));
+          ClientLogin.of(config).ifPresent(ClientLogin::await);
+          start(clientWorkers, config);
           return;
         } catch (IOException | ExecutionException | TimeoutException e) {
           clientWorkers.forEach(
@@ -196,6 +200,7 @@ final class Canary implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdownNow();
+    configs.values().forEach(config -> ClientLogin.of(config).ifPresent(ClientLogin::close));
     try {
       boolean _ = threads.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException _) {

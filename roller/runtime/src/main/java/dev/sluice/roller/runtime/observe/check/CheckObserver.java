@@ -12,6 +12,7 @@ import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.CanaryStatus;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.CoordinatorReport;
+import dev.sluice.roller.planner.snapshot.ExpiredCertificate;
 import dev.sluice.roller.planner.snapshot.NodeChecks;
 import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.Observed;
@@ -64,6 +65,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
   private final Optional<VerifyHookMonitor> hook;
   private final AccessMonitor access;
   private final HostMonitor hosts;
+  private final PeerCertificateMonitor certificates;
 
   private final RemoteStorageMonitor remoteStorage = new RemoteStorageMonitor();
   private final LagTracker lag = new LagTracker();
@@ -129,6 +131,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
     this.shutdowns = new ShutdownMonitor(target.platform());
     this.coordinators = new CoordinatorMonitor(target.timeout(), clock);
     this.runner = new ParallelProbeRunner(clock, target.timeout());
+    this.certificates = new PeerCertificateMonitor(runner);
     this.hosts =
         new HostMonitor(target.platform(), target.configRules(), this::describeConfig, runner);
     this.hook = settings.hook().map(check -> new VerifyHookMonitor(check, clock));
@@ -154,6 +157,11 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
       if (status.isBroker() && batch.stage() != RollStage.RECONFIGURE) {
         shutdowns.watch(status, observation.snapshot(), brokers(), nextBatchIds);
       }
+    }
+    if (batch.stage() != RollStage.RECONFIGURE) {
+      // A node exits if it cannot log in to the KDC, or fetch the OAuth provider's keys, when it
+      // starts (SaslChannelBuilder.configure). The next observation blocks the batch if this fails.
+      target.adminClients().renewLogins();
     }
   }
 
@@ -199,6 +207,12 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
           report.getKey(),
           (_, node) -> node.withChecks(node.checks().withAccess(report.getValue())));
     }
+    List<ExpiredCertificate> expired =
+        certificates.findExpired(
+            listeners.peerListeners(),
+            observation.nodes(),
+            policy.verify().ignoredListeners(),
+            clock.instant());
     // These probes can be slow. Give the snapshot the current time, so that the planner notices if
     // the values that were read before them have become too old.
     var checked =
@@ -208,7 +222,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
             snapshot.quorum(),
             snapshot.partitions(),
             snapshot.reassignments().map(listed -> listed.withLag(lag.lagOfReassignments())),
-            snapshot.obstacles());
+            snapshot.obstacles().withExpiredCertificates(expired));
     return new Observation(checked, observation.nodes(), canary.map(Canary::drainStats));
   }
 

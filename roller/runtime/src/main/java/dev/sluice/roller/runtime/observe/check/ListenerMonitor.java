@@ -81,8 +81,10 @@ final class ListenerMonitor implements AutoCloseable {
    * The listeners of one node.
    *
    * @param endpoints the address of each listener by name, to detect two nodes with one address
+   * @param peers see {@link PeerListener#find}
    */
-  private record Result(ListenerReport report, Map<String, String> endpoints) {}
+  private record Result(
+      ListenerReport report, Map<String, String> endpoints, List<PeerListener> peers) {}
 
   ListenerMonitor(
       AdminClients adminClients, String clusterId, Duration observationTimeout, Clock clock) {
@@ -195,6 +197,14 @@ final class ListenerMonitor implements AutoCloseable {
     return entry.result().map(result -> withOwnAddressChecks(nodeId, result));
   }
 
+  /** Returns the TLS listeners between the nodes, as far as the latest reports show them. */
+  List<PeerListener> peerListeners() {
+    return entries.values().stream()
+        .flatMap(entry -> entry.result().toOptional().stream())
+        .flatMap(result -> result.peers().stream())
+        .toList();
+  }
+
   /** Returns whether the node's listeners must be probed in this observation. */
   private boolean isDue(int nodeId, Optional<Change> change, Instant now) {
     if (!(report(nodeId) instanceof Known<ListenerReport>(var report, Instant observedAt))) {
@@ -255,7 +265,7 @@ final class ListenerMonitor implements AutoCloseable {
     RollNode node = target.node();
     Optional<Admin> admin = adminClients.forNode(node);
     if (admin.isEmpty()) {
-      return new Result(ListenerReport.NO_CONNECTION, Map.of());
+      return new Result(ListenerReport.NO_CONNECTION, Map.of(), List.of());
     }
     Collection<ConfigEntry> configEntries;
     try {
@@ -265,7 +275,9 @@ final class ListenerMonitor implements AutoCloseable {
         throw e;
       }
       return new Result(
-          ListenerReport.unlisted("Sluice is denied DescribeConfigs on the cluster"), Map.of());
+          ListenerReport.unlisted("Sluice is denied DescribeConfigs on the cluster"),
+          Map.of(),
+          List.of());
     }
     return probeListeners(target, configEntries, ignored);
   }
@@ -305,7 +317,10 @@ final class ListenerMonitor implements AutoCloseable {
               throttlesOf(configEntries));
       Map<String, String> endpoints = new HashMap<>();
       listeners.forEach(listener -> endpoints.put(listener.name(), endpoint(listener)));
-      return new Result(report, endpoints);
+      var peers =
+          PeerListener.find(
+              node.id(), config, listeners, interBrokerListener(config), certificates);
+      return new Result(report, endpoints, peers);
     } finally {
       executor.shutdownNow();
     }

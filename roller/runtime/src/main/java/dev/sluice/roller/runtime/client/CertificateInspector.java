@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.sluice.roller.runtime.observe.check;
+package dev.sluice.roller.runtime.client;
 
 import dev.sluice.roller.planner.snapshot.ServedCertificate;
-import dev.sluice.roller.runtime.client.ParallelProbeRunner;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -29,18 +28,20 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * <p>A connection that uses this class is not authenticated, and must never carry credentials. Use
  * an instance for one listener, on one thread.
  */
-final class CertificateInspector extends X509ExtendedTrustManager {
+public final class CertificateInspector extends X509ExtendedTrustManager {
 
   private final String listener;
   private Optional<ServedCertificate> served = Optional.empty();
   private Optional<String> datesFailure = Optional.of("no certificate was presented");
   private Optional<String> nameFailure = datesFailure;
 
-  CertificateInspector(String listener) {
+  private Optional<CertificateExpiry> expiry = Optional.empty();
+
+  public CertificateInspector(String listener) {
     this.listener = listener;
   }
 
-  SSLContext sslContext() {
+  public SSLContext sslContext() {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(null, new TrustManager[] {this}, null);
@@ -50,15 +51,20 @@ final class CertificateInspector extends X509ExtendedTrustManager {
     }
   }
 
-  Optional<ServedCertificate> served() {
+  public Optional<ServedCertificate> served() {
     return served;
   }
 
-  Optional<String> datesFailure() {
+  /** Returns the first expiry among the certificates whose dates a client checks. */
+  Optional<CertificateExpiry> expiry() {
+    return expiry;
+  }
+
+  public Optional<String> datesFailure() {
     return datesFailure;
   }
 
-  Optional<String> nameFailure() {
+  public Optional<String> nameFailure() {
     return nameFailure;
   }
 
@@ -67,10 +73,25 @@ final class CertificateInspector extends X509ExtendedTrustManager {
       throws CertificateException {
     served =
         Optional.of(new ServedCertificate(listener, fingerprint(chain[0]), earliestExpiry(chain)));
+    expiry = Optional.of(firstCheckedExpiry(chain));
     Instant now = Instant.now();
     datesFailure =
         Stream.of(chain).flatMap(certificate -> checkDates(certificate, now).stream()).findFirst();
     nameFailure = checkName(chain[0], authType, engine);
+  }
+
+  /** Leaves out a root CA, because the JDK ignores a trust anchor's dates (PKIXValidator). */
+  private static CertificateExpiry firstCheckedExpiry(X509Certificate[] chain) {
+    X509Certificate first = chain[0];
+    for (X509Certificate certificate : chain) {
+      boolean isRoot =
+          certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
+      if (!isRoot
+          && certificate.getNotAfter().toInstant().isBefore(first.getNotAfter().toInstant())) {
+        first = certificate;
+      }
+    }
+    return CertificateExpiry.of(first);
   }
 
   private static String fingerprint(X509Certificate certificate) throws CertificateException {
