@@ -52,6 +52,7 @@ nav:
       - Proxy running clients: proxy/adoption.md
       - Connect:
           - SASL: proxy/sasl.md
+          - Kerberos: proxy/kerberos.md
           - Broker credentials: proxy/logins.md
           - TLS: proxy/tls.md
           - Client certificates: proxy/client-certificates.md
@@ -77,6 +78,7 @@ nav:
       - Get started: roller/getting-started.md
       - Prepare:
           - Secured clusters: roller/secured-clusters.md
+          - Kerberos and OAuth: roller/kerberos.md
           - Safety rules: roller/safety.md
           - What "OK" means: roller/node-checks.md
           - Client impact: roller/client-impact.md
