@@ -97,8 +97,11 @@ public final class CredentialsSource {
 
   /** Returns how long an attempt may take. */
   public Duration timeout() {
+    // Kafka repeats a failed request within this time (Retry.execute).
+    long retryMs = number(SaslConfigs.SASL_LOGIN_RETRY_BACKOFF_MAX_MS).longValue();
     return TIMEOUT_MARGIN
-        .plusMillis(number(SaslConfigs.SASL_LOGIN_CONNECT_TIMEOUT_MS).longValue())
+        .plusMillis(
+            Math.max(retryMs, number(SaslConfigs.SASL_LOGIN_CONNECT_TIMEOUT_MS).longValue()))
         .plusMillis(number(SaslConfigs.SASL_LOGIN_READ_TIMEOUT_MS).longValue());
   }
 

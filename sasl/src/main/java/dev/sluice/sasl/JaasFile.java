@@ -24,6 +24,9 @@ public final class JaasFile {
     if (message.startsWith("Could not find a 'KafkaClient' entry")) {
       return "the JAAS file " + file + " has no section KafkaClient";
     }
+    if (message.contains(" is not allowed")) {
+      return "the JAAS file " + file + " names a login module that Kafka does not allow";
+    }
     // The JDK also accepts a URL, and "=" before it (ConfigFile.Spi.init).
     if (!Files.isReadable(Path.of(file.replaceFirst("^=?(file:)?", "")))) {
       return "the JAAS file " + file + " is missing or unreadable";

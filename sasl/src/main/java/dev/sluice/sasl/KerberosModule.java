@@ -51,7 +51,7 @@ final class KerberosModule {
         .orElseThrow(
             () ->
                 new CredentialsUnavailableException(
-                    "sasl.mechanism is GSSAPI, which is the default. Set another mechanism, or for Kerberos set sasl.kerberos.service.name, usually to kafka"));
+                    "Kerberos needs sasl.kerberos.service.name, which is usually kafka. If you do not use Kerberos, set sasl.mechanism"));
   }
 
   /**
@@ -81,7 +81,7 @@ final class KerberosModule {
   /** Returns whether {@code kinit} has replaced or extended the ticket since it was read. */
   private static boolean supersedes(KerberosTicket cached, KerberosTicket held) {
     return !cached.getClient().equals(held.getClient())
-        || !cached.getAuthTime().equals(held.getAuthTime())
+        || !cached.getAuthTime().toInstant().equals(held.getAuthTime().toInstant())
         || cached.getEndTime().toInstant().isAfter(held.getEndTime().toInstant());
   }
 
@@ -121,7 +121,13 @@ final class KerberosModule {
   }
 
   Optional<String> describeEndingTicket(Subject subject, Instant now) {
-    Optional<KerberosTicket> found = findTicket(subject);
+    // The JDK holds this lock while it destroys an expired ticket.
+    synchronized (subject.getPrivateCredentials()) {
+      return describeEndingTicket(findTicket(subject), now);
+    }
+  }
+
+  private Optional<String> describeEndingTicket(Optional<KerberosTicket> found, Instant now) {
     if (!usesOnlyCache() || found.isEmpty()) {
       return Optional.empty();
     }
@@ -135,8 +141,11 @@ final class KerberosModule {
       }
     }
     return Optional.of(
-        "The Kerberos ticket of %s cannot be renewed%s, and ends at %s"
-            .formatted(ticket.getClient(), renewable ? " for another day" : "", end));
+        "The Kerberos ticket of %s %s %s"
+            .formatted(
+                ticket.getClient(),
+                renewable ? "can be renewed only until" : "cannot be renewed, and ends at",
+                end));
   }
 
   /**

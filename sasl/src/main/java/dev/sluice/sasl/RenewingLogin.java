@@ -85,8 +85,16 @@ public final class RenewingLogin implements AutoCloseable {
     // The JDK tries one KDC after another, each with the timeouts of krb5.conf (KdcComm.send), so
     // an interrupt would keep it from ever reaching the second. A token endpoint's timeouts do not
     // end a response that trickles, but an interrupt closes the socket of a virtual thread.
-    setTimer(source.timeout(), source.isKerberos() ? () -> {} : thread::interrupt);
+    setTimer(source.timeout(), source.isKerberos() ? () -> {} : () -> interrupt(thread, result));
     return result;
+  }
+
+  /** Repeats the interrupt, because a custom callback handler may swallow one. */
+  private synchronized void interrupt(Thread thread, CompletableFuture<Credentials> result) {
+    if (running && result.equals(attempt)) {
+      thread.interrupt();
+      setTimer(MIN_INTERVAL, () -> interrupt(thread, result));
+    }
   }
 
   /** Replaces the credentials soon, because a broker has rejected them. */

@@ -31,6 +31,7 @@ public final class SecretFilter {
   /** A stack trace (LoginContext.invoke), or the body of a response (JwtResponseParser). */
   private static final Pattern APPENDICES = Pattern.compile("(?s)(\\R\\tat | Response: \\().*");
 
+  private static final int MIN_DISTINCT_CHARS = 8;
   private static final int MAX_CHARS = 500;
 
   private final List<String> secrets = new ArrayList<>();
@@ -62,6 +63,8 @@ public final class SecretFilter {
   private void add(String value) {
     if (!value.isBlank() && !value.equals("true") && !value.equals("false")) {
       secrets.add(value);
+      // An endpoint may echo the secret as it was sent, or in a JSON string.
+      secrets.add(value.replace("\\", "\\\\").replace("\"", "\\\""));
       secrets.add(URLEncoder.encode(value, StandardCharsets.UTF_8));
     }
   }
@@ -71,9 +74,11 @@ public final class SecretFilter {
     var message = APPENDICES.matcher(messageOf(rootCause(failure))).replaceFirst("");
     for (var secret : secrets) {
       // A short user name must not be replaced within other words.
+      String word = "(?<!\\p{Alnum})" + Pattern.quote(secret) + "(?!\\p{Alnum})";
       message =
-          message.replaceAll(
-              "(?<!\\p{Alnum})" + Pattern.quote(secret) + "(?!\\p{Alnum})", Password.HIDDEN);
+          secret.length() < MIN_DISTINCT_CHARS
+              ? message.replaceAll(word, Password.HIDDEN)
+              : message.replace(secret, Password.HIDDEN);
     }
     message = TOKENS.matcher(message).replaceAll(Password.HIDDEN);
     message = message.replaceAll("//[^/@\\s]+@", "//" + Password.HIDDEN + "@");
@@ -82,8 +87,8 @@ public final class SecretFilter {
   }
 
   /**
-   * Returns the deepest cause that is of use. Below the KDC's error, the JDK only has its failure
-   * to parse that error as a ticket (KrbTgsRep).
+   * Returns the root cause, or the JDK's Kerberos exception if there is one. That exception has the
+   * KDC's reason, while its own cause only says that the KDC's reply was no ticket (KrbTgsRep).
    */
   public static Throwable rootCause(Throwable failure) {
     var root = failure;

@@ -51,6 +51,8 @@ class RenewingLoginTest {
               Handler.class,
               "sasl.login.connect.timeout.ms",
               timeoutMs,
+              "sasl.login.retry.backoff.max.ms",
+              timeoutMs,
               "sasl.login.read.timeout.ms",
               timeoutMs);
       var parsed = new AbstractConfig(new ConfigDef().withClientSaslSupport(), settings, false);

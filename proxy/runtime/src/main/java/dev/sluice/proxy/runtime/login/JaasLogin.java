@@ -78,10 +78,15 @@ public final class JaasLogin {
     return source.mechanism();
   }
 
+  /** Returns whether an exchange can need a KDC or a token endpoint. */
+  public boolean usesProvider() {
+    return !mechanism().equals("PLAIN") && !ScramMechanism.isScram(mechanism());
+  }
+
   /** Returns the user name, if the mechanism is one for which the file shows it. */
   Optional<String> userName() {
     var options = source.loginModule().getOptions();
-    if ((mechanism().equals("PLAIN") || ScramMechanism.isScram(mechanism()))
+    if (!usesProvider()
         && !options.containsKey(ScramLoginModule.TOKEN_AUTH_CONFIG)
         && options.get("username") instanceof String name) {
       return Optional.of(name);

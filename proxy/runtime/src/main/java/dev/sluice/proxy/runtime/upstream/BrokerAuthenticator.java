@@ -152,7 +152,8 @@ public final class BrokerAuthenticator {
 
   private void respond(JaasLogin.Conversation conversation, SaslAuthenticateResponseData last) {
     if (last.errorCode() != Errors.NONE.code()) {
-      // Kafka also rejects good credentials when it refuses to renew a session.
+      // A re-authentication fails with good credentials too, if it comes within a second of the
+      // last one or has another principal (SaslServerAuthenticator.ReauthInfo, KafkaChannel).
       if (BrokerSession.of(channel) == null) {
         login.sasl().ifPresent(JaasLogin::onRejected);
       }
@@ -162,7 +163,7 @@ public final class BrokerAuthenticator {
               reason.isBlank() ? Errors.forCode(last.errorCode()).name() : reason));
       return;
     }
-    awaitsProvider = true;
+    awaitsProvider = login.sasl().orElseThrow().usesProvider();
     conversation
         .respond(last.authBytes())
         .thenAcceptAsync(token -> sendOrFinish(conversation, token, last), channel.eventLoop())

@@ -70,7 +70,8 @@ record BlockerDetector(ClusterAssessment cluster) {
 
   /**
    * Returns a reason to halt if a node that needs a restart, or has just had one, cannot connect to
-   * another node. A node's own expired certificate is no obstacle, because its restart renews that.
+   * another node. A node's own expired certificate is no obstacle, because its restart is what
+   * loads the new keystore.
    */
   Optional<HaltReason> findExpiredCertificates() {
     List<ExpiredCertificate> expired = cluster.snapshot().obstacles().expiredCertificates();

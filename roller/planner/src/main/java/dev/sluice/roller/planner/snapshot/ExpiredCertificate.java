@@ -14,7 +14,7 @@ public record ExpiredCertificate(OptionalInt nodeId, String description) {
 
   /** What the operator must do, as sentences. */
   public static final String REMEDY =
-      "A restarted node could not connect there. Install new keystores. If one node is affected, roll it alone with --node; otherwise follow 'Replace expired certificates' in the guide to secured clusters.";
+      "After a restart, a node would be unable to connect there. Install new keystores. If one node is affected, roll it alone with --node; otherwise follow 'Replace expired certificates' in the guide to secured clusters.";
 
   /** Returns whether the node could not rejoin the cluster after a restart. */
   public boolean locksOut(int restartedId) {

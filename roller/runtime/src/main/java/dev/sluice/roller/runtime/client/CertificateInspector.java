@@ -12,6 +12,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -73,25 +74,24 @@ public final class CertificateInspector extends X509ExtendedTrustManager {
       throws CertificateException {
     served =
         Optional.of(new ServedCertificate(listener, fingerprint(chain[0]), earliestExpiry(chain)));
-    expiry = Optional.of(firstCheckedExpiry(chain));
+    expiry = firstCheckedExpiry(chain);
     Instant now = Instant.now();
     datesFailure =
         Stream.of(chain).flatMap(certificate -> checkDates(certificate, now).stream()).findFirst();
     nameFailure = checkName(chain[0], authType, engine);
   }
 
-  /** Leaves out a root CA, because the JDK ignores a trust anchor's dates (PKIXValidator). */
-  private static CertificateExpiry firstCheckedExpiry(X509Certificate[] chain) {
-    X509Certificate first = chain[0];
-    for (X509Certificate certificate : chain) {
-      boolean isRoot =
-          certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
-      if (!isRoot
-          && certificate.getNotAfter().toInstant().isBefore(first.getNotAfter().toInstant())) {
-        first = certificate;
-      }
-    }
-    return CertificateExpiry.of(first);
+  /**
+   * Considers the server's certificate and its issuer's, unless they are self-signed. The JDK
+   * ignores the dates of a certificate that it trusts directly, and of all above it
+   * (PKIXValidator).
+   */
+  private static Optional<CertificateExpiry> firstCheckedExpiry(X509Certificate[] chain) {
+    return Stream.of(chain)
+        .limit(2)
+        .filter(it -> !it.getSubjectX500Principal().equals(it.getIssuerX500Principal()))
+        .map(CertificateExpiry::of)
+        .min(Comparator.comparing(CertificateExpiry::time));
   }
 
   private static String fingerprint(X509Certificate certificate) throws CertificateException {

@@ -32,7 +32,10 @@ public final class CertificateProbe {
 
   private CertificateProbe() {}
 
-  /** Returns empty if no TLS listener answers at the {@code host:port}. Blocks. */
+  /**
+   * Returns empty if no TLS listener answers at the {@code host:port}, or its certificate is
+   * self-signed. Blocks.
+   */
   public static Optional<CertificateExpiry> read(String address) {
     String host = Utils.getHost(address);
     Integer port = Utils.getPort(address);

@@ -52,7 +52,7 @@ final class ClientAuthentication {
    */
   static final int MAX_REQUEST_BYTES = 128 * 1024;
 
-  /** The client has already proved its identity to the KDC, so its credentials are not at fault. */
+  /** The KDC checks a client's password or keytab, so a broker's rejection has another cause. */
   private static final String TICKET_REJECTED =
       "the broker rejected the client's Kerberos ticket. A ticket is for the host name that the client connects to, so that name must be the one in this broker's principal. Otherwise, check the clocks and the broker's keytab.";
 

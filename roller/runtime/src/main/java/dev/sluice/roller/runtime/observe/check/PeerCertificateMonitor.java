@@ -31,7 +31,10 @@ final class PeerCertificateMonitor {
 
   private final ParallelProbeRunner runner;
 
-  /** By address, when its certificate expires, or when to try again if it did not answer. */
+  /** By address, the certificate that it last served. A failed probe does not clear an expiry. */
+  private final Map<String, CertificateExpiry> lastSeen = new HashMap<>();
+
+  /** By address, when its certificate expires, or when to try again if none was ever seen. */
   private final Map<String, Instant> nextProbes = new HashMap<>();
 
   PeerCertificateMonitor(ParallelProbeRunner runner) {
@@ -61,8 +64,10 @@ final class PeerCertificateMonitor {
     List<ExpiredCertificate> expired = new ArrayList<>();
     for (var probe : probes.entrySet()) {
       PeerListener listener = probe.getKey();
-      Optional<CertificateExpiry> expiry =
+      Optional<CertificateExpiry> served =
           probe.getValue().await().toOptional().flatMap(result -> result);
+      served.ifPresent(it -> lastSeen.put(listener.address(), it));
+      Optional<CertificateExpiry> expiry = Optional.ofNullable(lastSeen.get(listener.address()));
       nextProbes.put(
           listener.address(), expiry.map(CertificateExpiry::time).orElse(now.plus(RETRY_INTERVAL)));
       if (expiry.isPresent() && expiry.get().time().isBefore(now)) {
