@@ -206,6 +206,10 @@ final class KerberosModule {
       reason +=
           ". Check /etc/krb5.conf, or name another file with -Djava.security.krb5.conf=FILE in JAVA_OPTS";
     }
+    if (reason.contains("Server not found in Kerberos database")) {
+      reason +=
+          ". Check sasl.kerberos.service.name, and connect to the host name in the broker's principal";
+    }
     return "cannot get a Kerberos ticket for %s: %s".formatted(principal, reason);
   }
 

@@ -90,8 +90,9 @@ public final class RenewingLogin implements AutoCloseable {
   }
 
   /** Repeats the interrupt, because a custom callback handler may swallow one. */
+  @SuppressWarnings("ReferenceEquality") // Only this very attempt may be interrupted.
   private synchronized void interrupt(Thread thread, CompletableFuture<Credentials> result) {
-    if (running && result.equals(attempt)) {
+    if (running && result == attempt) {
       thread.interrupt();
       setTimer(MIN_INTERVAL, () -> interrupt(thread, result));
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.util.Objects;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -63,11 +64,11 @@ class RenewingLoginTest {
   }
 
   public static final class Handler implements AuthenticateCallbackHandler {
-    private Provider provider;
+    private Provider provider = new Provider();
 
     @Override
     public void configure(Map<String, ?> config, String name, List<AppConfigurationEntry> jaas) {
-      provider = (Provider) config.get("provider");
+      provider = (Provider) Objects.requireNonNull(config.get("provider"));
     }
 
     @Override

@@ -60,7 +60,8 @@ public record DisconnectJson(
               "Check that the client uses TLS, that its certificate has not expired, and that each side trusts the other's CA.");
       case AUTHENTICATION_FAILED ->
           new Explanation(
-              "failed login", "Correct the client's user name, password or SASL mechanism.");
+              "failed login",
+              "Unless the reason says otherwise, correct the client's credentials or SASL mechanism.");
       case UNAUTHENTICATED ->
           new Explanation(
               "no login",

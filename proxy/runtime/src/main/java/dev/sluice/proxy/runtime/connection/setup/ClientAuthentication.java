@@ -54,7 +54,7 @@ final class ClientAuthentication {
 
   /** The KDC checks a client's password or keytab, so a broker's rejection has another cause. */
   private static final String TICKET_REJECTED =
-      "the broker rejected the client's Kerberos ticket. A ticket is for the host name that the client connects to, so that name must be the one in this broker's principal. Otherwise, check the clocks and the broker's keytab.";
+      "the broker rejected the client's Kerberos ticket. A ticket is for the host name that the client connects to, so that name must be the one in this broker's principal. The bootstrap port leads to any broker, and so does the port of a broker that is down since the proxy started. If neither is the cause, check the clocks and the broker's keytab.";
 
   private final ConnectionState state;
   private final ClientInfo clientInfo;
