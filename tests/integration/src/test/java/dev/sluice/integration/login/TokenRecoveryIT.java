@@ -165,7 +165,8 @@ class TokenRecoveryIT {
 
   /** Uses a new connection, and does not retry. */
   private void assertServed(int virtualCluster) throws IOException {
-    try (var client = new RawKafkaClient(new Socket("127.0.0.1", port(virtualCluster)))) {
+    try (var client =
+        new RawKafkaClient(new Socket(InetAddress.getLoopbackAddress(), port(virtualCluster)))) {
       LoginProxy.assertServed(client);
     }
   }
