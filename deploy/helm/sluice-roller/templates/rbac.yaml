@@ -14,6 +14,8 @@ rules:
   - { apiGroups: [core.strimzi.io], resources: [strimzipodsets], verbs: [list] }
   - { apiGroups: [kafka.strimzi.io], resources: [kafkas], verbs: [get] }
   - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get] }
+  # Why a pod does not come back.
+  - { apiGroups: [""], resources: [events], verbs: [list] }
   # The desired configuration, the approved evictions and the journal. Kubernetes cannot restrict create to a name.
   - { apiGroups: [""], resources: [configmaps], verbs: [get, create] }
   {{- if .Values.roll.enabled }}

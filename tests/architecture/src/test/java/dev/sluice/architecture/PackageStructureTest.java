@@ -42,7 +42,7 @@ class PackageStructureTest {
 
       roller.runtime: session > act > observe journal status > observe.check observe.partition observe.recovery lock > platform client > . > model
 
-      roller.kubernetes: . > restart > observe coordination > client > model
+      roller.kubernetes: . > restart status > observe coordination > client > model
 
       app: . > cli > cli.proxy cli.roller cli.users > cli.client > proxy roller > proxy.api roller.api > proxy.reload > proxy.config roller.config > console > config http > logging
 

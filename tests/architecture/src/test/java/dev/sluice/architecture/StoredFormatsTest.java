@@ -31,6 +31,8 @@ class StoredFormatsTest {
           "e14e8e81",
           "06-b0ad4e53",
           "eb591541",
+          "chart-bdf86dfc5",
+          "de2004e7",
           "revisions-1",
           "6824b975");
 

@@ -160,6 +160,7 @@ final class RollServeCommand implements Callable<Integer> {
         roll(
             config,
             health,
+            server,
             new CompositeRollListener(
                 List.of(health, tracker, metrics, new RollProgressPrinter(terminal, false))));
       }
@@ -227,7 +228,11 @@ final class RollServeCommand implements Callable<Integer> {
     return webhook;
   }
 
-  private void roll(RollConfig config, RollControllerHealth health, RollListener listener)
+  private void roll(
+      RollConfig config,
+      RollControllerHealth health,
+      RollStatusServer server,
+      RollListener listener)
       throws IOException, InterruptedException {
     var connector = new RetryingClusterConnector(config, health, terminal.err()::println);
     try (var session = connector.connect()) {
@@ -240,14 +245,10 @@ final class RollServeCommand implements Callable<Integer> {
                   + ", "
                   + runner.cluster().platformName());
       var pollInterval = Duration.ofSeconds(Math.max(1, pollIntervalSeconds));
+      var kubernetes = ConfiguredRollEnvironment.kubernetesOf(session).orElseThrow();
+      server.correctStatusWith(kubernetes.outdatedPods()::correct);
       var controller =
-          new RollController(
-              runner,
-              ConfiguredRollEnvironment.kubernetesOf(session).orElseThrow(),
-              listener,
-              health,
-              pollInterval,
-              noLock.isSet());
+          new RollController(runner, kubernetes, listener, health, pollInterval, noLock.isSet());
       Signals.onTermination(name -> controller.stop("received " + name));
       controller.run();
     }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.sluice.app.cli.client.ManagementClient;
 import dev.sluice.app.cli.client.ManagementUrlConverter;
 import dev.sluice.app.console.AppendingRenderer;
+import dev.sluice.app.console.DurationConverter;
 import dev.sluice.app.console.ExitStatus;
 import dev.sluice.app.console.OutputOption;
 import dev.sluice.app.console.Terminal;
@@ -16,6 +17,8 @@ import dev.sluice.app.http.Json;
 import dev.sluice.app.roller.ConfiguredRollEnvironment;
 import dev.sluice.app.roller.api.RollJson;
 import dev.sluice.app.roller.config.RollConfig;
+import dev.sluice.roller.kubernetes.KubernetesRollContext;
+import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.planner.journal.JournalEntry;
 import dev.sluice.roller.planner.journal.JournalReplay;
 import dev.sluice.roller.planner.model.PlannerMessageFormat;
@@ -46,13 +49,14 @@ import picocli.CommandLine.Spec;
     name = "status",
     description = {
       "Show the progress of the running or latest roll, who holds the lock, and the mark of any roll that has halted elsewhere.",
-      "Exit status: 3 if the roll halted or was rolled back, or if a roll with another journal has left its mark, 1 if it was stopped early or cannot be read, and otherwise 0."
+      "Exit status: 3 if the roll halted or was rolled back, or if a roll with another journal has left its mark, 1 if it was stopped early or cannot be read, and otherwise 0. With --wait: 0 when the roll is done, 3 when it halts, and 1 at the timeout."
     },
     footer = {
       "",
       "Examples:",
       "  sluice roll status --bootstrap-server kafka-1:9092",
-      "  sluice roll status --management-url http://127.0.0.1:9191 --watch"
+      "  sluice roll status --management-url http://127.0.0.1:9191 --watch",
+      "  sluice roll status --wait=1h"
     })
 final class RollStatusCommand implements Callable<Integer> {
 
@@ -68,6 +72,16 @@ final class RollStatusCommand implements Callable<Integer> {
 
   @Option(names = "--watch", description = "Print every change until interrupted with Ctrl-C.")
   private boolean watch;
+
+  @Option(
+      names = "--wait",
+      arity = "0..1",
+      fallbackValue = "30m",
+      converter = DurationConverter.class,
+      paramLabel = "DURATION",
+      description =
+          "Wait until 'roll serve' has applied all that Kubernetes asks for now, for at most this long (30m without a value). Uses the namespace of --config, or else of the kubeconfig.")
+  private @Nullable Duration maxWait;
 
   @Option(
       names = "--cluster-id",
@@ -93,10 +107,13 @@ final class RollStatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (maxWait != null) {
+      return awaitRoll(maxWait);
+    }
     if (clusterOptions.selectsCluster() == (url != null)) {
       throw new ParameterException(
           commandSpec.commandLine(),
-          "Pass either --management-url for a running roll, or --bootstrap-server or --config for the journal.");
+          "Pass either --management-url for a running roll, or --bootstrap-server or --config for the journal, or --wait on Kubernetes.");
     }
     var token = Optional.ofNullable(url).flatMap(target -> tokenFile.tokenFor(target, terminal));
     if (watch) {
@@ -124,6 +141,28 @@ final class RollStatusCommand implements Callable<Integer> {
       case JournalEntry.Outcome.STOPPED -> ExitStatus.FAILURE;
       default -> ExitStatus.SUCCESS;
     };
+  }
+
+  private int awaitRoll(Duration timeout) throws IOException, InterruptedException {
+    if (watch || url != null) {
+      throw new ParameterException(
+          commandSpec.commandLine(),
+          "--wait reads from Kubernetes, and cannot be combined with --watch or --management-url.");
+    }
+    Optional<PodRollSettings> settings = Optional.empty();
+    if (clusterOptions.selectsCluster()) {
+      if (!(clusterOptions.loadConfig(terminal).platform()
+          instanceof RollConfig.PlatformConfig.Kubernetes(PodRollSettings configured))) {
+        throw new ParameterException(
+            commandSpec.commandLine(),
+            "--wait is for 'roll serve' on Kubernetes. Pass no cluster, or a --config with platform.kubernetes.");
+      }
+      settings = Optional.of(configured);
+    }
+    try (var reader =
+        KubernetesRollContext.openStatusReader(settings, Optional.ofNullable(clusterId))) {
+      return new RollWaiter(terminal, output).await(reader, timeout);
+    }
   }
 
   /**

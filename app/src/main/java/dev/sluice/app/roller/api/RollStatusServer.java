@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 
 /** Read-only HTTP server for a roll's status, metrics and dashboard. */
@@ -53,6 +54,8 @@ public final class RollStatusServer implements AutoCloseable {
 
   /** When a client last saw that the roll was in progress. */
   private volatile Instant watchedAt = Instant.EPOCH;
+
+  private volatile UnaryOperator<RollStatusTracker.Status> correction = UnaryOperator.identity();
 
   private RollStatusServer(
       String bindAddress,
@@ -165,7 +168,7 @@ public final class RollStatusServer implements AutoCloseable {
       throw new ProblemException(
           404, "No roll status is available until the first cluster check completes.");
     }
-    var json = Json.toTree(RollJson.of(current.get()));
+    var json = Json.toTree(RollJson.of(correction.apply(current.get())));
     tracker.clusterId().ifPresent(id -> json.put("clusterId", id));
     tracker.reason().ifPresent(reason -> json.put("reason", reason));
     HttpServers.respond(ctx, json);
@@ -173,6 +176,11 @@ public final class RollStatusServer implements AutoCloseable {
 
   private static boolean hasEnded(Optional<RollStatusTracker.Status> status) {
     return status.isPresent() && status.get().outcome().isPresent();
+  }
+
+  /** Passes the status of each later response through a function, on the request's thread. */
+  public void correctStatusWith(UnaryOperator<RollStatusTracker.Status> newCorrection) {
+    correction = newCorrection;
   }
 
   /** Returns the bound port. */

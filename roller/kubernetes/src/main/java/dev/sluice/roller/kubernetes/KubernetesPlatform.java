@@ -14,6 +14,7 @@ import dev.sluice.roller.kubernetes.observe.PodLogReader;
 import dev.sluice.roller.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.roller.kubernetes.observe.PodStateMapper;
 import dev.sluice.roller.kubernetes.observe.PodStorageReader;
+import dev.sluice.roller.kubernetes.observe.WarningEventReader;
 import dev.sluice.roller.kubernetes.restart.PodEvictor;
 import dev.sluice.roller.kubernetes.restart.RestartApprover;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
@@ -55,6 +56,7 @@ final class KubernetesPlatform implements Platform {
   private final PodEvictor evictor;
   private final PodLogReader logReader;
   private final PodStorageReader storageReader;
+  private final WarningEventReader warningReader;
   private final ProcessExits exits = new ProcessExits();
   private final LeaseGuard leaseGuard;
   private final Clock clock;
@@ -75,6 +77,7 @@ final class KubernetesPlatform implements Platform {
     this.evictor = new PodEvictor(api, leaseGuard);
     this.logReader = new PodLogReader(api, settings.container());
     this.storageReader = new PodStorageReader(api);
+    this.warningReader = new WarningEventReader(api, clock);
     this.leaseGuard = leaseGuard;
     this.clock = clock;
   }
@@ -100,7 +103,7 @@ final class KubernetesPlatform implements Platform {
   @Override
   public PlatformStatus status(RollNode node) throws IOException, InterruptedException {
     PodSetSnapshot snapshot = reader.read();
-    PlatformStatus status = toStatus(node, snapshot);
+    PlatformStatus status = withLatestWarning(node, toStatus(node, snapshot), snapshot);
     RestartApprover currentApprover = approver;
     if (currentApprover == null) {
       return status;
@@ -112,6 +115,21 @@ final class KubernetesPlatform implements Platform {
       return status.withForbiddenReason(conflict.get());
     }
     return status;
+  }
+
+  private PlatformStatus withLatestWarning(
+      RollNode node, PlatformStatus status, PodSetSnapshot snapshot) throws IOException {
+    Optional<PodInfo> pod = snapshot.podOf(node.id());
+    Optional<String> warning =
+        pod.isPresent()
+            ? warningReader.quote(pod.get(), status)
+            : snapshot
+                .ownerOf(node.id())
+                .flatMap(owner -> warningReader.quote(owner, status.since()));
+    if (warning.isEmpty()) {
+      return status;
+    }
+    return status.withPod(status.pod().orElseThrow().withLatestWarning(warning.get()));
   }
 
   private PlatformStatus toStatus(RollNode node, PodSetSnapshot snapshot) throws IOException {
@@ -150,6 +168,11 @@ final class KubernetesPlatform implements Platform {
             ? new ProcessExit(true, "it was killed for lack of memory (OOMKilled)")
             : ProcessExits.fromStatus(termination.exitCode());
     exits.record(nodeId, termination.startedAt(), exit);
+  }
+
+  @Override
+  public void discardCachedStatus() throws InterruptedException {
+    reader.invalidate();
   }
 
   @Override

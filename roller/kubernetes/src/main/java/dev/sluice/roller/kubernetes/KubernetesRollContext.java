@@ -14,11 +14,15 @@ import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
 import dev.sluice.roller.kubernetes.model.ResourceNames;
+import dev.sluice.roller.kubernetes.observe.DesiredStateReader;
 import dev.sluice.roller.kubernetes.observe.KubernetesDesiredConfigSource;
 import dev.sluice.roller.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.roller.kubernetes.observe.PodWatcher;
 import dev.sluice.roller.kubernetes.restart.RestartApprover;
 import dev.sluice.roller.kubernetes.restart.RollEventPublisher;
+import dev.sluice.roller.kubernetes.status.OutdatedPods;
+import dev.sluice.roller.kubernetes.status.ServeStatusReader;
+import dev.sluice.roller.kubernetes.status.StatusRecorder;
 import dev.sluice.roller.runtime.RemedyFormat;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.model.RollNode;
@@ -49,6 +53,9 @@ public final class KubernetesRollContext implements AutoCloseable {
   /** The timeout of a single API request. */
   public static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(4);
 
+  /** The last check before a batch always looks for cordons. */
+  private static final Duration CORDON_CHECK_INTERVAL = Duration.ofSeconds(15);
+
   private static final int MAX_RETRIES = 2;
   private static final int RETRY_BACKOFF_MS = 200;
 
@@ -64,10 +71,8 @@ public final class KubernetesRollContext implements AutoCloseable {
   KubernetesRollContext(KubernetesClient client, PodRollSettings settings) {
     this.client = client;
     this.settings = settings;
-    String namespace =
-        settings.namespace().or(() -> Optional.ofNullable(client.getNamespace())).orElse("default");
-    this.api = new NamespacedApi(client, namespace);
-    this.reader = new PodSnapshotReader(api, settings);
+    this.api = inNamespace(client, settings.namespace());
+    this.reader = new PodSnapshotReader(api, settings, CORDON_CHECK_INTERVAL);
     this.platform =
         new KubernetesPlatform(
             api, reader, settings, () -> leaseGuard.get().isHeld(), Clock.systemUTC());
@@ -79,8 +84,30 @@ public final class KubernetesRollContext implements AutoCloseable {
     return new KubernetesRollContext(createClient(clientConfig(settings)), settings);
   }
 
+  /**
+   * Creates a reader of the status of {@code roll serve}, without contacting the API server.
+   *
+   * @param settings empty for the context and the namespace of the kubeconfig
+   */
+  public static ServeStatusReader openStatusReader(
+      Optional<PodRollSettings> settings, Optional<String> clusterId) {
+    KubernetesClient client =
+        createClient(clientConfig(settings.flatMap(PodRollSettings::context)));
+    NamespacedApi api = inNamespace(client, settings.flatMap(PodRollSettings::namespace));
+    return new ServeStatusReader(api, clusterId, Clock.systemUTC());
+  }
+
+  private static NamespacedApi inNamespace(KubernetesClient client, Optional<String> namespace) {
+    return new NamespacedApi(
+        client, namespace.or(() -> Optional.ofNullable(client.getNamespace())).orElse("default"));
+  }
+
   static Config clientConfig(PodRollSettings settings) {
-    return new ConfigBuilder(Config.autoConfigure(settings.context().orElse(null)))
+    return clientConfig(settings.context());
+  }
+
+  private static Config clientConfig(Optional<String> context) {
+    return new ConfigBuilder(Config.autoConfigure(context.orElse(null)))
         .withConnectionTimeout((int) REQUEST_TIMEOUT.toMillis())
         .withRequestTimeout((int) REQUEST_TIMEOUT.toMillis())
         .withRequestRetryBackoffLimit(MAX_RETRIES)
@@ -134,13 +161,27 @@ public final class KubernetesRollContext implements AutoCloseable {
     return reasons.stream().findFirst();
   }
 
-  /**
-   * Reads the StatefulSets or pod sets by UID. Discards the cached snapshot, which may predate a
-   * change.
-   */
-  Map<String, PodOwnerInfo> readOwners() throws IOException, InterruptedException {
+  /** Reads the StatefulSets or pod sets by UID. */
+  Map<String, PodOwnerInfo> readOwners() throws IOException {
+    return reader.readPodsAndOwners().owners();
+  }
+
+  /** Reads the desired state, and makes sure that no later observation uses an older one. */
+  StatusRecorder newStatusRecorder(ConfigMapJournal journal, String clusterId, RollLease lease)
+      throws IOException, InterruptedException {
+    var source =
+        new StatusRecorder.Source(
+            clusterId,
+            lease.identity(),
+            settings.selections(),
+            new DesiredStateReader(api, settings)::read);
+    var recorder = new StatusRecorder(journal, source);
     reader.invalidate();
-    return reader.read().owners();
+    return recorder;
+  }
+
+  public OutdatedPods outdatedPods() {
+    return new OutdatedPods(reader);
   }
 
   public Platform platform() {

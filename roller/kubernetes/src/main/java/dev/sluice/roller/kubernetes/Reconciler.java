@@ -2,6 +2,7 @@
 package dev.sluice.roller.kubernetes;
 
 import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.roller.kubernetes.status.StatusRecorder;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.Resolution;
 import dev.sluice.roller.planner.journal.RollRequest;
@@ -65,8 +66,9 @@ final class Reconciler {
     this.health = health;
   }
 
-  void reconcile(ConfigMapJournal journal, Roller roller) throws IOException, InterruptedException {
-    journal.createIfAbsent();
+  /** Returns whether a roll has ended whose outcome the next reconciliation must record. */
+  boolean reconcile(ConfigMapJournal journal, Roller roller, StatusRecorder recorder)
+      throws IOException, InterruptedException {
     Optional<UnfinishedRoll> unfinished = journal.unfinishedRoll();
     Optional<String> haltMessage = unfinished.flatMap(UnfinishedRoll::halt);
     if (haltMessage.isEmpty()) {
@@ -79,16 +81,17 @@ final class Reconciler {
       RollRequest request = unfinished.get().request();
       LOG.debug("Resuming the interrupted roll that was requested at {}", request.requestedAt());
       RollOptions sameRequest = RollOptions.of(request.reason(), request.nodeIds());
-      roll(roller, sameRequest.withResume(RollOptions.Resume.ALWAYS).withResolution(resolution));
-      return;
+      return roll(
+          roller,
+          sameRequest.withResume(RollOptions.Resume.ALWAYS).withResolution(resolution),
+          recorder);
     }
 
     // Without a reason or node IDs, a roll changes only the nodes that need it.
     RollOptions options = RollOptions.of(Optional.empty(), Set.of()).withResolution(resolution);
     if (resolution.retry()) {
       LOG.debug("Starting a roll because the operator has asked for a retry");
-      roll(roller, options);
-      return;
+      return roll(roller, options, recorder);
     }
 
     RollDecision preview = roller.nextDecision(options, new PreviewReporter(unfinished.isEmpty()));
@@ -97,11 +100,15 @@ final class Reconciler {
       refusal = Optional.empty();
       saveConfigFingerprints(journal, preview);
       reportIdle(preview);
-    } else if (leadsToKnownHalt(preview)) {
-      health.reportLeading(haltMessage.orElseThrow());
-    } else {
-      roll(roller, options);
+      recorder.recordIdle(preview, describeProblems(preview));
+      return false;
     }
+    if (leadsToKnownHalt(preview)) {
+      health.reportLeading(haltMessage.orElseThrow());
+      recorder.recordKnownHalt(haltMessage.orElseThrow());
+      return false;
+    }
+    return roll(roller, options, recorder);
   }
 
   /**
@@ -123,7 +130,7 @@ final class Reconciler {
 
   /** Logs each Kubernetes node that has failed once, because no roll is there to name it. */
   private void reportIdle(RollDecision preview) {
-    health.reportLeading("idle: " + describeIdle(preview));
+    health.reportLeading("idle: " + describeProblems(preview).orElse("no action required"));
     String unreadyNodes =
         PodStatus.describeUnreadyNodes(
             preview.nodes().stream().flatMap(node -> node.platform().stream()).toList());
@@ -133,16 +140,18 @@ final class Reconciler {
     loggedUnreadyNodes = unreadyNodes;
   }
 
-  private static String describeIdle(RollDecision preview) {
-    var problems = new StringJoiner("; ").setEmptyValue("no action required");
+  private static Optional<String> describeProblems(RollDecision preview) {
+    var problems = new StringJoiner("; ");
     for (NodeAssessment node : preview.nodes()) {
       if (node.selected() && !node.state().isServing()) {
         problems.add("node " + node.nodeId() + " is " + node.state().message());
       } else if (cannotBeCompared(node)) {
         problems.add("node " + node.nodeId() + ": " + node.requiredAction().message());
+      } else if (!node.selected() && !node.isUpToDate()) {
+        problems.add("node " + node.nodeId() + " is " + node.actionMessage());
       }
     }
-    return problems.toString();
+    return problems.length() == 0 ? Optional.empty() : Optional.of(problems.toString());
   }
 
   private static boolean cannotBeCompared(NodeAssessment node) {
@@ -167,8 +176,10 @@ final class Reconciler {
     return knownHalt.isPresent() && knownHalt.get().wouldRecurAfter(preview);
   }
 
-  private void roll(Roller roller, RollOptions options) throws IOException, InterruptedException {
+  private boolean roll(Roller roller, RollOptions options, StatusRecorder recorder)
+      throws IOException, InterruptedException {
     health.reportLeading("rolling");
+    recorder.recordPending("a roll is starting");
     knownHalt = Optional.empty();
     refusal = Optional.empty();
     RollOutcome outcome;
@@ -183,6 +194,7 @@ final class Reconciler {
     if (outcome instanceof RollOutcome.Halted halted) {
       knownHalt = Optional.of(new KnownHalt(halted.halt().reason()));
     }
+    return recorder.recordEnd(outcome);
   }
 
   /**

@@ -5,19 +5,23 @@ import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.roller.kubernetes.coordination.LeaseAcquirer;
 import dev.sluice.roller.kubernetes.coordination.RollLease;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
+import dev.sluice.roller.kubernetes.status.StatusRecorder;
 import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.runtime.RemedyFormat;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.lock.ForeignMarkException;
 import dev.sluice.roller.runtime.lock.LockHeldException;
 import dev.sluice.roller.runtime.model.RollOutcome;
+import dev.sluice.roller.runtime.session.CompositeRollListener;
 import dev.sluice.roller.runtime.session.RollCancellation;
 import dev.sluice.roller.runtime.session.RollOptions;
 import dev.sluice.roller.runtime.session.RollRunner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -66,7 +70,9 @@ public final class RollController {
     this.health = health;
     this.pollInterval = pollInterval;
     this.noLock = noLock;
-    this.reconciler = new Reconciler(listener, health);
+    // A roll notifies the event publisher by itself, but a preview does not.
+    var previewListener = new CompositeRollListener(List.of(kubernetes.eventPublisher(), listener));
+    this.reconciler = new Reconciler(previewListener, health);
   }
 
   /** Stops the controller after the current batch. */
@@ -133,41 +139,61 @@ public final class RollController {
   }
 
   private void runAsLeader(RollLease lease) throws InterruptedException {
+    boolean isFollowUp = false;
     while (!stopped && lease.isHeld()) {
       wakeups.drainPermits(); // This reconciliation covers all pod changes so far.
       Map<String, PodOwnerInfo> owners = Map.of();
+      boolean needsFollowUp = false;
       try {
         owners = kubernetes.readOwners();
-        runner.cluster().refreshNodes();
-        reconcile();
-      } catch (LockHeldException | ForeignMarkException e) {
-        LOG.info(e.getMessage());
-        health.reportLeading("waiting: " + e.getMessage());
+        needsFollowUp = reconcile(lease);
       } catch (IOException | UncheckedIOException e) {
         handleFailure(e);
       }
-      if (!stopped) {
+      // A follow-up has none of its own, so that rolls which change nothing cannot spin.
+      isFollowUp = needsFollowUp && !isFollowUp;
+      if (!stopped && !isFollowUp) {
         awaitChange(owners);
       }
     }
   }
 
-  private void reconcile() throws IOException, InterruptedException {
-    var blockedReason = kubernetes.restartForbiddenReason();
-    if (blockedReason.isPresent()) {
-      health.reportLeading("waiting: " + blockedReason.get());
-      return;
+  /** Returns whether a roll has ended whose outcome the next reconciliation must record. */
+  private boolean reconcile(RollLease lease) throws IOException, InterruptedException {
+    String clusterId = runner.cluster().clusterId();
+    ConfigMapJournal journal = kubernetes.openJournal(clusterId);
+    journal.createIfAbsent();
+    StatusRecorder recorder = kubernetes.newStatusRecorder(journal, clusterId, lease);
+    try {
+      runner.cluster().refreshNodes();
+      Optional<String> blockedReason = kubernetes.restartForbiddenReason();
+      if (blockedReason.isEmpty()) {
+        return reconciler.reconcile(journal, new LeaseHoldingRoller(journal, recorder), recorder);
+      }
+      reportWait(blockedReason.get(), recorder);
+    } catch (LockHeldException | ForeignMarkException e) {
+      LOG.info(e.getMessage());
+      reportWait(String.valueOf(e.getMessage()), recorder);
+    } catch (IOException | UncheckedIOException e) {
+      handleFailure(e);
+      recorder.recordPending("waiting: the roller has failed, and will retry: " + e.getMessage());
     }
-    ConfigMapJournal journal = kubernetes.openJournal(runner.cluster().clusterId());
-    reconciler.reconcile(journal, new LeaseHoldingRoller(journal));
+    return false;
+  }
+
+  private void reportWait(String reason, StatusRecorder recorder) {
+    health.reportLeading("waiting: " + reason);
+    recorder.recordPending("waiting: " + reason);
   }
 
   /** Lets the reconciler use the runner under the lease that this controller already holds. */
   private final class LeaseHoldingRoller implements Reconciler.Roller {
     private final ConfigMapJournal journal;
+    private final StatusRecorder recorder;
 
-    LeaseHoldingRoller(ConfigMapJournal journal) {
+    LeaseHoldingRoller(ConfigMapJournal journal, StatusRecorder recorder) {
       this.journal = journal;
+      this.recorder = recorder;
     }
 
     @Override
@@ -182,7 +208,7 @@ public final class RollController {
       RollRunner.StartCallback onStart = (_, _, _) -> {};
       return runner.runLocked(
           options.withNoLock(noLock),
-          listener,
+          new CompositeRollListener(List.of(listener, recorder)),
           LOG::info,
           onStart,
           journal,

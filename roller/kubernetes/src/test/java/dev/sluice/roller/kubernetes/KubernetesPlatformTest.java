@@ -11,6 +11,7 @@ import dev.sluice.roller.kubernetes.client.NamespacedApi;
 import dev.sluice.roller.kubernetes.model.PodNodeMapping;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.kubernetes.model.PodRollSettings.RestartMethod;
+import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
 import dev.sluice.roller.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.roller.kubernetes.restart.PodEvictor;
 import dev.sluice.roller.planner.snapshot.NodeRole;
@@ -271,6 +272,29 @@ class KubernetesPlatformTest {
                 .filter(request -> request.contains("labelSelector")))
         .as("pod list requests in %d cache periods", cachePeriods)
         .hasSizeBetween(1, Math.toIntExact(cachePeriods) + 1);
+  }
+
+  @Test
+  void shouldListNodesAgainOnlyBeforeBatch() throws Exception {
+    var settings = settings(RestartMethod.EVICT);
+    var reader = new PodSnapshotReader(api(), settings, Duration.ofHours(1));
+    var platform = new KubernetesPlatform(api(), reader, settings, () -> held, Clock.systemUTC());
+    PodSetSnapshot first = reader.read();
+    long listings = countNodeListings();
+
+    kubelet.setUpdateRevision("kafka", "two");
+    await().atMost(TIMEOUT).until(() -> !reader.read().equals(first));
+    assertThat(countNodeListings()).isEqualTo(listings);
+
+    platform.discardCachedStatus();
+    platform.status(FIRST_NODE);
+    assertThat(countNodeListings()).isEqualTo(listings + 1);
+  }
+
+  private long countNodeListings() {
+    return apiServer.requests().stream()
+        .filter(line -> line.startsWith("GET /api/v1/nodes?"))
+        .count();
   }
 
   private static final class Revisions {

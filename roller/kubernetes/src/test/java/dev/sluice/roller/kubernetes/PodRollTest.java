@@ -11,12 +11,22 @@ import dev.sluice.roller.kubernetes.model.PodNodeMapping;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.kubernetes.model.PodRollSettings.RestartMethod;
 import dev.sluice.roller.kubernetes.model.ResourceNames;
+import dev.sluice.roller.kubernetes.observe.PodSnapshotReader;
+import dev.sluice.roller.kubernetes.restart.RollEventPublisher;
+import dev.sluice.roller.planner.model.RollDecision;
+import dev.sluice.roller.planner.model.WaitReason;
+import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.NodeRole;
+import dev.sluice.roller.planner.snapshot.Observed;
+import dev.sluice.roller.planner.snapshot.Obstacles;
+import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollOutcome;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +83,39 @@ class PodRollTest {
     assertThat(eventMessages("RollRestart"))
         .as("one event on the pod and one on its owner per restart")
         .hasSize(6);
+    assertThat(eventMessages("RollFinished")).containsExactly("The roll is done.");
+    assertThat(eventMessages("RollWaiting")).isEmpty();
+  }
+
+  @Test
+  void shouldReportEachLongWaitOnce() {
+    var blocked = new WaitReason.WaitsForKubernetes("a node is cordoned");
+    var snapshot =
+        new ClusterSnapshot(
+            Instant.EPOCH,
+            new TreeMap<>(),
+            Observed.missing(""),
+            Observed.missing(""),
+            Observed.missing(""),
+            Obstacles.NONE);
+    var observation = new Observation(snapshot, List.of());
+    try (var publisher =
+        new RollEventPublisher(
+            api(), new PodSnapshotReader(api(), settings()), Clock.systemUTC())) {
+      for (int minute = 0; minute < 20; minute++) {
+        Instant time = Instant.EPOCH.plus(Duration.ofMinutes(minute));
+        publisher.onDecision(
+            observation,
+            minute == 1 || minute == 10
+                ? new RollDecision.Done(time, List.of(), List.of(), List.of())
+                : new RollDecision.Wait(time, List.of(), blocked));
+      }
+    }
+
+    assertThat(eventMessages("RollWaiting"))
+        .containsExactlyInAnyOrder(
+            "Waiting since 1970-01-01T00:02:00Z: a node is cordoned",
+            "Waiting since 1970-01-01T00:11:00Z: a node is cordoned");
   }
 
   @Test

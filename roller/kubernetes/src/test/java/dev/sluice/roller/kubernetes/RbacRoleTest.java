@@ -100,6 +100,7 @@ class RbacRoleTest {
           .atMost(TIMEOUT)
           .until(() -> platform(RestartMethod.DELETE).status(FIRST_NODE).ready());
       platform(RestartMethod.DELETE).logTail(FIRST_NODE, 10);
+      var _ = api.listWarnings("uid");
       PodStorageAndExitTest.createClaim(admin, "data", "volume");
       PodStorageAndExitTest.createPod(admin, "kafka-9");
       platform(RestartMethod.DELETE)

@@ -32,7 +32,7 @@ final class RealKubernetesFixture implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(90);
   static final RollNode FIRST_NODE = node(0);
 
-  private static final String BROKERS =
+  static final String BROKERS =
       """
       apiVersion: apps/v1
       kind: StatefulSet

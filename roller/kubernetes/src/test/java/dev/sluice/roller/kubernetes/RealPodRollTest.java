@@ -106,6 +106,67 @@ class RealPodRollTest {
   }
 
   @Test
+  void shouldSeeThatCordonStrandsPodThatTopologySpreadKeepsFromOtherNodes() throws Exception {
+    var kubernetes = cluster.kubernetes();
+    kubernetes.kubectl(
+        "patch",
+        "statefulset",
+        "kafka",
+        "-p",
+        """
+        spec: { template: { spec: {
+          affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [
+            { matchExpressions: [ { key: kubernetes.io/hostname, operator: In, values: [node-1, node-2] } ] } ] } } },
+          topologySpreadConstraints: [ { maxSkew: 1, topologyKey: kubernetes.io/hostname,
+            whenUnsatisfiable: DoNotSchedule, labelSelector: { matchLabels: { app: kafka } } } ] } } }
+        """);
+    cluster.awaitStatus(FIRST_NODE, PlatformStatus::isOutdated);
+    kubernetes.kubectl("delete", "pod", "kafka-0", "kafka-1");
+    for (int id : List.of(0, 1)) {
+      cluster.awaitStatus(
+          RealKubernetesFixture.node(id), status -> status.ready() && !status.isOutdated());
+    }
+    String worker = kubernetes.workerOf("kafka-0");
+    kubernetes.kubectl("cordon", worker);
+
+    assertThat(podStatus(0).noAvailableNode().orElseThrow()).contains("kubectl uncordon " + worker);
+
+    kubernetes.kubectl("delete", "pod", "kafka-0");
+    cluster.awaitStatus(FIRST_NODE, status -> status.reason().contains("topology spread"));
+  }
+
+  @Test
+  void shouldQuoteStatefulSetThatCreatesNoPodWhileLowerOneLacksClaim() throws Exception {
+    var kubernetes = cluster.kubernetes();
+    kubernetes.provisionVolume("logs-kafka-0");
+    kubernetes.provisionVolume("logs-kafka-1");
+    kubernetes.kubectl("delete", "statefulset", "kafka", "--cascade=orphan");
+    kubernetes.apply(
+        RealKubernetesFixture.BROKERS
+            + "  volumeClaimTemplates: [ { metadata: { name: logs }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } } ]");
+    cluster.awaitStatus(FIRST_NODE, PlatformStatus::isOutdated);
+    assertThat(podStatus(0).claimOrder()).isEmpty();
+    assertThat(podStatus(1).claimOrder().orElseThrow().lowerIds()).containsExactly(0);
+
+    kubernetes.kubectl("delete", "pod", "kafka-1");
+    cluster.awaitStatus(
+        RealKubernetesFixture.node(1),
+        status ->
+            status
+                .pod()
+                .orElseThrow()
+                .latestWarning()
+                .orElse("")
+                .contains("StatefulSet kafka (FailedUpdate)"));
+    assertThat(podStatus(1).findObstacle().orElseThrow())
+        .contains("kafka-0 lacks the claim logs-kafka-0");
+
+    kubernetes.kubectl("delete", "pod", "kafka-0");
+    cluster.awaitStatus(
+        RealKubernetesFixture.node(1), status -> status.ready() && !status.isOutdated());
+  }
+
+  @Test
   void shouldSeeThatCordonStrandsPodThatSelectorTaintAndAntiAffinityKeepFromOtherNodes()
       throws Exception {
     var kubernetes = cluster.kubernetes();

@@ -5,8 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.roller.kubernetes.client.NamespacedApi;
 import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.roller.kubernetes.coordination.JournalSummary;
+import dev.sluice.roller.kubernetes.coordination.ServeStatus.State;
 import dev.sluice.roller.kubernetes.model.Annotations;
+import dev.sluice.roller.kubernetes.model.DesiredState;
+import dev.sluice.roller.kubernetes.model.PodNodeMapping;
 import dev.sluice.roller.kubernetes.model.ResourceNames;
+import dev.sluice.roller.kubernetes.status.StatusRecorder;
+import dev.sluice.roller.kubernetes.status.WaitResult;
 import dev.sluice.roller.planner.Planner;
 import dev.sluice.roller.planner.change.MaintenanceStep;
 import dev.sluice.roller.planner.change.NodeChange;
@@ -55,18 +61,21 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reconciles three simulated brokers, of which the first fails verification after its restart. */
 @Tag("integration")
@@ -106,7 +115,9 @@ class RollControllerHaltTest {
   private int runs;
   private String desiredRevision = "b";
   private String desiredLimit = DEFAULT_LIMIT;
+  private final Set<Integer> crashedIds = new HashSet<>();
   private boolean canaryDenied;
+  private Runnable afterRun = () -> {};
   private Optional<Defect> defectOfNewPods = Optional.empty();
 
   @AfterEach
@@ -245,6 +256,54 @@ class RollControllerHaltTest {
   }
 
   @Test
+  void shouldRecordOutcomeOnlyForStateThatWasAskedFor() throws Exception {
+    desiredRevision = "a";
+    reconcile(1);
+    assertThat(pipelineState()).as("idle").isEqualTo(State.DONE);
+
+    desiredRevision = "bad";
+    defectOfNewPods = Optional.of(Defect.DEAD_LISTENER);
+    assertThat(pipelineState()).as("an earlier success").isEqualTo(State.PENDING);
+    reconcile(1);
+    assertThat(pipelineState()).isEqualTo(State.HALTED);
+
+    runRemedy(Annotations.RETRY);
+    assertThat(pipelineState()).as("an answered halt").isEqualTo(State.PENDING);
+    reconcileRepeatedly();
+    assertThat(pipelineState()).isEqualTo(State.HALTED);
+
+    desiredRevision = "a";
+    defectOfNewPods = Optional.empty();
+    assertThat(pipelineState()).as("an earlier halt").isEqualTo(State.PENDING);
+    reconcile(2);
+    assertThat(pipelineState()).isEqualTo(State.DONE);
+
+    desiredLimit = "2000000";
+    assertThat(pipelineState()).as("an edited config").isEqualTo(State.PENDING);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shouldNotApplyOutcomeToChangeThatArrivesAsRollEnds(boolean halts) throws Exception {
+    defectOfNewPods = Optional.of(Defect.DEAD_LISTENER).filter(_ -> halts);
+    afterRun = () -> desiredRevision = "later";
+
+    reconcile(1);
+
+    assertThat(pipelineState()).isEqualTo(State.PENDING);
+  }
+
+  @Test
+  void shouldRecordNoSuccessWhileUpToDateNodeIsDown() throws Exception {
+    desiredRevision = "a";
+    crashedIds.add(1);
+
+    reconcileRepeatedly();
+
+    assertThat(pipelineState()).isEqualTo(State.PENDING);
+  }
+
+  @Test
   void shouldLetOperatorPauseBeforeFirstRoll() throws Exception {
     desiredRevision = "a";
     reconcileRepeatedly();
@@ -283,10 +342,37 @@ class RollControllerHaltTest {
   }
 
   private void reconcileRepeatedly() throws Exception {
-    for (int i = 0; i < 3; i++) {
+    reconcile(3);
+  }
+
+  private void reconcile(int times) throws Exception {
+    for (int i = 0; i < times; i++) {
       var journal = openJournal();
-      reconciler.reconcile(journal, new SimRoller(journal));
+      journal.createIfAbsent();
+      var source =
+          new StatusRecorder.Source(
+              "c", "roller", List.of(PodNodeMapping.strimzi("c")), this::desiredState);
+      reconciler.reconcile(journal, new SimRoller(journal), new StatusRecorder(journal, source));
     }
+  }
+
+  private DesiredState desiredState() {
+    return new DesiredState(
+        new TreeMap<>(Map.of("StatefulSet/kafka", desiredRevision)),
+        new TreeSet<>(),
+        new TreeMap<>(Map.of("ConfigMap/kafka", desiredLimit)),
+        new TreeSet<>(),
+        "");
+  }
+
+  /** Returns what a pipeline would find now. */
+  private State pipelineState() throws Exception {
+    var api = new NamespacedApi(client, SimKubelet.NAMESPACE);
+    var journal = JournalSummary.read(api, ResourceNames.forCluster("c")).orElseThrow();
+    var holder = new WaitResult.Holder.Active("roller");
+    return WaitResult.of(
+            journal.status().orElseThrow(), journal.retryRequested(), desiredState(), holder)
+        .state();
   }
 
   private void replacePod(int id) {
@@ -379,9 +465,9 @@ class RollControllerHaltTest {
     var pod = pod(id);
     var process =
         new PlatformStatus(
-            ProcessState.RUNNING,
+            crashedIds.contains(id) ? ProcessState.CANNOT_START : ProcessState.RUNNING,
             pod.startedAt(),
-            true,
+            !crashedIds.contains(id),
             "",
             pod.revision(),
             desiredRevision,
@@ -396,7 +482,7 @@ class RollControllerHaltTest {
         Set.of(NodeRole.BROKER),
         Observed.known(process, now),
         Observed.known(LogRecoveryStatus.NOT_RECOVERING, now),
-        Observed.known(failure(id, Defect.UNREACHABLE).isEmpty(), now),
+        Observed.known(failure(id, Defect.UNREACHABLE).isEmpty() && !crashedIds.contains(id), now),
         Observed.known(false, now),
         Observed.known(configDiff(id), now),
         new ServerInfo(Optional.empty(), offlineLogDirs),
@@ -437,8 +523,10 @@ class RollControllerHaltTest {
               Duration.ZERO,
               Optional.empty(),
               new KubectlRemedies("ns", "journal", id -> "kafka-" + id));
-      return new RollLoop((_, _) -> observe(true), this, journal, tracker, config)
-          .run(history, POLICY);
+      var loop = new RollLoop((_, _) -> observe(true), this, journal, tracker, config);
+      RollOutcome outcome = loop.run(history, POLICY);
+      afterRun.run();
+      return outcome;
     }
 
     @Override

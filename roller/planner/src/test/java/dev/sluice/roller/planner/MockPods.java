@@ -11,6 +11,7 @@ import dev.sluice.roller.planner.snapshot.NodeStatus;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
 import dev.sluice.roller.planner.snapshot.PodStatus;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -22,6 +23,27 @@ final class MockPods {
 
   /** A pod whose process has exited is terminating. */
   static ClusterSnapshot asPods(ClusterSnapshot snapshot, boolean ordered) {
+    return asPods(snapshot, ordered, false);
+  }
+
+  /** Makes the pods one StatefulSet, whose outdated pods lack a claim. */
+  static ClusterSnapshot asPodsWithNewClaim(ClusterSnapshot snapshot) {
+    return asPods(snapshot, false, true);
+  }
+
+  private static Optional<PodStatus.ClaimOrder> claimOrder(int id, ClusterSnapshot snapshot) {
+    List<Integer> lowerIds =
+        snapshot.nodes().keySet().stream()
+            .filter(lower -> lower < id)
+            .filter(
+                lower -> snapshot.node(lower).platform().toOptional().orElseThrow().isOutdated())
+            .toList();
+    return Optional.of(new PodStatus.ClaimOrder(lowerIds, "a lower pod lacks a claim"))
+        .filter(_ -> !lowerIds.isEmpty());
+  }
+
+  private static ClusterSnapshot asPods(
+      ClusterSnapshot snapshot, boolean ordered, boolean newClaim) {
     var nodes = new TreeMap<>(snapshot.nodes());
     nodes.replaceAll(
         (id, node) -> {
@@ -30,11 +52,17 @@ final class MockPods {
           var pod =
               new PodStatus(
                   "kafka-" + id,
-                  Instant.EPOCH,
+                  node.platform()
+                      .toOptional()
+                      .filter(PlatformStatus::isRunning)
+                      .map(PlatformStatus::since)
+                      .orElse(Instant.EPOCH),
                   exited ? PodStatus.Phase.TERMINATING : PodStatus.Phase.SCHEDULED,
                   Optional.empty(),
                   Optional.empty(),
                   IntStream.range(0, ordered && node.isBroker() ? id : 0).boxed().toList(),
+                  Optional.empty(),
+                  newClaim ? claimOrder(id, snapshot) : Optional.empty(),
                   Optional.empty(),
                   Optional.empty(),
                   Optional.empty());

@@ -10,6 +10,7 @@ import dev.sluice.roller.planner.change.Check;
 import dev.sluice.roller.planner.change.Failure;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.change.Progress;
+import dev.sluice.roller.planner.config.SecurityConfigs;
 import dev.sluice.roller.planner.journal.HealthHistory;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
@@ -33,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -171,6 +173,81 @@ class PodRulesTest {
   }
 
   @Test
+  void shouldStopNoPodWhileOneThatWasReplacedBeforeRollLacksListener() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    cluster.restart(0).brokenListeners(0, "CLIENT").advanceTime(Duration.ofMinutes(1));
+    var roll = new PodRoll(cluster);
+
+    roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
+
+    assertThat(roll.last.message())
+        .startsWith("halted")
+        .contains("pod kafka-0 (node 0) got the new revision outside the roll", "listener CLIENT");
+    assertThat(roll.unverified).singleElement().asString().contains("kafka-0 was created before");
+
+    cluster.brokenListeners(0);
+    roll.runUntil(decision -> decision instanceof RollDecision.Done);
+    assertThat(roll.restartedIds).containsExactly(1, 2);
+  }
+
+  @Test
+  void shouldStopNoPodWhileOneThatWasReplacedBeforeRollProtectsLess() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    IntStream.range(0, 3)
+        .forEach(
+            id ->
+                cluster.security(
+                    id,
+                    Map.of(
+                        SecurityConfigs.PROTOCOLS, "CLIENT:SSL", "ssl.client.auth", "required")));
+    cluster
+        .restart(0)
+        .security(0, Map.of(SecurityConfigs.PROTOCOLS, "CLIENT:SSL", "ssl.client.auth", "none"));
+    var roll = new PodRoll(cluster.advanceTime(Duration.ofMinutes(1)));
+
+    roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
+
+    assertThat(roll.last.message()).startsWith("halted").contains("ssl.client.auth changed");
+  }
+
+  @Test
+  void shouldNotCompareUntouchedPodsWithNewerOnesAfterUndo() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).brokenListeners(2, "CLIENT");
+    cluster.outdated(0).restart(0).advanceTime(Duration.ofMinutes(1));
+    var roll = new PodRoll(cluster.desiredRevision("1"));
+
+    roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
+
+    assertThat(roll.restartedIds).containsExactly(0);
+  }
+
+  @Test
+  void shouldReplaceLowestPodFirstWhilePodsLackClaim() {
+    var cluster = MockCluster.create().combined(0, 1, 2).activeController(0).allOutdated();
+    var roll = new PodRoll(cluster);
+    roll.toPods = MockPods::asPodsWithNewClaim;
+
+    var plan = Planner.plan(roll.toPods.apply(cluster.snapshot()), RollHistory.EMPTY, POLICY);
+    roll.runUntil(decision -> decision instanceof RollDecision.Done);
+
+    assertThat(roll.restartedIds).containsExactly(0, 1, 2);
+    assertThat(plan.blocked()).isEmpty();
+    assertThat(plan.steps()).flatMap(step -> step.targets().keySet()).containsExactly(0, 1, 2);
+  }
+
+  @Test
+  void shouldKeepMinIsrRatherThanReplaceLowestPod() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    cluster.topic("tight", 2, MockCluster.replicas(0, 1, 2), 0, 1);
+
+    var decision =
+        Planner.decide(MockPods.asPodsWithNewClaim(cluster.snapshot()), RollHistory.EMPTY, POLICY);
+
+    assertThat(decision).isInstanceOf(RollDecision.Wait.class);
+    assertThat(decision.message()).contains("tight", "lacks a claim");
+  }
+
+  @Test
   void shouldRestartOrderedBrokersOneAtATime() {
     var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
     RollHistory history = cluster.passFirstBroker();
@@ -203,7 +280,10 @@ class PodRulesTest {
 
   private static final class PodRoll {
     final List<String> unverified = new ArrayList<>();
+    final List<Integer> restartedIds = new ArrayList<>();
     final MockCluster cluster;
+    UnaryOperator<ClusterSnapshot> toPods = snapshot -> asPods(snapshot, false);
+    RollDecision last = new RollDecision.Done(Instant.EPOCH, List.of(), List.of(), List.of());
     RollHistory history = RollHistory.EMPTY;
     RevisionHistory revisions = RevisionHistory.NONE;
 
@@ -214,13 +294,15 @@ class PodRulesTest {
     void runUntil(Predicate<RollDecision> condition) {
       for (int i = 0; i < 1_000; i++) {
         ClusterSnapshot snapshot =
-            asPods(cluster.advanceTime(Duration.ofSeconds(5)).snapshot(), false);
+            toPods.apply(cluster.advanceTime(Duration.ofSeconds(5)).snapshot());
         history = Planner.track(snapshot, history, POLICY);
         RollDecision decision = Planner.decide(snapshot, history, POLICY);
         unverified.addAll(revisions.findUnverifiedPods(decision, history));
         revisions = revisions.after(decision, history);
         history = history.after(decision);
+        last = decision;
         if (decision instanceof RollDecision.Execute batch) {
+          restartedIds.addAll(batch.targets().keySet());
           cluster.execute(batch);
         }
         if (condition.test(decision)) {

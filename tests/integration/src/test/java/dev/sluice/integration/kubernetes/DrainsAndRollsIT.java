@@ -223,6 +223,9 @@ class DrainsAndRollsIT {
     roller.runCommandIn(status, "taint");
 
     awaitIdle();
+    assertThat(roller.eventMessages("RollNodeDead"))
+        .filteredOn(message -> message.startsWith("Kubernetes node " + worker))
+        .hasSize(1);
     assertThat(kubernetes.workerOf("combined-2")).isNotEqualTo(worker);
     assertThat(countEndedRolls()).as(roller::logs).isEqualTo(earlierRolls);
     assertNoNewHalt();

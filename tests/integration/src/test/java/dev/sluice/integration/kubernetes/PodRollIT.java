@@ -35,7 +35,8 @@ class PodRollIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final String CRASH =
       "env: [ { name: SERVER_PROPERTIES, value: num.io.threads=many } ]";
-  private static final String MISTYPED_IMAGE = "image: \"localhost/kafka:tset\"";
+  private static final Path EARLIER_CHART =
+      Path.of("../stored-formats/chart-bdf86dfc5").toAbsolutePath();
 
   private static final String VALUES =
       """
@@ -44,11 +45,16 @@ class PodRollIT {
         verify: { canaries: [ /etc/sluice/secrets/kafka/canary.properties ], soak: 2s }
       """;
 
+  /** A pod that does not start halts the roll only at this timeout. */
+  private static final String IMPATIENT_VALUES =
+      VALUES + "  policy: { restartProgressTimeout: 40s }";
+
   @TempDir private static Path dir;
 
   private static TestKubernetes kubernetes;
   private static KafkaStatefulSets kafka;
   private static RollerRelease roller;
+  private static Pipeline pipeline;
 
   private CheckedTraffic traffic;
   private List<Integer> initialCreations;
@@ -58,6 +64,7 @@ class PodRollIT {
     kubernetes = new TestKubernetes();
     kafka = KafkaStatefulSets.combined(kubernetes, 3);
     roller = new RollerRelease(kubernetes, dir);
+    pipeline = new Pipeline(kubernetes, kafka, dir);
     roller.apply(kafka, VALUES);
   }
 
@@ -91,26 +98,32 @@ class PodRollIT {
   void shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows() throws Exception {
     kubernetes.helm(ProxyRelease.upgrade());
     var addresses = addresses();
+    int earlierFinishes = roller.eventMessages("RollFinished").size();
     int earlierEvents = kubernetes.podEvents().size();
     try (var proxied = CheckedTraffic.start(ProxyRelease.BOOTSTRAP_SERVERS, Map.of());
         var monitor = new MinIsrMonitor(KafkaStatefulSets.PLAINTEXT_SERVERS)) {
       setDisruptionBudget(0);
-      kafka.updateRevision("two");
-      roller.eventually(
-          () ->
-              assertThat(roller.get("/readyz"))
-                  .contains("PodDisruptionBudget kafka allows no evictions"));
-      assertThat(replacements()).containsOnly(0);
+      pipeline.upgrade(yaml -> yaml.replace("revision: one", "revision: two"));
+      assertThat(roller.get("/api/v1/rolls/current")).doesNotContain("no action required");
+      try (var wait = pipeline.startWait("--wait")) {
+        wait.awaitOutput("PodDisruptionBudget kafka allows no evictions");
+        try (var impatient = pipeline.startWait("--wait=1s")) {
+          assertThat(Pipeline.awaitExit(impatient, 1)).contains("Timed out", "PodDisruptionBudget");
+        }
+        assertThat(replacements()).containsOnly(0);
+        setDisruptionBudget(1);
 
-      setDisruptionBudget(1);
-      // The standby must continue in the middle of the restart of the second pod.
-      roller.eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(1, 1, 0));
-      kubernetes.kubectl(
-          "delete", "pod", roller.awaitLeader().getMetadata().getName(), "--grace-period=1");
+        // The standby must continue in the middle of the restart of the second pod.
+        roller.eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(1, 1, 0));
+        kubernetes.kubectl(
+            "delete", "pod", roller.awaitLeader().getMetadata().getName(), "--grace-period=1");
+        assertThat(Pipeline.awaitExit(wait, 0)).contains("[1/3 done]", "are not compared");
+      }
 
+      assertThat(kafka.names()).allMatch(pod -> kafka.isReadyAtRevision(pod, "two"));
+      assertThat(roller.get("/readyz")).contains("idle");
       roller.eventually(
-          () -> assertThat(kafka.names()).allMatch(pod -> kafka.isReadyAtRevision(pod, "two")));
-      awaitIdle();
+          () -> assertThat(roller.eventMessages("RollFinished")).hasSize(earlierFinishes + 1));
       assertThat(monitor.underMinIsrPartitions()).as("partitions below min ISR").isEmpty();
       proxied.assertNoWorseThanBrokerRestart();
     } finally {
@@ -137,13 +150,78 @@ class PodRollIT {
     var halts = roller.haltMessages();
 
     assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitAdviceToUndo("CrashLoopBackOff"));
-    assertUndoRepairsOnlyBrokenPod(MISTYPED_IMAGE, () -> awaitAdviceToUndo("localhost/kafka:tset"));
 
     assertThat(roller.haltMessages()).isEqualTo(halts);
   }
 
   private static void awaitAdviceToUndo(String cause) {
     roller.eventually(() -> assertThat(roller.logs()).containsPattern(cause + ".*you can undo it"));
+  }
+
+  @Test
+  void shouldFailPipelineForBadImageOrProbeAndKeepHaltThroughUpgradeOfChart() throws Exception {
+    roller.reinstall(EARLIER_CHART, kafka, IMPATIENT_VALUES);
+    pipeline.upgrade(yaml -> yaml.replace(TestKubernetes.KAFKA_IMAGE, "localhost/kafka:tset"));
+    assertThat(pipeline.awaitRoll(3)).contains("halted", "localhost/kafka:tset");
+
+    roller.apply(kafka, IMPATIENT_VALUES + "\npodLabels: { chart: upgraded }");
+    roller.awaitStatus("halted");
+    assertThat(pipeline.awaitRoll(3)).contains("Kubernetes warns about pod combined-");
+    assertThat(replacements()).containsExactlyInAnyOrder(1, 0, 0);
+
+    pipeline.rollBack();
+    pipeline.upgradeContainer(
+        "livenessProbe: { tcpSocket: { port: 9092 }, periodSeconds: 1, failureThreshold: 1 }");
+    assertThat(pipeline.awaitRoll(3)).contains("Liveness probe failed");
+    roller.eventually(
+        () ->
+            assertThat(roller.haltMessages()).anyMatch(it -> it.contains("Liveness probe failed")));
+
+    roller.apply(kafka, VALUES);
+    pipeline.rollBack();
+    pipeline.awaitRoll(0);
+    assertThat(replacements()).filteredOn(count -> count > 0).hasSize(1);
+  }
+
+  @Test
+  void shouldReplaceLowestPodFirstWhenVolumeIsAdded() throws Exception {
+    kafka.names().forEach(pod -> kubernetes.provisionVolume("archive-" + pod));
+    int earlierEvents = kubernetes.podEvents().size();
+
+    kubernetes.kubectl("delete", "statefulset", "combined", "--cascade=orphan");
+    pipeline.upgrade(
+        yaml ->
+            yaml.replace(
+                    "volumeMounts: [", "volumeMounts: [ { name: archive, mountPath: /archive },")
+                + "    - { metadata: { name: archive }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }\n");
+    pipeline.awaitRoll(0);
+
+    var podEvents =
+        kubernetes.podEvents().stream()
+            .skip(earlierEvents)
+            .filter(event -> event.contains("combined"));
+    assertThat(ChartGuide.restartedPods(podEvents.toList())).isEqualTo(kafka.names());
+  }
+
+  @Test
+  void shouldBreakNoSecondPodAfterDeletedOneHasGotBadRevision() throws Exception {
+    Path hold = Files.createFile(kafka.volume("combined-0").resolve("hold"));
+    kubernetes.kubectl("delete", "pod", "combined-0", "--wait=false");
+    kafka.patchContainer(
+        "env: [ { name: SERVER_PROPERTIES, value: '%s' } ]"
+            .formatted(KafkaStatefulSets.BROKEN_CLIENT_LISTENER));
+    Files.delete(hold);
+
+    assertThat(pipeline.awaitRoll(3))
+        .contains(
+            "pod combined-0 (node 0) got the new revision outside the roll", "listener CLIENT");
+    assertThat(replacements()).containsExactly(1, 0, 0);
+
+    kubernetes.kubectl("rollout", "undo", "statefulset/combined");
+    // The deleted pod had the bad listener at its baseline.
+    roller.runCommandIn(pipeline.awaitRoll(3), "annotate configmap [^']*waive=");
+    pipeline.awaitRoll(0);
+    assertThat(replacements()).containsExactly(2, 0, 0);
   }
 
   /** The pod stays ready and in sync, but Sluice can no longer observe it. */

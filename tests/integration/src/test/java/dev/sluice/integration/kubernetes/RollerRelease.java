@@ -40,6 +40,7 @@ final class RollerRelease {
 
   private final TestKubernetes kubernetes;
   private final Path dir;
+  private Path chart = HelmChart.ROLLER.dir();
 
   /** Creates the Secrets that every release needs. */
   RollerRelease(TestKubernetes kubernetes, Path dir) {
@@ -81,6 +82,17 @@ final class RollerRelease {
         values);
   }
 
+  /** Replaces the release with a new installation of an earlier chart. */
+  void reinstall(Path earlierChart, KafkaStatefulSets kafka, String values) throws IOException {
+    kubernetes.helm("uninstall", NAME);
+    chart = earlierChart;
+    try {
+      apply(kafka, values);
+    } finally {
+      chart = HelmChart.ROLLER.dir();
+    }
+  }
+
   /** Installs or upgrades the release, and waits until only its new pods remain. */
   void apply(String... valuesFiles) throws IOException {
     var arguments =
@@ -90,7 +102,7 @@ final class RollerRelease {
                 "--install",
                 "--wait",
                 NAME,
-                HelmChart.ROLLER.dir().toString(),
+                chart.toString(),
                 "--set=image.repository=localhost/sluice,image.tag=test,tokenSecret=roller-token",
                 "--set=webhook.enabled=true,webhook.tls.secretName=webhook",
                 "--set-file=webhook.tls.caBundle=" + dir.resolve("webhook-ca.crt")));

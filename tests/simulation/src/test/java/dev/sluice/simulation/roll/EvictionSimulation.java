@@ -71,7 +71,8 @@ final class EvictionSimulation implements Simulation {
     WEBHOOK_FORGETS_ROLL,
     WEBHOOK_IGNORES_BUDGETS,
     WEBHOOK_IGNORES_ORDER,
-    ROLL_IGNORES_CORDONS
+    ROLL_IGNORES_CORDONS,
+    ROLL_IGNORES_CLAIMS
   }
 
   private static final Duration FAULT_PHASE_DURATION = Duration.ofMinutes(10);
@@ -94,6 +95,7 @@ final class EvictionSimulation implements Simulation {
   private final List<Replica> replicas = List.of(new Replica(), new Replica());
   private final SimKubernetes kubernetes;
   private final Roller roller;
+  private final boolean addsClaim;
 
   /** The latest denial of each eviction that a drain still wants, by the pod's UID. */
   private final Map<String, String> denials = new TreeMap<>();
@@ -120,6 +122,7 @@ final class EvictionSimulation implements Simulation {
     this.policy = cluster.faults.policy();
     this.kubernetes = new SimKubernetes(cluster);
     this.roller = new Roller();
+    this.addsClaim = seed % 5 == 3;
   }
 
   @Override
@@ -137,6 +140,7 @@ final class EvictionSimulation implements Simulation {
     int windowMs = random.oneOf(List.of(1_000, 60_000, 400_000));
     if (!random.oneIn(3)) {
       kubernetes.badRevision = random.oneIn(3) ? "r1" : "";
+      kubernetes.revisionWithClaim = addsClaim ? "r1" : "";
       time.schedule(random.durationMs(0, windowMs), () -> deploy("r1"));
     }
     if (random.oneIn(4)) {
@@ -193,6 +197,13 @@ final class EvictionSimulation implements Simulation {
     }
     remedies.put("the frozen budget", () -> kubernetes.frozenPod = Optional.empty());
     remedies.put("halted", () -> deploy("r0"));
+    // A pod that went away just as the claim was added can leave no lower pod safe to stop.
+    if (kubernetes.pods.stream()
+        .anyMatch(
+            pod ->
+                pod.phase == Phase.MISSING && !kubernetes.findLowerWithoutClaim(pod).isEmpty())) {
+      remedies.put("lacks a claim", () -> deploy("r0"));
+    }
     List<String> messages = new ArrayList<>(denials.values());
     if (roller.running) {
       messages.add(roller.status);
@@ -298,8 +309,10 @@ final class EvictionSimulation implements Simulation {
                     pod.noAvailableNode().filter(_ -> !hidesCordon),
                     order ? pod.predecessorIds() : List.of(),
                     pod.unreadyPredecessor().filter(_ -> order),
+                    pod.claimOrder().filter(_ -> mutation != Mutation.ROLL_IGNORES_CLAIMS),
                     pod.budgetRefusal().filter(_ -> mutation != Mutation.WEBHOOK_IGNORES_BUDGETS),
-                    pod.blindSpot()));
+                    pod.blindSpot(),
+                    pod.latestWarning()));
           });
     }
     return statuses;
@@ -413,8 +426,9 @@ final class EvictionSimulation implements Simulation {
           passedRevisions.contains(SimKubernetes.revisionName(pod, desired)),
           () -> "evicted " + pod.node);
     }
-    if (desired.equals(kubernetes.badRevision)
-        && (pod.node.isServing() || pod.phase == Phase.UNSCHEDULED)) {
+    // A pod that did not serve when the roll chose it is no trial, even if it serves by now.
+    boolean served = pod.node.isServing() && (approver == Approver.WEBHOOK || pod.hasBaseline);
+    if (desired.equals(kubernetes.badRevision) && (served || pod.phase == Phase.UNSCHEDULED)) {
       badRevisionIds.add(pod.node.id);
       require(
           promise, badRevisionIds.size() == 1, () -> "the bad revision reached " + badRevisionIds);
@@ -427,6 +441,7 @@ final class EvictionSimulation implements Simulation {
     boolean schedulable = kubernetes.canBeScheduled(pod);
     boolean acceptable =
         approver == Approver.ROLL ? inOrder && schedulable : inOrder || !schedulable;
+    acceptable &= kubernetes.findLowerWithoutClaim(pod).isEmpty();
     require(
         "SERVING_POD_COMES_BACK",
         acceptable || !pod.node.isServing(),
@@ -595,7 +610,7 @@ final class EvictionSimulation implements Simulation {
 
     void observe() {
       var approvals = stored;
-      var pods = readPods(Mutation.ROLL_IGNORES_CORDONS);
+      var pods = readPods(Mutation.ROLL_IGNORES_CORDONS, Mutation.ROLL_IGNORES_CLAIMS);
       pods.replaceAll(
           (id, pod) ->
               findConflict(id, approvals, approvals.lastEvictionToken())

@@ -35,6 +35,11 @@ class EvictionSimulationTest {
     runner(Mutation.NONE).runAll(LongStream.of(2669));
   }
 
+  @Test
+  void shouldNameWayOutWhilePodsLackClaim() {
+    runner(Mutation.NONE).runAll(LongStream.of(198, 233));
+  }
+
   @Tag("acceptance")
   @Test
   void shouldNeverApproveUnsafeCombinationForManySeeds() {
@@ -52,7 +57,8 @@ class EvictionSimulationTest {
                   "UNPROVED_REVISION_REACHES_ONLY_FIRST_BATCH|DRAIN_WAITS_FOR_VERDICT";
               case WEBHOOK_FORGETS_ROLL -> "DRAIN_WAITS_FOR_VERDICT";
               case WEBHOOK_IGNORES_BUDGETS -> "A_WAIT_NAMES_A_WAY_OUT|DRAINS_AND_ROLL_FINISH";
-              case WEBHOOK_IGNORES_ORDER, ROLL_IGNORES_CORDONS -> "SERVING_POD_COMES_BACK";
+              case WEBHOOK_IGNORES_ORDER, ROLL_IGNORES_CORDONS, ROLL_IGNORES_CLAIMS ->
+                  "SERVING_POD_COMES_BACK";
               default -> "(MIN_ISR|LAST_IN_SYNC_REPLICA|QUORUM_MAJORITY)_IS_PRESERVED";
             });
   }

@@ -55,6 +55,7 @@ class RollSimulationTest {
           BlockReason.SharedHost.class,
           BlockReason.Skipped.class,
           BlockReason.StaleDecision.class,
+          BlockReason.UncheckedPod.class,
           BlockReason.UnsafeBatch.class,
           BlockReason.WaitsForKubernetes.class);
 

@@ -79,6 +79,9 @@ final class SimKubernetes {
   /** The pod that a budget of its own keeps from being evicted. */
   Optional<Pod> frozenPod = Optional.empty();
 
+  /** The revision whose StatefulSets have one more volume claim than those of "r0". */
+  String revisionWithClaim = "";
+
   Instant lastPodChangeAt;
   Instant lastDeathAt = Instant.MIN;
 
@@ -110,7 +113,9 @@ final class SimKubernetes {
       if (pod.phase == Phase.TERMINATING && pod.node.state == State.DOWN && !pod.worker.isDead()) {
         remove(pod);
       }
-      if (pod.phase == Phase.MISSING && findUnreadyPredecessor(pod).isEmpty()) {
+      if (pod.phase == Phase.MISSING
+          && findUnreadyPredecessor(pod).isEmpty()
+          && findLowerWithoutClaim(pod).isEmpty()) {
         pod.revision = cluster.desiredRevision;
         pod.createdAt = cluster.time.now();
         move(pod, Phase.UNSCHEDULED);
@@ -213,6 +218,16 @@ final class SimKubernetes {
     return predecessorsOf(pod).stream().filter(other -> !isReady(other)).findFirst();
   }
 
+  List<Pod> findLowerWithoutClaim(Pod pod) {
+    if (!cluster.desiredRevision.equals(revisionWithClaim)) {
+      return List.of();
+    }
+    return pods.subList(0, pod.node.id).stream()
+        .filter(lower -> lower.node.roles().equals(pod.node.roles()))
+        .filter(lower -> lower.phase != Phase.MISSING && !lower.revision.equals(revisionWithClaim))
+        .toList();
+  }
+
   boolean canBeScheduled(Pod pod) {
     return findAvailableWorker(pod).isPresent();
   }
@@ -279,6 +294,8 @@ final class SimKubernetes {
     } else if (pod.phase == Phase.UNSCHEDULED) {
       noAvailableNode = Optional.of("about to be scheduled");
     }
+    List<Integer> lowerIds =
+        findLowerWithoutClaim(pod).stream().map(lower -> lower.node.id).toList();
     return new PodStatus(
         pod.name(),
         pod.createdAt,
@@ -287,7 +304,11 @@ final class SimKubernetes {
         noAvailableNode,
         predecessorsOf(pod).stream().map(other -> other.node.id).toList(),
         findUnreadyPredecessor(pod).map(other -> other.name() + " must be ready first"),
+        lowerIds.isEmpty()
+            ? Optional.empty()
+            : Optional.of(new PodStatus.ClaimOrder(lowerIds, "a lower pod lacks a claim")),
         findBudgetRefusal(pod),
+        Optional.empty(),
         Optional.empty());
   }
 }

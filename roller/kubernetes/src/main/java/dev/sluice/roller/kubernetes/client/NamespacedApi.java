@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.api.model.APIGroup;
 import io.fabric8.kubernetes.api.model.APIResourceList;
 import io.fabric8.kubernetes.api.model.DeleteOptions;
 import io.fabric8.kubernetes.api.model.DeleteOptionsBuilder;
+import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.GroupVersionForDiscovery;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -97,6 +98,25 @@ public final class NamespacedApi {
   /** Returns one page of the nodes, of which a large cluster has too many to hold in memory. */
   public NodeList listNodes(ListOptions options) throws KubernetesApiException {
     return call("list", "nodes", () -> client.nodes().list(options));
+  }
+
+  /** Returns the warning Events of an object, without retries and at most one page of them. */
+  public List<Event> listWarnings(String objectUid) throws KubernetesApiException {
+    ListOptions options =
+        new ListOptionsBuilder()
+            .withFieldSelector("type=Warning,involvedObject.uid=" + objectUid)
+            .withLimit(PAGE_SIZE)
+            .build();
+    return call(
+        "list",
+        "events",
+        () ->
+            noRetryClient
+                .adapt(KubernetesClient.class)
+                .resources(Event.class)
+                .inNamespace(namespace)
+                .list(options)
+                .getItems());
   }
 
   /** Returns the resource types of the core API group. */

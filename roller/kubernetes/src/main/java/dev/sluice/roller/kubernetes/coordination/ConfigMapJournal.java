@@ -29,7 +29,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -55,6 +54,8 @@ public final class ConfigMapJournal implements RollJournal {
   /** Older entries can be dropped because the latest checkpoint holds the complete history. */
   static final int MAX_ENTRIES = 300;
 
+  static final String LABEL = "app.kubernetes.io/managed-by";
+
   private static final String JOURNAL_KEY = "journal.jsonl";
   private static final Logger LOG = LoggerFactory.getLogger(ConfigMapJournal.class);
 
@@ -72,8 +73,7 @@ public final class ConfigMapJournal implements RollJournal {
     this.name = ResourceNames.forCluster(clusterId);
     this.configMap = api.get(ConfigMap.class, name).orElse(null);
     this.lastPause = pauseOf(configMap);
-    Map<String, String> data =
-        configMap == null || configMap.getData() == null ? Map.of() : configMap.getData();
+    Map<String, String> data = dataOf(configMap);
     JournalReader.read(
         data.getOrDefault(JOURNAL_KEY, "").lines(),
         entries::add,
@@ -131,6 +131,22 @@ public final class ConfigMapJournal implements RollJournal {
     revisions = newRevisions;
   }
 
+  /**
+   * Writes the status if it has changed.
+   *
+   * @throws UncheckedIOException if the API server fails or refuses the request
+   */
+  public void saveStatus(ServeStatus status) {
+    String json = status.encode();
+    if (!json.equals(dataOf(configMap).get(ServeStatus.KEY))) {
+      save(ServeStatus.KEY, json);
+    }
+  }
+
+  static Map<String, String> dataOf(@Nullable ConfigMap configMap) {
+    return configMap == null || configMap.getData() == null ? Map.of() : configMap.getData();
+  }
+
   private void save(String key, String text) {
     try {
       configMap = write(Map.of(key, text));
@@ -147,14 +163,14 @@ public final class ConfigMapJournal implements RollJournal {
   }
 
   /**
-   * Returns what the operator has asked for by annotating the ConfigMap. The next write removes the
-   * annotations, so that each answers one halt.
+   * Returns what the operator has asked for by annotating the ConfigMap. The next write of the
+   * roll's state removes the annotations, so that each answers one halt.
    */
   public Resolution resolution() {
     return resolutionOf(configMap);
   }
 
-  private static Resolution resolutionOf(@Nullable ConfigMap configMap) {
+  static Resolution resolutionOf(@Nullable ConfigMap configMap) {
     Map<String, String> annotations =
         configMap == null ? Map.of() : configMap.getMetadata().getAnnotations();
     Set<String> waivers = new HashSet<>();
@@ -294,10 +310,7 @@ public final class ConfigMapJournal implements RollJournal {
 
   /** Replaces some keys, and shortens the journal if all keys together would not fit otherwise. */
   private ConfigMap write(Map<String, String> changes) throws IOException {
-    Map<String, String> data = new TreeMap<>();
-    if (configMap != null && configMap.getData() != null) {
-      data.putAll(configMap.getData());
-    }
+    Map<String, String> data = new TreeMap<>(dataOf(configMap));
     data.putAll(changes);
     while (data.values().stream()
             .mapToLong(text -> text.getBytes(StandardCharsets.UTF_8).length)
@@ -315,15 +328,16 @@ public final class ConfigMapJournal implements RollJournal {
               .withNewMetadata()
               .withName(name)
               .withNamespace(api.namespace())
-              .addToLabels("app.kubernetes.io/managed-by", "sluice")
+              .addToLabels(LABEL, "sluice")
               .endMetadata()
               .withData(data)
               .build();
       return api.create(initial);
     }
     ConfigMap known = requireNonNull(configMap);
+    boolean answersHalt = !changes.containsKey(ServeStatus.KEY);
     try {
-      return update(known, data);
+      return update(known, data, answersHalt);
     } catch (KubernetesApiException e) {
       if (e.statusCode() != KubernetesApiException.CONFLICT) {
         throw e;
@@ -332,26 +346,36 @@ public final class ConfigMapJournal implements RollJournal {
       if (current.isEmpty() || !hasSameContents(known, current.get())) {
         throw e;
       }
-      return update(current.get(), data);
+      return update(current.get(), data, answersHalt);
     }
   }
 
-  /** A new retry or waiver counts as a difference, because a write would remove it unread. */
+  /**
+   * A new retry or waiver counts as a difference, because a write would remove it unread. The
+   * status does not count, because a roll goes on after a write of the status has timed out.
+   */
   private static boolean hasSameContents(ConfigMap known, ConfigMap current) {
-    return Objects.equals(known.getData(), current.getData())
+    return withoutStatus(known).equals(withoutStatus(current))
         && resolutionOf(known).equals(resolutionOf(current));
   }
 
-  private ConfigMap update(ConfigMap base, Map<String, String> data) throws KubernetesApiException {
-    ConfigMap updated =
-        new ConfigMapBuilder(base)
-            .withData(data)
-            .editMetadata()
-            .removeFromAnnotations(Annotations.RETRY)
-            .removeFromAnnotations(Annotations.WAIVE)
-            .endMetadata()
-            .build();
-    return api.update(updated);
+  private static Map<String, String> withoutStatus(ConfigMap configMap) {
+    Map<String, String> data = new TreeMap<>(dataOf(configMap));
+    data.remove(ServeStatus.KEY);
+    return data;
+  }
+
+  private ConfigMap update(ConfigMap base, Map<String, String> data, boolean answersHalt)
+      throws KubernetesApiException {
+    var updated = new ConfigMapBuilder(base).withData(data);
+    if (answersHalt) {
+      updated
+          .editMetadata()
+          .removeFromAnnotations(Annotations.RETRY)
+          .removeFromAnnotations(Annotations.WAIVE)
+          .endMetadata();
+    }
+    return api.update(updated.build());
   }
 
   @Override

@@ -86,6 +86,11 @@ public final class RollLease implements LeaseGuard, Closeable {
     return !stopped && System.nanoTime() - renewDeadlineNanos < 0;
   }
 
+  /** Returns the name under which this roller holds the lease. */
+  public String identity() {
+    return identity;
+  }
+
   /** Returns the UID of the Lease object, which stays the same when its holder changes. */
   public String uid() {
     return uid;

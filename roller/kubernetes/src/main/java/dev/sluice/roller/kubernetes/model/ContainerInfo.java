@@ -45,4 +45,12 @@ public record ContainerInfo(
               TextExcerpts.afterColon(message));
     }
   }
+
+  /** Returns when the container last exited, or the epoch if that is unknown. */
+  public Instant lastExitTime() {
+    if (state instanceof State.Terminated(var termination)) {
+      return termination.finishedAt();
+    }
+    return lastTermination.map(Termination::finishedAt).orElse(Instant.EPOCH);
+  }
 }

@@ -12,6 +12,8 @@ import java.util.TreeMap;
 /**
  * The state of a resource that owns pods, such as a StatefulSet.
  *
+ * @param generation rises with each change of the spec
+ * @param claimTemplates the names of a StatefulSet's volume claim templates
  * @param podLabels the labels of each desired pod, by pod name
  * @param podRevisions the desired revisions of individual pods, by pod name
  * @param updateRevision the desired revision of all other pods, if known
@@ -25,6 +27,8 @@ public record PodOwnerInfo(
     String kind,
     String name,
     String uid,
+    long generation,
+    List<String> claimTemplates,
     SortedMap<String, Map<String, String>> podLabels,
     SortedMap<String, String> podRevisions,
     Optional<String> updateRevision,
@@ -53,6 +57,17 @@ public record PodOwnerInfo(
     return Optional.of(podRevision);
   }
 
+  /** Returns the claims that one of this owner's pods should have, but lacks (storageMatches). */
+  public List<String> findMissingClaims(PodInfo pod) {
+    if (!podLabels.containsKey(pod.name())) {
+      return List.of();
+    }
+    return claimTemplates.stream()
+        .map(template -> template + "-" + pod.name())
+        .filter(claim -> !pod.claimNames().contains(claim))
+        .toList();
+  }
+
   /** Returns the pods that must be ready before this owner creates the given pod. */
   public List<String> predecessorsOf(String pod) {
     return creationOrder.subList(0, Math.max(0, creationOrder.indexOf(pod)));
@@ -64,6 +79,8 @@ public record PodOwnerInfo(
         kind,
         name,
         uid,
+        generation,
+        claimTemplates,
         podLabels,
         podRevisions,
         updateRevision,

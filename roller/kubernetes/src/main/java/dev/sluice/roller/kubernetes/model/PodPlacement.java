@@ -33,4 +33,15 @@ public sealed interface PodPlacement {
 
   /** A node for the pod has just become available, and the scheduler has yet to try again. */
   record AwaitsScheduler() implements PodPlacement {}
+
+  /** Returns the node that holds the pod, or that the pod waits for, if that node is not ready. */
+  default Optional<UnavailableNode> deadNode() {
+    Optional<UnavailableNode> unavailable =
+        switch (this) {
+          case OnUnavailableNode(var node, _, _) -> Optional.of(node);
+          case AwaitsNode(var node) -> Optional.of(node);
+          case Unhindered _, Hidden _, AwaitsScheduler _ -> Optional.empty();
+        };
+    return unavailable.filter(node -> node.notReadySince().isPresent());
+  }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,6 +38,20 @@ public record PodSetSnapshot(
 
   public Optional<PodOwnerInfo> ownerOf(PodInfo pod) {
     return pod.owner().map(PodInfo.Owner::uid).map(owners::get);
+  }
+
+  /** Returns the owners that have or declare a Kafka pod, unlike others in the namespace. */
+  public List<PodOwnerInfo> ownersOfKafkaPods() {
+    Set<PodOwnerInfo> withPods = new HashSet<>();
+    pods.forEach(pod -> ownerOf(pod).ifPresent(withPods::add));
+    return owners.values().stream()
+        .filter(owner -> withPods.contains(owner) || declaresKafkaPod(owner))
+        .toList();
+  }
+
+  private boolean declaresKafkaPod(PodOwnerInfo owner) {
+    return owner.podLabels().values().stream()
+        .anyMatch(labels -> selections.stream().anyMatch(selection -> selection.matches(labels)));
   }
 
   /**

@@ -9,6 +9,8 @@ import java.util.HexFormat;
 /** Names the Kubernetes resources that Sluice creates. */
 public final class ResourceNames {
 
+  public static final String PREFIX = "sluice-roll-";
+
   private static final int DIGEST_BYTES = 8;
 
   private ResourceNames() {}
@@ -21,7 +23,7 @@ public final class ResourceNames {
     try {
       byte[] digest =
           MessageDigest.getInstance("SHA-256").digest(clusterId.getBytes(StandardCharsets.UTF_8));
-      return "sluice-roll-" + HexFormat.of().formatHex(digest, 0, DIGEST_BYTES);
+      return PREFIX + HexFormat.of().formatHex(digest, 0, DIGEST_BYTES);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("SHA-256 is not available", e);
     }

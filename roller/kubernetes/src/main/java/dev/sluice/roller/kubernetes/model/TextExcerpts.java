@@ -22,10 +22,20 @@ public final class TextExcerpts {
 
   /** Collapses text to a single line of bounded length. */
   public static String excerpt(String text) {
-    String line = text.strip().replaceAll("\\s+", " ");
+    String line = text.replaceAll("[\\s\\p{Cc}]+", " ").strip();
     return line.codePointCount(0, line.length()) <= MAX_EXCERPT_CHARS
         ? line
         : line.substring(0, line.offsetByCodePoints(0, MAX_EXCERPT_CHARS)) + ELLIPSIS;
+  }
+
+  /** Like {@link #truncateUtf8}, but keeps both ends of the text. */
+  public static String truncateMiddle(String text, int maxBytes) {
+    if (text.getBytes(StandardCharsets.UTF_8).length <= maxBytes) {
+      return text;
+    }
+    String reversedEnd = truncateUtf8(new StringBuilder(text).reverse().toString(), maxBytes / 2);
+    String end = new StringBuilder(reversedEnd).reverse().substring(ELLIPSIS.length());
+    return truncateUtf8(text, maxBytes / 2) + end;
   }
 
   /**

@@ -4,18 +4,14 @@ package dev.sluice.roller.kubernetes.observe;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.sluice.roller.kubernetes.client.NamespacedApi;
-import dev.sluice.roller.kubernetes.model.Annotations;
 import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
 import dev.sluice.roller.kubernetes.model.PodRollSettings.ConfigLocation;
 import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
-import dev.sluice.roller.kubernetes.model.TextExcerpts;
 import dev.sluice.roller.planner.config.DesiredConfig;
-import dev.sluice.roller.planner.snapshot.NodeRole;
 import dev.sluice.roller.runtime.client.PropertiesFile;
 import dev.sluice.roller.runtime.model.RollNode;
 import dev.sluice.roller.runtime.observe.DesiredConfigSource;
-import dev.sluice.roller.runtime.platform.Placeholders;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ManagedFieldsEntry;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
@@ -36,8 +32,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Reads desired node configs from ConfigMaps or Secrets.
  *
- * <p>The location comes from the pod's annotation, its owner's annotation or the settings, in that
- * order. Without a location, configs are not compared. Thread-safe.
+ * <p>The configs of a node without a location are not compared. Thread-safe.
  */
 public final class KubernetesDesiredConfigSource implements DesiredConfigSource {
 
@@ -63,14 +58,15 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
     this.ignoredKeys = Set.copyOf(ignoredKeys);
   }
 
-  private record CacheKey(boolean secret, String name) {}
+  /** The epoch keeps out what was read before {@link PodSnapshotReader#invalidate}. */
+  private record CacheKey(boolean secret, String name, long epoch) {}
 
   private record CacheEntry(
       Map<String, byte[]> data, Optional<Instant> modifiedAt, long fetchedAtNanos) {}
 
   @Override
   public Optional<DesiredConfig> load(RollNode node) throws IOException {
-    Optional<ConfigLocation> source = findSource(node, readSnapshot());
+    Optional<ConfigLocation> source = ConfigLocator.find(node, readSnapshot(), settings);
     return source.isEmpty() ? Optional.empty() : Optional.of(read(source.get()));
   }
 
@@ -86,8 +82,8 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
     if (pod.isEmpty() || !pod.get().isOwnedByStrimzi()) {
       return Optional.empty();
     }
-    Optional<ConfigLocation> source = findSource(node, snapshot);
-    ConfigLocation strimziConfigMap = expand(ConfigLocation.STRIMZI, node, snapshot);
+    Optional<ConfigLocation> source = ConfigLocator.find(node, snapshot, settings);
+    ConfigLocation strimziConfigMap = ConfigLocator.expand(ConfigLocation.STRIMZI, node, snapshot);
     if (!source.equals(Optional.of(strimziConfigMap))) {
       return Optional.empty();
     }
@@ -103,64 +99,8 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
     }
   }
 
-  private Optional<ConfigLocation> findSource(RollNode node, PodSetSnapshot snapshot)
-      throws IOException {
-    Optional<String> annotation =
-        snapshot.podOf(node.id()).flatMap(pod -> findAnnotation(pod, snapshot));
-    if (annotation.isPresent()) {
-      return Optional.of(expand(parseAnnotation(annotation.get()), node, snapshot));
-    }
-    if (settings.configuration().isPresent()) {
-      return Optional.of(expand(settings.configuration().get(), node, snapshot));
-    }
-    return Optional.empty();
-  }
-
-  /** Returns the annotation that locates the config, from the pod or else from the pod's owner. */
-  private static Optional<String> findAnnotation(PodInfo pod, PodSetSnapshot snapshot) {
-    String onPod = pod.annotations().get(Annotations.CONFIGURATION);
-    if (onPod != null) {
-      return Optional.of(onPod);
-    }
-    return snapshot.ownerOf(pod).map(owner -> owner.annotations().get(Annotations.CONFIGURATION));
-  }
-
-  private static ConfigLocation parseAnnotation(String text) throws IOException {
-    String[] parts = text.strip().split("/", 3);
-    boolean secret = parts[0].equalsIgnoreCase("secret");
-    boolean validKind = secret || parts[0].equalsIgnoreCase("configmap");
-    if (parts.length < 3 || !validKind) {
-      throw new IOException(
-          "Invalid value '%s' in annotation %s: use configmap/NAME/KEY or secret/NAME/KEY"
-              .formatted(TextExcerpts.excerpt(text), Annotations.CONFIGURATION));
-    }
-    return new ConfigLocation(secret, parts[1], parts[2]);
-  }
-
-  private static ConfigLocation expand(
-      ConfigLocation source, RollNode node, PodSetSnapshot snapshot) throws IOException {
-    Optional<String> pod = snapshot.podNameOf(node.id());
-    if (pod.isEmpty() && (source.name() + source.key()).contains("{pod}")) {
-      throw new IOException("Node " + node.id() + " has no pod");
-    }
-    return new ConfigLocation(
-        source.secret(), expand(source.name(), node, pod), expand(source.key(), node, pod));
-  }
-
-  private static String expand(String text, RollNode node, Optional<String> pod)
-      throws IOException {
-    String role = "controller";
-    if (node.isBroker()) {
-      role = node.roles().contains(NodeRole.CONTROLLER) ? "combined" : "broker";
-    }
-    return Placeholders.expand(
-        text,
-        node.id(),
-        Map.of("id", Integer.toString(node.id()), "role", role, "pod", pod.orElse("")));
-  }
-
   private DesiredConfig read(ConfigLocation source) throws IOException {
-    CacheEntry resource = fetch(new CacheKey(source.secret(), source.name()));
+    CacheEntry resource = fetch(new CacheKey(source.secret(), source.name(), reader.cacheEpoch()));
     Map<String, byte[]> data = resource.data();
     byte[] content = data.get(source.key());
     String location =
@@ -180,6 +120,7 @@ public final class KubernetesDesiredConfigSource implements DesiredConfigSource 
     if (cached != null && System.nanoTime() - cached.fetchedAtNanos() < CACHE_TTL.toNanos()) {
       return cached;
     }
+    cache.keySet().removeIf(key -> key.epoch() < source.epoch());
     if (cache.size() >= MAX_CACHE_SIZE) {
       cache.clear();
     }

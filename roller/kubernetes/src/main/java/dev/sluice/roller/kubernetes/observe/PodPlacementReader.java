@@ -9,6 +9,7 @@ import dev.sluice.roller.kubernetes.model.LabelSelector;
 import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodPlacement;
 import dev.sluice.roller.kubernetes.model.SchedulingConstraints.AntiAffinity;
+import dev.sluice.roller.kubernetes.model.SchedulingConstraints.Spread;
 import dev.sluice.roller.kubernetes.model.UnavailableNode;
 import dev.sluice.roller.kubernetes.model.VolumeMountInfo.Source;
 import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
@@ -23,13 +24,14 @@ import io.fabric8.kubernetes.api.model.Taint;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -66,8 +68,12 @@ final class PodPlacementReader {
   /** By pod UID, when an unscheduled pod was last seen to wait for a node. */
   private final Map<String, Long> awaitedNodeNanos = new HashMap<>();
 
-  PodPlacementReader(NamespacedApi api) {
+  private final Duration cordonCheckInterval;
+  private long noCordonUntilNanos = System.nanoTime();
+
+  PodPlacementReader(NamespacedApi api, Duration cordonCheckInterval) {
     this.api = api;
+    this.cordonCheckInterval = cordonCheckInterval;
   }
 
   /** Returns the placements by pod UID. */
@@ -78,9 +84,7 @@ final class PodPlacementReader {
     awaitedNodeNanos.keySet().retainAll(uids);
     Map<String, PodPlacement> placements = new HashMap<>();
     try {
-      List<Node> cordoned = new ArrayList<>();
-      var cordonedOnly = new ListOptionsBuilder().withFieldSelector("spec.unschedulable=true");
-      boolean _ = listUntil(cordonedOnly, _ -> false, cordoned);
+      List<Node> cordoned = listCordoned(pods);
       if (!pods.isEmpty()) {
         var _ = volumeAffinity(pods.getFirst()); // Reveals a missing permission before it matters.
       }
@@ -98,6 +102,28 @@ final class PodPlacementReader {
       uids.forEach(uid -> placements.putIfAbsent(uid, new PodPlacement.Hidden()));
     }
     return placements;
+  }
+
+  /** Makes the next read list the nodes. */
+  void invalidate() {
+    noCordonUntilNanos = System.nanoTime();
+  }
+
+  /** Skips the listing if a recent one found no pod on a cordoned node, and all are scheduled. */
+  private List<Node> listCordoned(List<PodInfo> pods) throws KubernetesApiException {
+    List<Node> cordoned = new ArrayList<>();
+    long nowNanos = System.nanoTime();
+    boolean allScheduled = pods.stream().noneMatch(pod -> pod.nodeName().isEmpty());
+    if (allScheduled && nowNanos - noCordonUntilNanos < 0) {
+      return cordoned;
+    }
+    var cordonedOnly = new ListOptionsBuilder().withFieldSelector("spec.unschedulable=true");
+    boolean _ = listUntil(cordonedOnly, _ -> false, cordoned);
+    Set<String> used = pods.stream().map(PodInfo::nodeName).collect(Collectors.toSet());
+    boolean matters =
+        cordoned.stream().anyMatch(node -> used.contains(node.getMetadata().getName()));
+    noCordonUntilNanos = matters ? nowNanos : nowNanos + cordonCheckInterval.toNanos();
+    return cordoned;
   }
 
   private PodPlacement placeScheduled(PodInfo pod, List<PodInfo> pods, List<Node> cordoned)
@@ -168,20 +194,64 @@ final class PodPlacementReader {
       throws KubernetesApiException {
     List<LabelSelector.Expression> avoided = new ArrayList<>();
     for (AntiAffinity term : pod.constraints().antiAffinities()) {
-      Set<String> taken = new TreeSet<>();
-      for (PodInfo other : pods) {
-        boolean repels = !other.uid().equals(pod.uid()) && term.pods().matches(other.labels());
-        if (repels && !other.nodeName().isEmpty()) {
-          Optional.ofNullable(nodeLabelsOf(other).get(term.topologyKey())).ifPresent(taken::add);
-        }
-      }
-      if (!taken.isEmpty()) {
-        avoided.add(new LabelSelector.Expression(term.topologyKey(), "NotIn", List.copyOf(taken)));
-      }
+      Set<String> taken = countOthers(pod, pods, term.pods(), term.topologyKey()).keySet();
+      avoided.addAll(excluding(term.topologyKey(), taken));
+    }
+    for (Spread spread : pod.constraints().spreads()) {
+      String key = spread.topologyKey();
+      Map<String, Integer> counts = countOthers(pod, pods, spread.pods(), key);
+      boolean hasEmptyDomain = hasDomainBesides(counts.keySet(), pod, spread);
+      List<String> full =
+          spread.findFullDomains(counts, hasEmptyDomain, spread.pods().matches(pod.labels()));
+      avoided.add(new LabelSelector.Expression(key, "Exists", List.of()));
+      avoided.addAll(excluding(key, full));
     }
     return LabelSelector.intersect(
         LabelSelector.intersect(volumeAffinity(pod), pod.constraints().nodeSelectors()),
         List.of(new LabelSelector(avoided)));
+  }
+
+  /** Counts the other selected pods in each domain. Sluice sees only the Kafka pods. */
+  private Map<String, Integer> countOthers(
+      PodInfo pod, List<PodInfo> pods, LabelSelector selector, String topologyKey)
+      throws KubernetesApiException {
+    Map<String, Integer> counts = new TreeMap<>();
+    for (PodInfo other : pods) {
+      boolean isSelected = !other.uid().equals(pod.uid()) && selector.matches(other.labels());
+      if (isSelected && !other.nodeName().isEmpty()) {
+        String domain = nodeLabelsOf(other).get(topologyKey);
+        if (domain != null) {
+          counts.merge(domain, 1, Integer::sum);
+        }
+      }
+    }
+    return counts;
+  }
+
+  private static List<LabelSelector.Expression> excluding(String key, Collection<String> domains) {
+    if (domains.isEmpty()) {
+      return List.of();
+    }
+    return List.of(new LabelSelector.Expression(key, "NotIn", List.copyOf(domains)));
+  }
+
+  /** Returns whether the constraint counts a node outside the given domains, available or not. */
+  private boolean hasDomainBesides(Set<String> domains, PodInfo pod, Spread spread)
+      throws KubernetesApiException {
+    List<LabelSelector.Expression> elsewhere =
+        new ArrayList<>(excluding(spread.topologyKey(), domains));
+    elsewhere.add(new LabelSelector.Expression(spread.topologyKey(), "Exists", List.of()));
+    List<LabelSelector> eligible =
+        spread.honorsAffinity() ? pod.constraints().nodeSelectors() : List.of(LabelSelector.ALL);
+    for (LabelSelector selector :
+        LabelSelector.intersect(eligible, List.of(new LabelSelector(elsewhere)))) {
+      var options = new ListOptionsBuilder().withLabelSelector(selector.toQuery());
+      if (listUntil(
+          options, node -> selector.matches(node.getMetadata().getLabels()), new ArrayList<>())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private Map<String, String> nodeLabelsOf(PodInfo pod) throws KubernetesApiException {

@@ -50,11 +50,23 @@ public final class PodSnapshotReader {
   private long cachedAtNanos;
   private long cacheEpoch;
 
+  /** Creates a reader that looks for cordons in every snapshot. */
   public PodSnapshotReader(NamespacedApi api, PodRollSettings settings) {
+    this(api, settings, Duration.ZERO);
+  }
+
+  /**
+   * Creates a reader for frequent observations.
+   *
+   * @param cordonCheckInterval how long a new cordon may go unseen, unless {@link #invalidate} is
+   *     called
+   */
+  public PodSnapshotReader(
+      NamespacedApi api, PodRollSettings settings, Duration cordonCheckInterval) {
     this.api = api;
     this.settings = settings;
     this.strimziGuard = new StrimziGuard(api);
-    this.placementReader = new PodPlacementReader(api);
+    this.placementReader = new PodPlacementReader(api, cordonCheckInterval);
   }
 
   /** Returns the cached snapshot, or fetches a new one if it has expired. */
@@ -100,12 +112,34 @@ public final class PodSnapshotReader {
     try {
       cacheEpoch++;
       cachedSnapshot = null;
+      placementReader.invalidate();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Rises with each {@link #invalidate}, so that other caches can follow. */
+  long cacheEpoch() {
+    lock.lock();
+    try {
+      return cacheEpoch;
     } finally {
       lock.unlock();
     }
   }
 
   private PodSetSnapshot fetch() throws KubernetesApiException {
+    PodSetSnapshot partial = readPodsAndOwners();
+    return new PodSetSnapshot(
+        partial.selections(),
+        partial.pods(),
+        partial.owners(),
+        fetchBudgets(),
+        placementReader.read(partial.pods()));
+  }
+
+  /** Fetches a new snapshot that has neither disruption budgets nor placements. */
+  public PodSetSnapshot readPodsAndOwners() throws KubernetesApiException {
     Map<String, PodInfo> pods = new LinkedHashMap<>();
     for (PodNodeMapping selection : settings.selections()) {
       for (var pod : api.list(Pod.class, selection.labelSelector())) {
@@ -117,11 +151,7 @@ public final class PodSnapshotReader {
     }
     List<PodInfo> selectedPods = List.copyOf(pods.values());
     return new PodSetSnapshot(
-        settings.selections(),
-        selectedPods,
-        fetchOwners(selectedPods),
-        fetchBudgets(),
-        placementReader.read(selectedPods));
+        settings.selections(), selectedPods, fetchOwners(selectedPods), List.of(), Map.of());
   }
 
   private Map<String, PodOwnerInfo> fetchOwners(List<PodInfo> pods) throws KubernetesApiException {

@@ -86,7 +86,7 @@ public final class PodStateMapper {
         PodStatusMapper.ofMissing(snapshot.podNameOf(nodeId).orElseThrow(), owner.get(), snapshot);
     String reason =
         "%s %s has not created the pod".formatted(owner.get().kind(), owner.get().name());
-    return status.withReason(joinClauses(reason, pod.unreadyPredecessor().orElse(""))).withPod(pod);
+    return status.withReason(joinClauses(reason, pod.findObstacle().orElse(""))).withPod(pod);
   }
 
   private PlatformStatus buildStatus() {
@@ -96,6 +96,11 @@ public final class PodStateMapper {
         owner.flatMap(ownerInfo -> ownerInfo.desiredRevision(pod.name(), revision()));
     // Without a desired revision, both revisions are unknown, so the pod does not look outdated.
     String runningRevision = desired.isPresent() ? revision() : UNKNOWN_REVISION;
+    // A revision covers only the pod template, but a new claim needs a new pod too.
+    List<String> missingClaims = owner.map(it -> it.findMissingClaims(pod)).orElse(List.of());
+    if (desired.equals(Optional.of(runningRevision)) && !missingClaims.isEmpty()) {
+      runningRevision += " without the claim " + missingClaims.getFirst();
+    }
     boolean ready = processState == ProcessState.RUNNING && pod.ready();
     return new PlatformStatus(
             processState,
@@ -155,19 +160,8 @@ public final class PodStateMapper {
     }
     // The time that a pod has waited for an uncordon or for its node is no part of its startup.
     Instant scheduledAt = pod.scheduledAt().orElse(pod.createdAt());
-    return Collections.max(List.of(scheduledAt, nodeReadySince, lastExitTime()));
-  }
-
-  /** Returns when the Kafka container last exited, or the epoch if that is unknown. */
-  private Instant lastExitTime() {
-    ContainerInfo container = pod.kafkaContainer();
-    if (container.state() instanceof State.Terminated(var termination)) {
-      return termination.finishedAt();
-    }
-    return container
-        .lastTermination()
-        .map(ContainerInfo.Termination::finishedAt)
-        .orElse(Instant.EPOCH);
+    return Collections.max(
+        List.of(scheduledAt, nodeReadySince, pod.kafkaContainer().lastExitTime()));
   }
 
   /** Explains why the pod is not ready. Returns an empty string for a ready pod. */

@@ -10,6 +10,7 @@ import dev.sluice.roller.kubernetes.model.TextExcerpts;
 import dev.sluice.roller.kubernetes.model.UnavailableNode;
 import dev.sluice.roller.planner.snapshot.PodStatus;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -35,8 +36,10 @@ final class PodStatusMapper {
         describeNoAvailableNode(pod, placement),
         nodeIdsOf(predecessors, snapshot),
         describeUnreadyPredecessor(pod.name(), predecessors, snapshot),
+        snapshot.ownerOf(pod).flatMap(owner -> findClaimOrder(pod.name(), owner, snapshot)),
         DisruptionBudgetInfo.findRefusal(pod, snapshot.budgets()),
-        placement instanceof PodPlacement.Hidden ? Optional.of(BLIND_SPOT) : Optional.empty());
+        placement instanceof PodPlacement.Hidden ? Optional.of(BLIND_SPOT) : Optional.empty(),
+        Optional.empty());
   }
 
   /** Describes a pod that its owner has not created. */
@@ -50,8 +53,34 @@ final class PodStatusMapper {
         Optional.empty(),
         nodeIdsOf(predecessors, snapshot),
         describeUnreadyPredecessor(name, predecessors, snapshot),
+        findClaimOrder(name, owner, snapshot),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
+  }
+
+  private static Optional<PodStatus.ClaimOrder> findClaimOrder(
+      String name, PodOwnerInfo owner, PodSetSnapshot snapshot) {
+    List<PodInfo> lower =
+        snapshot.pods().stream()
+            .filter(pod -> !owner.findMissingClaims(pod).isEmpty())
+            .filter(pod -> ordinalOf(pod.name()) < ordinalOf(name))
+            .sorted(Comparator.comparingInt(pod -> ordinalOf(pod.name())))
+            .toList();
+    if (lower.isEmpty()) {
+      return Optional.empty();
+    }
+    PodInfo lowest = lower.getFirst();
+    String description =
+        "pod %s lacks the claim %s of its StatefulSet, so Kubernetes recreates pod %s only once that pod has been replaced, or the claim removed from the StatefulSet"
+            .formatted(lowest.name(), owner.findMissingClaims(lowest).getFirst(), name);
+    List<Integer> lowerIds =
+        lower.stream().flatMap(pod -> snapshot.nodeIdOf(pod).stream()).toList();
+    return Optional.of(new PodStatus.ClaimOrder(lowerIds, description));
+  }
+
+  private static int ordinalOf(String statefulSetPod) {
+    return Integer.parseInt(statefulSetPod.substring(statefulSetPod.lastIndexOf('-') + 1));
   }
 
   private static PodStatus.Phase phaseOf(PodInfo pod) {

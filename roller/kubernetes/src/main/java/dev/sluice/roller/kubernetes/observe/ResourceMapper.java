@@ -160,6 +160,8 @@ final class ResourceMapper {
         PodOwnerKinds.STRIMZI_POD_SET,
         metadata.getName(),
         nullToEmpty(metadata.getUid()),
+        requireNonNullElse(metadata.getGeneration(), 0L),
+        List.of(),
         podLabels,
         revisions,
         Optional.empty(),

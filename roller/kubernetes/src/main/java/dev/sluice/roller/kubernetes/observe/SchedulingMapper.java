@@ -8,6 +8,7 @@ import dev.sluice.roller.kubernetes.model.LabelSelector;
 import dev.sluice.roller.kubernetes.model.LabelSelector.Expression;
 import dev.sluice.roller.kubernetes.model.SchedulingConstraints;
 import dev.sluice.roller.kubernetes.model.SchedulingConstraints.AntiAffinity;
+import dev.sluice.roller.kubernetes.model.SchedulingConstraints.Spread;
 import dev.sluice.roller.kubernetes.model.SchedulingConstraints.Toleration;
 import io.fabric8.kubernetes.api.model.Affinity;
 import io.fabric8.kubernetes.api.model.NodeAffinity;
@@ -43,7 +44,8 @@ final class SchedulingMapper {
               nullToEmpty(toleration.getEffect())));
     }
     var antiAffinity = requireNonNullElse(affinity.getPodAntiAffinity(), new PodAntiAffinity());
-    return new SchedulingConstraints(nodeSelectors, toAntiAffinities(antiAffinity), tolerations);
+    return new SchedulingConstraints(
+        nodeSelectors, toAntiAffinities(antiAffinity), toSpreads(spec), tolerations);
   }
 
   /** The scheduler compares only a node's labels with a volume's terms (CheckNodeAffinity). */
@@ -74,13 +76,36 @@ final class SchedulingMapper {
       if (selector == null) {
         continue; // Such a term selects no pod.
       }
-      List<Expression> expressions = toExpressions(selector.getMatchLabels());
-      for (var match : selector.getMatchExpressions()) {
-        expressions.add(new Expression(match.getKey(), match.getOperator(), match.getValues()));
-      }
-      terms.add(new AntiAffinity(new LabelSelector(expressions), term.getTopologyKey()));
+      terms.add(new AntiAffinity(toSelector(selector), term.getTopologyKey()));
     }
     return terms;
+  }
+
+  /** With {@code nodeTaintsPolicy: Honor}, a domain whose nodes are cordoned holds no pod back. */
+  private static List<Spread> toSpreads(PodSpec spec) {
+    List<Spread> spreads = new ArrayList<>();
+    for (var spread : spec.getTopologySpreadConstraints()) {
+      if ("DoNotSchedule".equals(spread.getWhenUnsatisfiable())
+          && spread.getLabelSelector() != null
+          && !"Honor".equals(spread.getNodeTaintsPolicy())) {
+        spreads.add(
+            new Spread(
+                toSelector(spread.getLabelSelector()),
+                spread.getTopologyKey(),
+                spread.getMaxSkew(),
+                requireNonNullElse(spread.getMinDomains(), 1),
+                !"Ignore".equals(spread.getNodeAffinityPolicy())));
+      }
+    }
+    return spreads;
+  }
+
+  private static LabelSelector toSelector(io.fabric8.kubernetes.api.model.LabelSelector selector) {
+    List<Expression> expressions = toExpressions(selector.getMatchLabels());
+    for (var match : selector.getMatchExpressions()) {
+      expressions.add(new Expression(match.getKey(), match.getOperator(), match.getValues()));
+    }
+    return new LabelSelector(expressions);
   }
 
   private static List<Expression> toExpressions(Map<String, String> labels) {

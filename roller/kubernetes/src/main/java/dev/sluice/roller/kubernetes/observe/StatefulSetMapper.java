@@ -62,6 +62,10 @@ final class StatefulSetMapper {
         PodOwnerKinds.STATEFUL_SET,
         name,
         ResourceMapper.nullToEmpty(metadata.getUid()),
+        requireNonNullElse(metadata.getGeneration(), 0L),
+        statefulSet.getSpec().getVolumeClaimTemplates().stream()
+            .map(claim -> claim.getMetadata().getName())
+            .toList(),
         podLabels(),
         partitionedRevisions(),
         statusUpToDate ? revision(StatefulSetStatus::getUpdateRevision) : Optional.empty(),

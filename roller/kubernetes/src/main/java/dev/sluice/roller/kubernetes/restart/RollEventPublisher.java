@@ -5,8 +5,10 @@ import dev.sluice.roller.kubernetes.client.KubernetesApiException;
 import dev.sluice.roller.kubernetes.client.NamespacedApi;
 import dev.sluice.roller.kubernetes.model.PodInfo;
 import dev.sluice.roller.kubernetes.model.PodOwnerInfo;
+import dev.sluice.roller.kubernetes.model.PodPlacement;
 import dev.sluice.roller.kubernetes.model.PodSetSnapshot;
 import dev.sluice.roller.kubernetes.model.TextExcerpts;
+import dev.sluice.roller.kubernetes.model.UnavailableNode;
 import dev.sluice.roller.kubernetes.observe.PodSnapshotReader;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.model.RequiredAction;
@@ -14,6 +16,7 @@ import dev.sluice.roller.planner.model.RollDecision;
 import dev.sluice.roller.planner.model.UnverifiedChecks;
 import dev.sluice.roller.planner.model.WaitReason;
 import dev.sluice.roller.planner.snapshot.Pause;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import dev.sluice.roller.runtime.RollListener;
 import dev.sluice.roller.runtime.model.Observation;
 import dev.sluice.roller.runtime.model.RollOutcome;
@@ -22,11 +25,16 @@ import io.fabric8.kubernetes.api.model.EventBuilder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -35,13 +43,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes a Kubernetes event on the pod and its owner for every restart, and removes completed
- * restart annotations. Failures are logged and never stop a roll.
+ * Publishes a Kubernetes event for each restart, halt, finish, long wait and dead node, and removes
+ * completed restart annotations. Failures are logged and never stop a roll.
  */
 public final class RollEventPublisher implements RollListener, AutoCloseable {
 
   /** The API server's size limit for an event message. */
   public static final int MAX_MESSAGE_BYTES = 1_024;
+
+  /** Longer than the restart of a small broker, so that an ordinary roll reports no wait. */
+  private static final Duration LONG_WAIT = Duration.ofMinutes(2);
 
   private static final long CLOSE_TIMEOUT_SECONDS = 10;
   private static final String COMPONENT = "sluice";
@@ -56,6 +67,12 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
   private final AtomicLong sequence = new AtomicLong();
   private String lastHalt = "";
   private boolean paused;
+
+  /** When each kind of wait was first seen since the last batch. */
+  private final Map<Class<?>, Instant> waitStarts = new HashMap<>();
+
+  private final Set<Class<?>> reportedWaits = new HashSet<>();
+  private Set<String> reportedDeadNodes = Set.of();
 
   public RollEventPublisher(NamespacedApi api, PodSnapshotReader reader, Clock clock) {
     this.api = api;
@@ -74,10 +91,76 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
       paused = false;
       publishOnOwners("Normal", "RollResumed", "The roll is no longer paused.");
     }
+    if (decision instanceof RollDecision.Wait wait) {
+      reportLongWait(wait);
+    } else if (!(decision instanceof RollDecision.Execute)) {
+      forgetWaits();
+    }
+    reportDeadNodes(decision);
+  }
+
+  private void reportLongWait(RollDecision.Wait wait) {
+    Class<?> kind = wait.reason().getClass();
+    Instant since = waitStarts.computeIfAbsent(kind, _ -> wait.time());
+    boolean isLong = !wait.time().isBefore(since.plus(LONG_WAIT));
+    if (isLong && !(wait.reason() instanceof WaitReason.Paused) && reportedWaits.add(kind)) {
+      boolean isPlanned =
+          wait.reason() instanceof WaitReason.OutOfWindow
+              || wait.reason() instanceof WaitReason.RestartInProgress;
+      publishOnOwners(
+          isPlanned ? "Normal" : "Warning",
+          "RollWaiting",
+          "Waiting since %s: %s".formatted(since.truncatedTo(ChronoUnit.SECONDS), wait.cause()));
+    }
+  }
+
+  private void forgetWaits() {
+    waitStarts.clear();
+    reportedWaits.clear();
+  }
+
+  /** Reports each failure of a Kubernetes node once, on the owner of one of its pods. */
+  private void reportDeadNodes(RollDecision decision) {
+    Set<String> failures = new HashSet<>();
+    try {
+      for (NodeAssessment node : decision.nodes()) {
+        Optional<String> problem = node.pod().flatMap(PodStatus::unreadyNode);
+        if (problem.isPresent()) {
+          reportDeadNode(node.nodeId(), problem.get(), failures);
+        }
+      }
+      reportedDeadNodes = failures;
+    } catch (IOException e) {
+      logFailure("events", e);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void reportDeadNode(int nodeId, String problem, Set<String> failures)
+      throws IOException, InterruptedException {
+    PodSetSnapshot snapshot = reader.read();
+    Optional<PodInfo> pod = snapshot.podOf(nodeId);
+    Optional<PodOwnerInfo> owner = pod.flatMap(snapshot::ownerOf);
+    Optional<UnavailableNode> dead =
+        pod.map(it -> snapshot.placements().get(it.uid())).flatMap(PodPlacement::deadNode);
+    if (owner.isEmpty() || dead.isEmpty()) {
+      return;
+    }
+    String failure = dead.get().describe(); // Includes the time at which the node failed.
+    if (failures.add(failure) && !reportedDeadNodes.contains(failure)) {
+      Event event = newEvent("Warning", "RollNodeDead", problem + ".", reference(owner.get()));
+      // The next holder of the lease chooses the same name, so the API server rejects a repeat.
+      event
+          .getMetadata()
+          .setName(owner.get().name() + "." + Integer.toHexString(failure.hashCode()));
+      publish(event);
+    }
   }
 
   @Override
   public void onBatchStarted(RollDecision.Execute batch) {
+    forgetWaits();
     List<Event> events = new ArrayList<>();
     try {
       PodSetSnapshot snapshot = reader.read();
@@ -108,7 +191,7 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
   public void onRollEnded(RollOutcome outcome) {
     switch (outcome) {
       case RollOutcome.Halted halted -> onHalted(halted);
-      case RollOutcome.Finished finished -> onFinished(finished.done());
+      case RollOutcome.Finished finished -> onFinished(finished);
       case RollOutcome.Stopped _ -> {}
     }
   }
@@ -122,11 +205,12 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
     // Shorten the problem rather than the remedy, which the operator needs to copy.
     int room = MAX_MESSAGE_BYTES - halted.remedy().getBytes(StandardCharsets.UTF_8).length - 1;
     String problem =
-        TextExcerpts.truncateUtf8(halted.problem(), Math.max(room, MAX_MESSAGE_BYTES / 4));
+        TextExcerpts.truncateMiddle(halted.problem(), Math.max(room, MAX_MESSAGE_BYTES / 4));
     warnOwners("RollHalted", problem + " " + halted.remedy());
   }
 
-  private void onFinished(RollDecision.Done done) {
+  private void onFinished(RollOutcome.Finished finished) {
+    RollDecision.Done done = finished.done();
     lastHalt = "";
     List<String> waived = new ArrayList<>();
     if (!done.waivers().isEmpty()) {
@@ -147,6 +231,7 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
           "RollNotVerified",
           "The roll is done, but these were not verified: " + String.join("; ", unverified));
     }
+    publishOnOwners("Normal", "RollFinished", "The roll is " + finished.message() + ".");
     annotationCleaner.removeCompleted();
   }
 
@@ -207,7 +292,7 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
         .endInvolvedObject()
         .withType(type)
         .withReason(reason)
-        .withMessage(TextExcerpts.truncateUtf8(message, MAX_MESSAGE_BYTES))
+        .withMessage(TextExcerpts.truncateMiddle(message, MAX_MESSAGE_BYTES))
         .withFirstTimestamp(timestamp)
         .withLastTimestamp(timestamp)
         .withCount(1)
@@ -223,7 +308,9 @@ public final class RollEventPublisher implements RollListener, AutoCloseable {
           try {
             api.create(event);
           } catch (KubernetesApiException e) {
-            logFailure("event", e);
+            if (e.statusCode() != KubernetesApiException.CONFLICT) {
+              logFailure("event", e);
+            }
           }
         });
   }

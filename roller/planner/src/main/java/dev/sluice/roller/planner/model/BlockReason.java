@@ -427,6 +427,23 @@ public sealed interface BlockReason {
     }
   }
 
+  /**
+   * A pod has got the new revision outside the roll, and has not shown that the revision works.
+   *
+   * @param failed whether the pod fails a check, rather than awaiting one
+   */
+  record UncheckedPod(String problem, boolean failed) implements BlockReason {
+    @Override
+    public SafetyRule rule() {
+      return SafetyRule.UNKNOWN;
+    }
+
+    @Override
+    public String message() {
+      return "is blocked because " + problem;
+    }
+  }
+
   /** A restart would lose records, because the node's storage is ephemeral. */
   record OnlyCopy() implements BlockReason {
     @Override

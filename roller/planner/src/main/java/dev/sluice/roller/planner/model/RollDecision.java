@@ -9,10 +9,12 @@ import dev.sluice.roller.planner.snapshot.ReplicaLag;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The next step of a roll and the reason for it. */
 public sealed interface RollDecision {
@@ -30,6 +32,27 @@ public sealed interface RollDecision {
   private static String describeUnreadyNodes(List<NodeAssessment> nodes) {
     return PodStatus.describeUnreadyNodes(
         nodes.stream().flatMap(node -> node.platform().stream()).toList());
+  }
+
+  /**
+   * Appends the warning Events of up to two pods to a message.
+   *
+   * @param subjectIds the nodes that the message is about, besides those that are not ready
+   */
+  private static String quoteWarnings(
+      String message, List<NodeAssessment> nodes, List<Integer> subjectIds) {
+    String quotes =
+        nodes.stream()
+            .filter(node -> subjectIds.contains(node.nodeId()) || !node.isReady())
+            .sorted(Comparator.comparing(node -> !subjectIds.contains(node.nodeId())))
+            .flatMap(node -> node.pod().flatMap(PodStatus::latestWarning).stream())
+            .distinct()
+            .limit(2)
+            .collect(Collectors.joining(" "));
+    if (quotes.isEmpty()) {
+      return message;
+    }
+    return message + (message.endsWith(".") ? " " : ". ") + quotes;
   }
 
   /** Returns {@link Done#otherHooks}, which only a complete roll can tell. */
@@ -89,7 +112,7 @@ public sealed interface RollDecision {
 
     /** Says what the roll waits for. */
     public String cause() {
-      return describeUnreadyNodes(nodes) + reason.message();
+      return describeUnreadyNodes(nodes) + quoteWarnings(reason.message(), nodes, List.of());
     }
 
     /** Returns the lag of the replicas whose catching up can unblock the roll. */
@@ -246,7 +269,7 @@ public sealed interface RollDecision {
       return (reason instanceof HaltReason.RolledBack ? "rolled back: " : "halted: ")
           + describeUnreadyNodes(nodes)
           + describeSharedCause()
-          + reason.message();
+          + quoteWarnings(reason.message(), nodes, reason.nodeIds());
     }
 
     /** What the failures of several nodes have in common is the first thing to look into. */

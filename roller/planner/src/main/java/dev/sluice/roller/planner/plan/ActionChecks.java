@@ -12,6 +12,7 @@ import dev.sluice.roller.planner.model.PartitionSet;
 import dev.sluice.roller.planner.model.RequiredAction;
 import dev.sluice.roller.planner.model.RollStage;
 import dev.sluice.roller.planner.pod.PodChecks;
+import dev.sluice.roller.planner.pod.UncheckedPods;
 import dev.sluice.roller.planner.safety.QuorumSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.safety.StartOrder;
@@ -75,6 +76,7 @@ record ActionChecks(
     }
     if (stopsHealthyNodes(stage)) {
       violations.addAll(neighborSafety().check(batches));
+      violations.addAll(checkUncheckedPods(batches));
     }
 
     List<NodeAssessment> candidates = new ArrayList<>();
@@ -88,6 +90,19 @@ record ActionChecks(
     }
     violations.addAll(hostChecks.blockWholeHosts(stage, candidates, violations));
     return violations;
+  }
+
+  /** The unchecked pod itself may restart, for example to load a corrected Secret. */
+  private List<BlockedNode> checkUncheckedPods(List<List<NodeAssessment>> batches) {
+    List<BlockedNode> blocked = new ArrayList<>();
+    Optional<BlockReason> problem = UncheckedPods.check(cluster.nodes(), cluster.policy());
+    if (problem.isPresent()) {
+      batches.stream()
+          .flatMap(List::stream)
+          .filter(node -> !UncheckedPods.isUnchecked(node, cluster.nodes()))
+          .forEach(node -> blocked.add(new BlockedNode(node.nodeId(), problem.get())));
+    }
+    return blocked;
   }
 
   NeighborSafety neighborSafety() {
@@ -181,6 +196,8 @@ record ActionChecks(
     pending.removeIf(node -> assumedReadyIds.contains(node.nodeId()));
     // A cordon can last for hours, and its drain may be waiting for the roll to prove a revision.
     pending.removeIf(node -> node.pod().flatMap(PodStatus::noAvailableNode).isPresent());
+    // Such a controller may be waiting for the active one.
+    pending.removeIf(node -> PodChecks.checkClaimOrder(node, assumedReadyIds).isPresent());
     if (pending.isEmpty()) {
       return Optional.empty();
     }
@@ -198,6 +215,7 @@ record ActionChecks(
     }
     Optional<String> forbiddenReason = node.platform().flatMap(PlatformStatus::forbiddenReason);
     return PodChecks.checkRestart(node)
+        .or(() -> PodChecks.checkClaimOrder(node, assumedReadyIds))
         .or(() -> forbiddenReason.map(BlockReason.ForbiddenByPlatform::new));
   }
 

@@ -211,7 +211,9 @@ public final class NextStepPlanner {
   }
 
   private boolean mustWaitForPods() {
-    return !policy.continueWithNodesDown() && !podsThatAreAway().isEmpty();
+    // A pod that awaits a lower pod comes back only if the roll goes on, as far as that is safe.
+    return !policy.continueWithNodesDown()
+        && !podsThatAreAway().stream().allMatch(PodChecks::awaitsLowerPod);
   }
 
   private List<NodeAssessment> podsThatAreAway() {
@@ -489,6 +491,13 @@ public final class NextStepPlanner {
     Optional<String> checkFailure = blockers.findUnusableCanary(blocked);
     if (checkFailure.isPresent()) {
       return halt(new HaltReason.CheckFailsBeforeChange(checkFailure.get()));
+    }
+    boolean uncheckedPodFails =
+        blocked.stream()
+            .anyMatch(
+                node -> node.reason() instanceof BlockReason.UncheckedPod pod && pod.failed());
+    if (uncheckedPodFails && hasBeenBlockedFor(policy.timeouts().checkTimeout())) {
+      return halt(new HaltReason.BlockedTimeout(blockedDuration(), blocked));
     }
     boolean repairIsStuck =
         nodes.stream().anyMatch(new RemedyFinder(cluster, blocked)::needsExemption);

@@ -21,6 +21,7 @@ import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.safety.PartitionSafety;
 import dev.sluice.roller.planner.safety.SafetyChecks;
 import dev.sluice.roller.planner.safety.StartOrder;
+import dev.sluice.roller.planner.snapshot.PodStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -60,6 +61,9 @@ public final class RollPlanBuilder {
   /** The nodes that the steps so far restart, or that are coming back without another step. */
   private final Set<Integer> readyIds = new HashSet<>();
 
+  /** The nodes whose restarts are planned ahead of their stages. */
+  private final Set<Integer> plannedEarlyIds = new HashSet<>();
+
   private final List<Step> steps = new ArrayList<>();
   private final List<BlockedNode> blocked = new ArrayList<>();
 
@@ -78,6 +82,7 @@ public final class RollPlanBuilder {
     blocked.addAll(finder.unmanagedNodes());
     addStepsForUnhealthyNodes();
     addAllowedSteps(RollStage.RECONFIGURE);
+    addStepsInClaimOrder();
     addAllowedSteps(RollStage.CONTROLLER);
     addAllowedSteps(RollStage.COMBINED);
     addAllowedSteps(RollStage.ACTIVE_CONTROLLER);
@@ -219,6 +224,32 @@ public final class RollPlanBuilder {
     return true;
   }
 
+  /**
+   * While pods lack a claim, each restart can unblock a node of any stage, as it does in a roll.
+   */
+  private void addStepsInClaimOrder() {
+    boolean addedStep =
+        planner.nodes().stream()
+            .anyMatch(node -> node.pod().flatMap(PodStatus::claimOrder).isPresent());
+    while (addedStep) {
+      addedStep = false;
+      for (RollStage stage : RollStage.values()) {
+        if (!addedStep && stage.stopsHealthyNodes()) {
+          addedStep = addNextStep(stage, unplannedCandidates(stage));
+        }
+      }
+      if (addedStep) {
+        plannedEarlyIds.addAll(steps.getLast().targets().keySet());
+      }
+    }
+  }
+
+  private List<NodeAssessment> unplannedCandidates(RollStage stage) {
+    List<NodeAssessment> candidates = new ArrayList<>(finder.stages().candidatesFor(stage));
+    candidates.removeIf(node -> plannedEarlyIds.contains(node.nodeId()));
+    return candidates;
+  }
+
   private void addSteps(RollStage stage, List<NodeAssessment> nodes) {
     List<NodeAssessment> remaining = new ArrayList<>(nodes);
     while (!remaining.isEmpty()) {
@@ -336,7 +367,7 @@ public final class RollPlanBuilder {
    * node stands for each host that restarts as a whole.
    */
   private List<NodeAssessment> setAsideBlocked(RollStage stage) {
-    List<NodeAssessment> candidates = finder.stages().candidatesFor(stage);
+    List<NodeAssessment> candidates = unplannedCandidates(stage);
     List<BlockedNode> blockedInStage = findBlocked(stage, candidates);
     BatchFinder.addNew(blocked, blockedInStage);
     return finder

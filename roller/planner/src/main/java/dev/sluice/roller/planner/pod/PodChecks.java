@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.StringJoiner;
 
 /**
@@ -47,6 +48,28 @@ public final class PodChecks {
       return pod.noAvailableNode().map(BlockReason.WaitsForKubernetes::new);
     }
     return pod.unreadyPredecessor().map(BlockReason.ForbiddenByPlatform::new);
+  }
+
+  /**
+   * Returns which pod must be replaced before the node's pod, because that pod lacks a claim.
+   *
+   * @param replacedIds the nodes that a plan expects to have restarted by then
+   */
+  public static Optional<BlockReason> checkClaimOrder(
+      NodeAssessment node, Set<Integer> replacedIds) {
+    Optional<PodStatus.ClaimOrder> order = node.pod().flatMap(PodStatus::claimOrder);
+    if (order.isEmpty() || replacedIds.containsAll(order.get().lowerIds())) {
+      return Optional.empty();
+    }
+    return Optional.of(new BlockReason.ForbiddenByPlatform(order.get().description()));
+  }
+
+  /** Returns whether the node's pod is missing until the roll has replaced a lower pod. */
+  public static boolean awaitsLowerPod(NodeAssessment node) {
+    Optional<PodStatus> pod = node.pod();
+    return pod.isPresent()
+        && pod.get().phase() == Phase.MISSING
+        && pod.get().claimOrder().isPresent();
   }
 
   /**

@@ -48,6 +48,11 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJour
     if (!status.isRunning()) {
       return Optional.empty();
     }
+    // Unlike an unready lower pod, this holds a tied pod back too. Without that pod, the roll may
+    // never find the lower pods safe to stop.
+    if (pod.claimOrder().isPresent()) {
+      return Optional.of(describeClaimOrder(pod.claimOrder().get()));
+    }
     boolean hangs = node.isConfirmedDown() && !node.servesRequests();
     Optional<String> change = hangs ? Optional.empty() : findUnprovedChange(node, status, nodes);
     if (change.isPresent()) {
@@ -131,6 +136,19 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJour
     return text.toString();
   }
 
+  /** A cordon may be what keeps the roll from replacing the lower pods. */
+  private String describeClaimOrder(PodStatus.ClaimOrder order) {
+    var text = new StringBuilder(order.description());
+    for (int lowerId : order.lowerIds()) {
+      Optional.ofNullable(pods.get(lowerId))
+          .flatMap(PlatformStatus::pod)
+          .filter(lower -> lower.unreadyNode().isEmpty())
+          .flatMap(PodStatus::noAvailableNode)
+          .ifPresent(clause -> text.append(". Also, ").append(clause));
+    }
+    return text.toString();
+  }
+
   private static Optional<String> findOrderConflict(PodStatus pod, EvictionApprovals approvals) {
     if (pod.unreadyPredecessor().isPresent()) {
       return pod.unreadyPredecessor();
@@ -154,6 +172,9 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJour
       PodStatus pod = status.pod().orElseThrow();
       if (pod.phase() == PodStatus.Phase.UNSCHEDULED && pod.unreadyNode().isEmpty()) {
         pod.noAvailableNode().ifPresent(clause -> text.append(". Also, ").append(clause));
+      }
+      if (pod.phase() == PodStatus.Phase.MISSING) {
+        pod.claimOrder().ifPresent(order -> text.append(". Also, ").append(order.description()));
       }
     }
     return text.toString();

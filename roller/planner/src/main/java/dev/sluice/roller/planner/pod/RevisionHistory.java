@@ -75,6 +75,14 @@ public record RevisionHistory(List<String> proved, SortedMap<Integer, String> ru
             "node %d got revision %s because pod %s was evicted or deleted outside the roll; test the node with a client"
                 .formatted(node.nodeId(), revision, node.pod().orElseThrow().name()));
       }
+      boolean isFirstSight = !running.containsKey(node.nodeId());
+      if (isFirstSight
+          && !proved.contains(revision)
+          && UncheckedPods.isUnchecked(node, decision.nodes())) {
+        clauses.add(
+            "node %d got revision %s because pod %s was created before the roll, so it is only compared with the older pods; test the node with a client"
+                .formatted(node.nodeId(), revision, node.pod().orElseThrow().name()));
+      }
     }
     return clauses;
   }

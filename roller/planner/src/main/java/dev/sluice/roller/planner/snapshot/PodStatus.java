@@ -17,9 +17,11 @@ import java.util.Optional;
  * @param predecessorIds the Kafka nodes whose pods must be ready before Kubernetes recreates this
  *     pod. Only a StatefulSet that is {@code OrderedReady} has such pods.
  * @param unreadyPredecessor present if one of those pods is not ready
+ * @param claimOrder present if lower pods of the StatefulSet lack a claim of its template
  * @param budgetRefusal present if a PodDisruptionBudget would refuse the pod's eviction
  * @param blindSpot present if Sluice lacks the permissions to know {@code unreadyNode} and {@code
  *     noAvailableNode}
+ * @param latestWarning a sentence that quotes a warning Event, if the pod is in trouble and has one
  */
 public record PodStatus(
     String name,
@@ -29,8 +31,17 @@ public record PodStatus(
     Optional<String> noAvailableNode,
     List<Integer> predecessorIds,
     Optional<String> unreadyPredecessor,
+    Optional<ClaimOrder> claimOrder,
     Optional<String> budgetRefusal,
-    Optional<String> blindSpot) {
+    Optional<String> blindSpot,
+    Optional<String> latestWarning) {
+  /**
+   * The StatefulSet controller tries to add a missing claim to a pod, which the API server forbids,
+   * and then creates no higher pod, even with {@code Parallel} (processReplica, runForAll).
+   *
+   * @param lowerIds the Kafka nodes whose pods must be replaced first
+   */
+  public record ClaimOrder(List<Integer> lowerIds, String description) {}
 
   /** How far Kubernetes has come with the pod. */
   public enum Phase {
@@ -44,6 +55,21 @@ public record PodStatus(
     predecessorIds = List.copyOf(predecessorIds);
   }
 
+  public PodStatus withLatestWarning(String warning) {
+    return new PodStatus(
+        name,
+        createdAt,
+        phase,
+        unreadyNode,
+        noAvailableNode,
+        predecessorIds,
+        unreadyPredecessor,
+        claimOrder,
+        budgetRefusal,
+        blindSpot,
+        Optional.of(warning));
+  }
+
   /**
    * Returns why the pod cannot run now, if the cause lies in Kubernetes. Neither a restart nor a
    * change to Kafka would help such a pod, and its downtime says nothing about a change.
@@ -53,7 +79,7 @@ public record PodStatus(
       return unreadyNode;
     }
     return switch (phase) {
-      case MISSING -> unreadyPredecessor;
+      case MISSING -> claimOrder.map(ClaimOrder::description).or(() -> unreadyPredecessor);
       case UNSCHEDULED -> noAvailableNode;
       case SCHEDULED -> Optional.empty();
       case TERMINATING -> Optional.of("pod " + name + " is terminating");

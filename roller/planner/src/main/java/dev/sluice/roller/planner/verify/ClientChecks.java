@@ -104,10 +104,9 @@ public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
       return new CheckResult.Unconfirmed("its security settings have not been read yet");
     }
     Map<String, String> after = report.get().security();
-    List<String> weakenedKeys = new ArrayList<>(SecurityConfigs.findWeakened(before, after));
-    weakenedKeys.removeIf(key -> isApproved(newValue(key, after)));
-    if (!weakenedKeys.isEmpty()) {
-      return CheckResult.defect(describeWeakening(weakenedKeys, before, after));
+    Optional<String> weakening = findWeakening(before, after, policy);
+    if (weakening.isPresent()) {
+      return CheckResult.defect(weakening.get());
     }
     Optional<String> hidden = SecurityConfigs.describeHidden(after);
     if (hidden.isPresent()) {
@@ -116,13 +115,23 @@ public record ClientChecks(NodeStatus node, Change change, RollPolicy policy) {
     return CheckResult.passed();
   }
 
+  /** Describes the security settings that protect less than before, unless they are approved. */
+  public static Optional<String> findWeakening(
+      Map<String, String> before, Map<String, String> after, RollPolicy policy) {
+    List<String> weakenedKeys = new ArrayList<>(SecurityConfigs.findWeakened(before, after));
+    weakenedKeys.removeIf(key -> isApproved(newValue(key, after), policy.configApprovals()));
+    if (weakenedKeys.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(describeWeakening(weakenedKeys, before, after));
+  }
+
   private static DestructiveValue newValue(String key, Map<String, String> configs) {
     String value = configs.getOrDefault(key, "");
     return new DestructiveValue(key, value, value.equals(SecurityConfigs.HIDDEN));
   }
 
-  private boolean isApproved(DestructiveValue value) {
-    ConfigApprovals approvals = policy.configApprovals();
+  private static boolean isApproved(DestructiveValue value, ConfigApprovals approvals) {
     return value.secret() ? approvals.allowsHiddenValue(value.key()) : approvals.allows(value);
   }
 

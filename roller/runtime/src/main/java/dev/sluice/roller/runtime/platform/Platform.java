@@ -49,6 +49,9 @@ public interface Platform {
    */
   PlatformStatus status(RollNode node) throws IOException, InterruptedException;
 
+  /** Makes the next {@link #status} use nothing that was read earlier. */
+  default void discardCachedStatus() throws InterruptedException {}
+
   /**
    * Identifies the storage behind a running node's log directories, for example by the {@code
    * directory.id} in {@code meta.properties} (KIP-858). An ID is only compared with an earlier one.

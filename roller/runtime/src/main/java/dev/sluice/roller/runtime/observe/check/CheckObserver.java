@@ -163,6 +163,7 @@ public final class CheckObserver implements ClusterStateSource, AutoCloseable {
       // starts (SaslChannelBuilder.configure). The next observation blocks the batch if this fails.
       target.adminClients().renewLogins();
     }
+    target.platform().discardCachedStatus();
   }
 
   @Override

@@ -2,6 +2,7 @@
 package dev.sluice.roller.runtime.observe.check;
 
 import dev.sluice.roller.planner.change.Change;
+import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.config.SecurityConfigs;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
@@ -99,6 +100,10 @@ final class ListenerMonitor implements AutoCloseable {
       throws InterruptedException {
     List<AdvertisedListenerProbe.Target> targets = new ArrayList<>();
     ClusterSnapshot snapshot = observation.snapshot();
+    boolean hasOutdatedNode =
+        snapshot.nodes().values().stream()
+            .flatMap(node -> node.platform().toOptional().stream())
+            .anyMatch(PlatformStatus::isOutdated);
     for (RollNode node : observation.nodes()) {
       NodeStatus status = snapshot.node(node.id());
       if (!(status.platform() instanceof Known<PlatformStatus>(var process, _))) {
@@ -108,7 +113,16 @@ final class ListenerMonitor implements AutoCloseable {
       NodeHistory nodeHistory = history.forNode(node.id());
       Optional<Change> change = nodeHistory.change().pending();
       boolean beingStopped = nodeHistory.isReplacing(Optional.of(process.since()));
-      if (status.servesRequests() && !beingStopped && isDue(node.id(), change, snapshot.now())) {
+      // A pod that got its revision outside the roll blocks the roll for as long as it fails.
+      boolean mayBeUnchecked =
+          process.pod().isPresent()
+              && hasOutdatedNode
+              && !process.isOutdated()
+              && nodeHistory.change() instanceof NodeChange.Untouched;
+      boolean isDue =
+          isDue(node.id(), change, snapshot.now())
+              || (mayBeUnchecked && hasOldFailure(node.id(), snapshot.now()));
+      if (status.servesRequests() && !beingStopped && isDue) {
         var expected = propertiesToTest(node.id(), change, policy);
         targets.add(new AdvertisedListenerProbe.Target(clusterId, node, expected));
       }
@@ -217,6 +231,13 @@ final class ListenerMonitor implements AutoCloseable {
     boolean isOld = observedAt.plus(REPEAT_INTERVAL).isBefore(now);
     boolean isFailing = !report.findLost(change.get().baseline().listeners()).isEmpty();
     return predatesChange || isOld || isFailing;
+  }
+
+  private boolean hasOldFailure(int nodeId, Instant now) {
+    return report(nodeId) instanceof Known<ListenerReport>(var report, Instant observedAt)
+        && observedAt.plus(REPEAT_INTERVAL).isBefore(now)
+        && report.checks().stream()
+            .anyMatch(check -> check.failure().isPresent() && !check.lacksCredentials());
   }
 
   /**
