@@ -34,7 +34,9 @@ class StoredFormatsTest {
           "chart-bdf86dfc5",
           "de2004e7",
           "revisions-1",
-          "6824b975");
+          "6824b975",
+          "status-1",
+          "6a2ea99b");
 
   @Test
   void shouldNeverChangeFolder() throws Exception {

@@ -2,6 +2,7 @@
 package dev.sluice.roller.kubernetes;
 
 import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
+import dev.sluice.roller.kubernetes.model.DesiredState;
 import dev.sluice.roller.kubernetes.status.StatusRecorder;
 import dev.sluice.roller.planner.journal.ManagedConfigs;
 import dev.sluice.roller.planner.journal.Resolution;
@@ -48,6 +49,9 @@ final class Reconciler {
   /** The halt that this process last ran into, while the journal still ends with a halt. */
   private Optional<KnownHalt> knownHalt = Optional.empty();
 
+  /** What the last roll was asked for when it began. */
+  private Optional<DesiredState> lastAttempt = Optional.empty();
+
   /** Why the last roll could not begin, if another roller's lock or mark was the reason. */
   private Optional<String> refusal = Optional.empty();
 
@@ -71,7 +75,10 @@ final class Reconciler {
       throws IOException, InterruptedException {
     Optional<UnfinishedRoll> unfinished = journal.unfinishedRoll();
     Optional<String> haltMessage = unfinished.flatMap(UnfinishedRoll::halt);
-    if (haltMessage.isEmpty()) {
+    // A new change gets a roll of its own, even if its first decision resembles the last halt.
+    boolean hasNewChange =
+        lastAttempt.isPresent() && !recorder.desiredState().asksNothingBeyond(lastAttempt.get());
+    if (haltMessage.isEmpty() || hasNewChange) {
       knownHalt = Optional.empty();
     }
     Resolution resolution = journal.resolution();
@@ -179,7 +186,8 @@ final class Reconciler {
   private boolean roll(Roller roller, RollOptions options, StatusRecorder recorder)
       throws IOException, InterruptedException {
     health.reportLeading("rolling");
-    recorder.recordPending("a roll is starting");
+    recorder.recordStart();
+    lastAttempt = Optional.of(recorder.desiredState());
     knownHalt = Optional.empty();
     refusal = Optional.empty();
     RollOutcome outcome;

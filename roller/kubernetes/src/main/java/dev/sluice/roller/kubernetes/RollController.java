@@ -47,6 +47,7 @@ public final class RollController {
   private final boolean noLock;
   private final Reconciler reconciler;
   private final Semaphore wakeups = new Semaphore(0);
+  private Optional<StatusRecorder> lastRecorder = Optional.empty();
   private volatile RollCancellation cancellation = new RollCancellation();
   private volatile String stopReason = "";
   private volatile boolean stopped;
@@ -150,12 +151,18 @@ public final class RollController {
       } catch (IOException | UncheckedIOException e) {
         handleFailure(e);
       }
-      // A follow-up has none of its own, so that rolls which change nothing cannot spin.
+      // Skip the wait after a roll, but never twice in a row, or rolls that change nothing would
+      // spin.
       isFollowUp = needsFollowUp && !isFollowUp;
       if (!stopped && !isFollowUp) {
         awaitChange(owners);
       }
     }
+    // A pipeline that may not read the lease cannot see that the last outcome has no roller now.
+    if (lease.isHeld()) {
+      lastRecorder.ifPresent(recorder -> recorder.recordPending("waiting: the roller has stopped"));
+    }
+    lastRecorder = Optional.empty();
   }
 
   /** Returns whether a roll has ended whose outcome the next reconciliation must record. */
@@ -164,6 +171,7 @@ public final class RollController {
     ConfigMapJournal journal = kubernetes.openJournal(clusterId);
     journal.createIfAbsent();
     StatusRecorder recorder = kubernetes.newStatusRecorder(journal, clusterId, lease);
+    lastRecorder = Optional.of(recorder);
     try {
       runner.cluster().refreshNodes();
       Optional<String> blockedReason = kubernetes.restartForbiddenReason();

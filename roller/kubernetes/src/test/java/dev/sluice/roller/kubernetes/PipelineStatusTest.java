@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.sluice.roller.kubernetes.client.NamespacedApi;
 import dev.sluice.roller.kubernetes.coordination.ConfigMapJournal;
 import dev.sluice.roller.kubernetes.coordination.LeaseAcquirer;
+import dev.sluice.roller.kubernetes.coordination.RollLease;
 import dev.sluice.roller.kubernetes.coordination.ServeStatus.State;
 import dev.sluice.roller.kubernetes.model.Annotations;
 import dev.sluice.roller.kubernetes.model.PodRollSettings;
@@ -52,17 +53,20 @@ class PipelineStatusTest {
   private final SimKubelet kubelet = new SimKubelet(client);
   private final NamespacedApi api = new NamespacedApi(client, SimKubelet.NAMESPACE);
   private final ServeStatusReader reader =
-      new ServeStatusReader(api, Optional.empty(), Clock.systemUTC());
+      new ServeStatusReader(api, Optional.empty(), () -> Instant.EPOCH);
+  private RollLease lease;
   private Optional<ConfigLocation> configuration = Optional.empty();
 
   @BeforeEach
-  void setUp() {
+  void setUp() throws IOException {
     kubelet.createStatefulSet("kafka", 1, "broker");
     awaitNewPod(1);
+    lease = acquireLease("roller");
   }
 
   @AfterEach
-  void tearDown() {
+  void tearDown() throws IOException {
+    lease.close();
     kubelet.close();
     client.close();
     apiServer.close();
@@ -126,15 +130,14 @@ class PipelineStatusTest {
   @Test
   void shouldSayWhetherRollerIsActiveAndIgnoreOutcomeOfItsPredecessor() throws Exception {
     assertThat(reader.poll().message()).contains("no roller is active", "has no journal");
-    newRecorder("c").recordPending("rolling");
-    assertThat(reader.poll().message()).contains("no roller is active", "rolling");
 
     recordDone("c");
-    try (var _ =
-        new LeaseAcquirer(api, "c", "next", NEVER, NEVER).tryAcquire(_ -> {}).orElseThrow()) {
-      assertThat(reader.poll().message())
-          .isEqualTo("waiting: the roller next has not reported yet");
-    }
+    lease.close();
+    assertThat(reader.poll().message())
+        .isEqualTo("waiting: no roller is active; the last one reported: done");
+
+    lease = acquireLease("next");
+    assertThat(reader.poll().message()).isEqualTo("waiting: the roller next has not reported yet");
 
     apiServer.reject("GET /apis/coordination.k8s.io", 403, "forbidden");
     assertThat(reader.poll().state()).isEqualTo(State.DONE);
@@ -147,8 +150,9 @@ class PipelineStatusTest {
     newRecorder("second").recordPending("rolling");
 
     assertThatThrownBy(reader::poll).hasMessageContainingAll("first", "second", "--cluster-id");
-    assertThat(new ServeStatusReader(api, Optional.of("second"), Clock.systemUTC()).poll().state())
-        .isEqualTo(State.PENDING);
+    assertThat(
+            new ServeStatusReader(api, Optional.of("second"), Clock.systemUTC()).poll().message())
+        .contains("rolling");
   }
 
   @Test
@@ -171,6 +175,10 @@ class PipelineStatusTest {
     assertThat(shown).isInstanceOf(RollDecision.Wait.class);
     assertThat(shown.nodes().getFirst().actionMessage())
         .contains("template of pod kafka-0 has changed");
+  }
+
+  private RollLease acquireLease(String identity) throws IOException {
+    return new LeaseAcquirer(api, "c", identity, NEVER, NEVER).tryAcquire(_ -> {}).orElseThrow();
   }
 
   private void awaitNewPod(int creationCount) {

@@ -94,9 +94,9 @@ class PodRollTest {
         new ClusterSnapshot(
             Instant.EPOCH,
             new TreeMap<>(),
-            Observed.missing(""),
-            Observed.missing(""),
-            Observed.missing(""),
+            Observed.missing("unread"),
+            Observed.missing("unread"),
+            Observed.missing("unread"),
             Obstacles.NONE);
     var observation = new Observation(snapshot, List.of());
     try (var publisher =

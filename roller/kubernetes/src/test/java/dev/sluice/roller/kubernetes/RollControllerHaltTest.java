@@ -294,6 +294,18 @@ class RollControllerHaltTest {
   }
 
   @Test
+  void shouldRunAgainForNewChangeAlthoughHaltLooksTheSame() throws Exception {
+    storageId = "empty";
+    reconcileRepeatedly();
+    assertThat(runs).isOne();
+
+    desiredRevision = "c";
+    reconcileRepeatedly();
+
+    assertThat(runs).isEqualTo(2);
+  }
+
+  @Test
   void shouldRecordNoSuccessWhileUpToDateNodeIsDown() throws Exception {
     desiredRevision = "a";
     crashedIds.add(1);

@@ -182,12 +182,17 @@ class PodRulesTest {
 
     assertThat(roll.last.message())
         .startsWith("halted")
-        .contains("pod kafka-0 (node 0) got the new revision outside the roll", "listener CLIENT");
-    assertThat(roll.unverified).singleElement().asString().contains("kafka-0 was created before");
+        .contains("pod kafka-0 (node 0) got the new revision unchecked", "listener CLIENT");
+    assertThat(roll.unverified).singleElement().asString().contains("kafka-0 was replaced before");
+
+    cluster.requestRestart("a wrong correction", 0);
+    roll.runUntil(_ -> !roll.restartedIds.isEmpty());
+    roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
+    assertThat(roll.last.message()).as("its broken baseline proves nothing").startsWith("halted");
 
     cluster.brokenListeners(0);
     roll.runUntil(decision -> decision instanceof RollDecision.Done);
-    assertThat(roll.restartedIds).containsExactly(1, 2);
+    assertThat(roll.restartedIds).containsExactly(0, 1, 2);
   }
 
   @Test

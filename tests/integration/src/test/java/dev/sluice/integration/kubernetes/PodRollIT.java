@@ -98,6 +98,7 @@ class PodRollIT {
   void shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows() throws Exception {
     kubernetes.helm(ProxyRelease.upgrade());
     var addresses = addresses();
+    long earlierDenials = countMissingPermissions();
     int earlierFinishes = roller.eventMessages("RollFinished").size();
     int earlierEvents = kubernetes.podEvents().size();
     try (var proxied = CheckedTraffic.start(ProxyRelease.BOOTSTRAP_SERVERS, Map.of());
@@ -140,7 +141,7 @@ class PodRollIT {
     assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
         .contains(kafka.names())
         .contains("revision changed from");
-    assertThat(roller.logs()).doesNotContain("Missing permission");
+    assertThat(countMissingPermissions()).as(roller::logs).isEqualTo(earlierDenials);
     assertThat(PodHttp.get(roller.awaitLeader(), RollerRelease.PORT, "/metrics", "").statusCode())
         .isEqualTo(401);
   }
@@ -213,8 +214,7 @@ class PodRollIT {
     Files.delete(hold);
 
     assertThat(pipeline.awaitRoll(3))
-        .contains(
-            "pod combined-0 (node 0) got the new revision outside the roll", "listener CLIENT");
+        .contains("pod combined-0 (node 0) got the new revision unchecked", "listener CLIENT");
     assertThat(replacements()).containsExactly(1, 0, 0);
 
     kubernetes.kubectl("rollout", "undo", "statefulset/combined");
@@ -334,6 +334,11 @@ class PodRollIT {
     return IntStream.range(0, counts.size())
         .mapToObj(i -> counts.get(i) - initialCreations.get(i))
         .toList();
+  }
+
+  /** The pods of a release that another test has uninstalled have outlived their role. */
+  private static long countMissingPermissions() {
+    return roller.logs().lines().filter(line -> line.contains("Missing permission")).count();
   }
 
   private static List<String> addresses() {

@@ -11,7 +11,8 @@ import java.util.SortedSet;
  * @param generations the UID and generation of each StatefulSet or pod set, by {@code kind/name}
  * @param requests the annotations that ask for a restart, or that locate a configuration
  * @param configs the resource version of each configuration, by {@code kind/name}
- * @param podUids needed because a request on a pod vanishes before its replacement is checked
+ * @param podUids the pods. An annotation on a pod is gone once the pod is replaced, and without the
+ *     new UID, the state would look as before the request while the new pod is still unchecked.
  * @param unknownTemplate says why some pod cannot be compared with its template; otherwise empty
  */
 public record DesiredState(

@@ -83,7 +83,6 @@ public final class DesiredStateReader {
     }
     for (PodInfo pod : snapshot.pods()) {
       podUids.add(pod.uid());
-      // A pod has no generation for its annotations, but each request ends with the pod.
       requests.addAll(describeRequests("Pod/" + pod.name(), pod.annotations(), Map.of()));
       if (snapshot.ownerOf(pod).isEmpty()) {
         unknownTemplate =

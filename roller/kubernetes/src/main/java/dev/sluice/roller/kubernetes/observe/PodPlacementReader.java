@@ -197,9 +197,11 @@ final class PodPlacementReader {
       Set<String> taken = countOthers(pod, pods, term.pods(), term.topologyKey()).keySet();
       avoided.addAll(excluding(term.topologyKey(), taken));
     }
+    List<PodInfo> remaining =
+        pods.stream().filter(it -> it.deletionRequestedAt().isEmpty()).toList();
     for (Spread spread : pod.constraints().spreads()) {
       String key = spread.topologyKey();
-      Map<String, Integer> counts = countOthers(pod, pods, spread.pods(), key);
+      Map<String, Integer> counts = countOthers(pod, remaining, spread.pods(), key);
       boolean hasEmptyDomain = hasDomainBesides(counts.keySet(), pod, spread);
       List<String> full =
           spread.findFullDomains(counts, hasEmptyDomain, spread.pods().matches(pod.labels()));

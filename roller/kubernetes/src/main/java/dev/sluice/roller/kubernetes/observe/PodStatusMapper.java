@@ -72,7 +72,7 @@ final class PodStatusMapper {
     }
     PodInfo lowest = lower.getFirst();
     String description =
-        "pod %s lacks the claim %s of its StatefulSet, so Kubernetes recreates pod %s only once that pod has been replaced, or the claim removed from the StatefulSet"
+        "pod %s lacks the claim %s of its StatefulSet, so Kubernetes recreates pod %s only once %1$s has been replaced, or the claim has been removed from the StatefulSet"
             .formatted(lowest.name(), owner.findMissingClaims(lowest).getFirst(), name);
     List<Integer> lowerIds =
         lower.stream().flatMap(pod -> snapshot.nodeIdOf(pod).stream()).toList();

@@ -81,19 +81,26 @@ final class SchedulingMapper {
     return terms;
   }
 
-  /** With {@code nodeTaintsPolicy: Honor}, a domain whose nodes are cordoned holds no pod back. */
+  /**
+   * With {@code nodeTaintsPolicy: Honor}, a domain whose nodes are cordoned does not count. That
+   * holds a pod back only if fewer than {@code minDomains} remain (minMatchNum). An empty selector
+   * counts no pod (countPodsMatchSelector).
+   */
   private static List<Spread> toSpreads(PodSpec spec) {
     List<Spread> spreads = new ArrayList<>();
     for (var spread : spec.getTopologySpreadConstraints()) {
-      if ("DoNotSchedule".equals(spread.getWhenUnsatisfiable())
-          && spread.getLabelSelector() != null
-          && !"Honor".equals(spread.getNodeTaintsPolicy())) {
+      int minDomains = requireNonNullElse(spread.getMinDomains(), 1);
+      boolean cordonMatters = !"Honor".equals(spread.getNodeTaintsPolicy()) || minDomains > 1;
+      boolean countsPods =
+          spread.getLabelSelector() != null
+              && !toSelector(spread.getLabelSelector()).equals(LabelSelector.ALL);
+      if ("DoNotSchedule".equals(spread.getWhenUnsatisfiable()) && countsPods && cordonMatters) {
         spreads.add(
             new Spread(
                 toSelector(spread.getLabelSelector()),
                 spread.getTopologyKey(),
                 spread.getMaxSkew(),
-                requireNonNullElse(spread.getMinDomains(), 1),
+                minDomains,
                 !"Ignore".equals(spread.getNodeAffinityPolicy())));
       }
     }

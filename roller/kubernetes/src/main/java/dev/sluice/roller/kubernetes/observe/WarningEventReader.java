@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,10 @@ public final class WarningEventReader {
   /** The API server reads all Events of the namespace for each request. */
   private static final Duration CACHE_TTL = Duration.ofSeconds(10);
 
+  /** The reasons of the warnings that are over once the container has started. */
+  private static final Set<String> BEFORE_START =
+      Set.of("FailedScheduling", "FailedAttachVolume", "FailedMount", "FailedCreatePodSandBox");
+
   private static final Logger LOG = LoggerFactory.getLogger(WarningEventReader.class);
 
   private final NamespacedApi api;
@@ -43,7 +48,7 @@ public final class WarningEventReader {
   private final Map<CacheKey, CacheEntry> cache = new ConcurrentHashMap<>();
 
   /** A container's exit changes the key, because it often comes with a new warning. */
-  private record CacheKey(String uid, Instant lastExit) {}
+  private record CacheKey(String uid, Instant lastExit, boolean hasStarted) {}
 
   private record CacheEntry(Optional<Event> event, Instant readAt) {}
 
@@ -64,12 +69,14 @@ public final class WarningEventReader {
     if (!inTrouble) {
       return Optional.empty();
     }
-    return read(new CacheKey(pod.uid(), lastExit)).map(event -> quote("pod " + pod.name(), event));
+    boolean hasStarted = pod.isRunning() || lastExit.isAfter(Instant.EPOCH);
+    return read(new CacheKey(pod.uid(), lastExit, hasStarted))
+        .map(event -> quote("pod " + pod.name(), event));
   }
 
   /** Quotes a warning about an owner that has not created one of its pods. */
   public Optional<String> quote(PodOwnerInfo owner, Instant podMissingSince) {
-    return read(new CacheKey(owner.uid(), Instant.EPOCH))
+    return read(new CacheKey(owner.uid(), Instant.EPOCH, false))
         .filter(event -> lastSeen(event).plus(RELEVANCE).isAfter(podMissingSince))
         .map(event -> quote(owner.kind() + " " + owner.name(), event));
   }
@@ -87,15 +94,18 @@ public final class WarningEventReader {
     cache.values().removeIf(entry -> entry.readAt().plus(CACHE_TTL).isBefore(now));
     CacheEntry entry = cache.get(key);
     if (entry == null) {
-      entry = new CacheEntry(fetch(key.uid()), now);
+      entry = new CacheEntry(fetch(key), now);
       cache.put(key, entry);
     }
     return entry.event();
   }
 
-  private Optional<Event> fetch(String uid) {
+  private Optional<Event> fetch(CacheKey key) {
     try {
-      return chooseLatest(api.listWarnings(uid));
+      List<Event> warnings = new ArrayList<>(api.listWarnings(key.uid()));
+      warnings.removeIf(
+          event -> key.hasStarted() && BEFORE_START.contains(nullToEmpty(event.getReason())));
+      return chooseLatest(warnings);
     } catch (KubernetesApiException e) {
       LOG.debug("Cannot read the warning Events: {}", e.getMessage());
       return Optional.empty();
@@ -122,13 +132,13 @@ public final class WarningEventReader {
                 .thenComparing(WarningEventReader::lastSeen));
   }
 
-  /** The texts are the kubelet's (prober.probe, errImagePullBackOff and ErrImagePull). */
+  /** The texts are the kubelet's. It may put a prefix before them (EventAggregator). */
   private static boolean isConsequence(Event event) {
     String message = nullToEmpty(event.getMessage());
     return "BackOff".equals(event.getReason())
-        || message.startsWith("Readiness probe")
-        || message.equals("Error: ImagePullBackOff")
-        || message.equals("Error: ErrImagePull");
+        || message.contains("Readiness probe")
+        || message.endsWith("Error: ImagePullBackOff")
+        || message.endsWith("Error: ErrImagePull");
   }
 
   /** The scheduler uses the newer fields of an Event, and the kubelet the older ones. */

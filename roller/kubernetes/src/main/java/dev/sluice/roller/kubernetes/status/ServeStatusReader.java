@@ -16,6 +16,7 @@ import io.fabric8.kubernetes.api.model.coordination.v1.Lease;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,7 +26,10 @@ import java.util.StringJoiner;
 public final class ServeStatusReader implements AutoCloseable {
   private final NamespacedApi api;
   private final InstantSource clock;
+  private final boolean findsJournal;
   private Optional<String> journalName;
+  private Optional<Instant> lastRenewTime = Optional.empty();
+  private Instant renewalSeenAt = Instant.MIN;
 
   /**
    * Creates a reader, which closes the API's client.
@@ -35,6 +39,7 @@ public final class ServeStatusReader implements AutoCloseable {
   public ServeStatusReader(NamespacedApi api, Optional<String> clusterId, InstantSource clock) {
     this.api = api;
     this.clock = clock;
+    this.findsJournal = clusterId.isEmpty();
     this.journalName = clusterId.map(ResourceNames::forCluster);
   }
 
@@ -52,11 +57,14 @@ public final class ServeStatusReader implements AutoCloseable {
         journalName.isEmpty() ? Optional.empty() : JournalSummary.read(api, journalName.get());
     if (journal.isEmpty()) {
       String reason =
-          "namespace %s has no journal%s. Set another namespace in the kubeconfig's context, or pass --config"
+          "namespace %s has no journal%s, so no roller is active there. Set another namespace in the kubeconfig's context, or pass --config"
               .formatted(api.namespace(), journalName.map(name -> " " + name).orElse(""));
-      return WaitResult.pending(reason, new Holder.Nobody(), List.of());
+      return new WaitResult(ServeStatus.State.PENDING, "waiting: " + reason, List.of());
     }
     Holder holder = readHolder(journal.get().name());
+    if (findsJournal && !(holder instanceof Holder.Active)) {
+      journalName = Optional.empty(); // It may be left over from a cluster that was reinstalled.
+    }
     if (journal.get().status().isEmpty()) {
       return WaitResult.pending(
           "the journal has no status, which 'roll serve' writes unless it is an older version",
@@ -115,7 +123,14 @@ public final class ServeStatusReader implements AutoCloseable {
       return new Holder.Nobody();
     }
     String identity = Objects.requireNonNullElse(spec.getHolderIdentity(), "");
-    Instant expiry = spec.getRenewTime().toInstant().plus(LeaseAcquirer.LEASE_DURATION);
+    // If this machine's clock is ahead of the roller's, only a change shows that the holder lives.
+    Instant renewTime = spec.getRenewTime().toInstant();
+    if (lastRenewTime.isPresent() && !lastRenewTime.get().equals(renewTime)) {
+      renewalSeenAt = clock.instant();
+    }
+    lastRenewTime = Optional.of(renewTime);
+    Instant expiry =
+        Collections.max(List.of(renewTime, renewalSeenAt)).plus(LeaseAcquirer.LEASE_DURATION);
     boolean isHeld = !identity.isEmpty() && clock.instant().isBefore(expiry);
     return isHeld ? new Holder.Active(identity) : new Holder.Nobody();
   }

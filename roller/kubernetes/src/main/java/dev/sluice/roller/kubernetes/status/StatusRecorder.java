@@ -57,6 +57,20 @@ public final class StatusRecorder implements RollListener {
     this.before = source.desiredState().read();
   }
 
+  /** Returns what Kubernetes asked for when this reconciliation began. */
+  public DesiredState desiredState() {
+    return before;
+  }
+
+  /**
+   * Withdraws the last outcome.
+   *
+   * @throws UncheckedIOException if that fails, because a retry would then seem to have halted
+   */
+  public void recordStart() {
+    journal.saveStatus(newStatus(State.PENDING, "a roll is starting", before));
+  }
+
   /** Records that there is no outcome yet, and why. */
   public void recordPending(String message) {
     save(State.PENDING, message, before);
@@ -144,17 +158,20 @@ public final class StatusRecorder implements RollListener {
   /** A failure only delays a pipeline, because an older outcome covers an older state. */
   private void save(State state, String message, DesiredState covers) {
     try {
-      journal.saveStatus(
-          new ServeStatus(
-              ServeStatus.VERSION,
-              source.clusterId(),
-              source.roller(),
-              state,
-              TextExcerpts.truncateUtf8(message, MAX_MESSAGE_BYTES),
-              source.pods().stream().map(ServeStatus.PodSelector::of).toList(),
-              covers));
+      journal.saveStatus(newStatus(state, message, covers));
     } catch (UncheckedIOException e) {
       LOG.atWarn().addKeyValue("reason", e.getMessage()).log("Failed to record the roll's status");
     }
+  }
+
+  private ServeStatus newStatus(State state, String message, DesiredState covers) {
+    return new ServeStatus(
+        ServeStatus.VERSION,
+        source.clusterId(),
+        source.roller(),
+        state,
+        TextExcerpts.truncateUtf8(message, MAX_MESSAGE_BYTES),
+        source.pods().stream().map(ServeStatus.PodSelector::of).toList(),
+        covers);
   }
 }

@@ -40,15 +40,15 @@ public record WaitResult(State state, String message, List<String> notes) {
     if (holder instanceof Holder.Hidden) {
       notes.add("Cannot tell whether a roller is active, without the permission to get leases.");
     }
-    // Another roller may have other settings, such as the approval that ends a halt.
+    // The next roller may have other settings, such as the approval that ends a halt.
+    if (holder instanceof Holder.Nobody) {
+      return pending("the last one reported: " + status.message(), holder, notes);
+    }
     if (holder instanceof Holder.Active(String identity) && !identity.equals(status.roller())) {
       return pending("the roller " + identity + " has not reported yet", holder, notes);
     }
-    if (status.state() == State.PENDING && !(holder instanceof Holder.Nobody)) {
-      return new WaitResult(State.PENDING, status.message(), notes);
-    }
     if (status.state() == State.PENDING) {
-      return pending("its last report was: " + status.message(), holder, notes);
+      return new WaitResult(State.PENDING, status.message(), notes);
     }
     if (!status.covers().equals(current)) {
       return pending("the roller has not seen the latest change yet", holder, notes);
@@ -61,9 +61,7 @@ public record WaitResult(State state, String message, List<String> notes) {
 
   static WaitResult pending(String reason, Holder holder, List<String> notes) {
     String prefix =
-        holder instanceof Holder.Nobody
-            ? "waiting: no roller is active, so check the pods of 'roll serve'; "
-            : "waiting: ";
+        holder instanceof Holder.Nobody ? "waiting: no roller is active; " : "waiting: ";
     return new WaitResult(State.PENDING, prefix + reason, notes);
   }
 }

@@ -75,6 +75,16 @@ class StoredConfigMapsTest {
   }
 
   @Test
+  void shouldReadStatusAndWriteItInSameFormat() throws IOException {
+    String stored = Files.readString(Path.of("../../tests/stored-formats/status-1/status.json"));
+
+    var status = ServeStatus.decode(stored, "journal");
+
+    assertThat(status.state()).isEqualTo(ServeStatus.State.DONE);
+    assertThat(status.encode()).isEqualTo(stored);
+  }
+
+  @Test
   void shouldReadProvedRevisionsAndWriteThemInSameFormat() throws IOException {
     String stored =
         Files.readString(Path.of("../../tests/stored-formats/revisions-1/revisions.json"));

@@ -94,6 +94,19 @@ public record NodeHistory(
     return pendingRestart().isPresent();
   }
 
+  /**
+   * Returns whether the roll's latest restart of the node has tested a revision against a baseline.
+   */
+  public boolean hasTriedRevision() {
+    Optional<Restart> restart = pendingRestart().or(this::lastRestart);
+    if (restart.isEmpty()) {
+      return false;
+    }
+    boolean changedRevision =
+        restart.get().reasons().stream().anyMatch(RestartReason.RevisionChanged.class::isInstance);
+    return restart.get().isRepair() || (restart.get().wasActive() && changedRevision);
+  }
+
   /** Returns the nodes of the group with which this node last restarted, or none. */
   public List<Integer> restartedWith() {
     Optional<Restart> latest = change.unaccepted().flatMap(Change::restart).or(() -> lastRestart);

@@ -95,11 +95,12 @@ record ActionChecks(
   /** The unchecked pod itself may restart, for example to load a corrected Secret. */
   private List<BlockedNode> checkUncheckedPods(List<List<NodeAssessment>> batches) {
     List<BlockedNode> blocked = new ArrayList<>();
-    Optional<BlockReason> problem = UncheckedPods.check(cluster.nodes(), cluster.policy());
+    var unchecked = new UncheckedPods(cluster.nodes(), cluster.history());
+    Optional<BlockReason> problem = unchecked.check(cluster.policy());
     if (problem.isPresent()) {
       batches.stream()
           .flatMap(List::stream)
-          .filter(node -> !UncheckedPods.isUnchecked(node, cluster.nodes()))
+          .filter(node -> !unchecked.contains(node))
           .forEach(node -> blocked.add(new BlockedNode(node.nodeId(), problem.get())));
     }
     return blocked;
@@ -144,6 +145,9 @@ record ActionChecks(
       checkPlatform(node).ifPresent(reasons::add);
       checkMetadataLog(node).ifPresent(reasons::add);
       checkStart(node).ifPresent(reasons::add);
+    }
+    if (stage.stopsHealthyNodes() && !cluster.policy().continueWithNodesDown()) {
+      PodChecks.checkMissingPods(node, cluster.nodes(), assumedReadyIds).ifPresent(reasons::add);
     }
     // A broken node makes these checks fail, and they must not block a node that joins its repair.
     if (hostChecks.isCandidate(stage, node.nodeId())) {
@@ -196,7 +200,7 @@ record ActionChecks(
     pending.removeIf(node -> assumedReadyIds.contains(node.nodeId()));
     // A cordon can last for hours, and its drain may be waiting for the roll to prove a revision.
     pending.removeIf(node -> node.pod().flatMap(PodStatus::noAvailableNode).isPresent());
-    // Such a controller may be waiting for the active one.
+    // A controller that must follow a lower pod cannot go first if that pod is the active one.
     pending.removeIf(node -> PodChecks.checkClaimOrder(node, assumedReadyIds).isPresent());
     if (pending.isEmpty()) {
       return Optional.empty();

@@ -64,6 +64,21 @@ public final class PodChecks {
     return Optional.of(new BlockReason.ForbiddenByPlatform(order.get().description()));
   }
 
+  /** While a pod is missing for lack of a claim, only the lower pods that it awaits may stop. */
+  public static Optional<BlockReason> checkMissingPods(
+      NodeAssessment node, List<NodeAssessment> nodes, Set<Integer> replacedIds) {
+    for (NodeAssessment missing : nodes) {
+      if (missing.selected() && awaitsLowerPod(missing)) {
+        PodStatus.ClaimOrder order = missing.pod().flatMap(PodStatus::claimOrder).orElseThrow();
+        if (!order.lowerIds().contains(node.nodeId())
+            && !replacedIds.containsAll(order.lowerIds())) {
+          return Optional.of(new BlockReason.WaitsForKubernetes(order.description()));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
   /** Returns whether the node's pod is missing until the roll has replaced a lower pod. */
   public static boolean awaitsLowerPod(NodeAssessment node) {
     Optional<PodStatus> pod = node.pod();

@@ -48,8 +48,8 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJour
     if (!status.isRunning()) {
       return Optional.empty();
     }
-    // Unlike an unready lower pod, this holds a tied pod back too. Without that pod, the roll may
-    // never find the lower pods safe to stop.
+    // This holds even if the pod fits no other node. While the evicted pod is missing, min ISR may
+    // never allow the roll to replace the lower pods, so the evicted pod would never come back.
     if (pod.claimOrder().isPresent()) {
       return Optional.of(describeClaimOrder(pod.claimOrder().get()));
     }

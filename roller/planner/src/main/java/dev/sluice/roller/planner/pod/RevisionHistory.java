@@ -2,8 +2,7 @@
 package dev.sluice.roller.planner.pod;
 
 import dev.sluice.roller.planner.change.NodeChange;
-import dev.sluice.roller.planner.change.Restart;
-import dev.sluice.roller.planner.change.RestartReason;
+import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.Incident;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -13,7 +12,6 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -78,9 +76,9 @@ public record RevisionHistory(List<String> proved, SortedMap<Integer, String> ru
       boolean isFirstSight = !running.containsKey(node.nodeId());
       if (isFirstSight
           && !proved.contains(revision)
-          && UncheckedPods.isUnchecked(node, decision.nodes())) {
+          && new UncheckedPods(decision.nodes(), history).contains(node)) {
         clauses.add(
-            "node %d got revision %s because pod %s was created before the roll, so it is only compared with the older pods; test the node with a client"
+            "node %d got revision %s because pod %s was replaced before the roll began, so it is only compared with the pods that still have the old revision; test the node with a client"
                 .formatted(node.nodeId(), revision, node.pod().orElseThrow().name()));
       }
     }
@@ -118,13 +116,8 @@ public record RevisionHistory(List<String> proved, SortedMap<Integer, String> ru
    * already had this revision.
    */
   private static boolean hasJustPassedTrial(NodeAssessment node, RollHistory history) {
-    Optional<Restart> restart = history.forNode(node.nodeId()).pendingRestart();
-    if (!node.hasPassed() || restart.isEmpty()) {
-      return false;
-    }
-    boolean changedRevision =
-        restart.get().reasons().stream().anyMatch(RestartReason.RevisionChanged.class::isInstance);
-    return restart.get().isRepair() || (restart.get().wasActive() && changedRevision);
+    NodeHistory nodeHistory = history.forNode(node.nodeId());
+    return node.hasPassed() && nodeHistory.hasPendingRestart() && nodeHistory.hasTriedRevision();
   }
 
   /** Errs on the side of failure, which costs only that a drain waits for the roll. */

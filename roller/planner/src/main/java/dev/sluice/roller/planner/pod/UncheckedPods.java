@@ -2,8 +2,10 @@
 package dev.sluice.roller.planner.pod;
 
 import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.journal.RollHistory;
 import dev.sluice.roller.planner.model.BlockReason;
 import dev.sluice.roller.planner.model.NodeAssessment;
+import dev.sluice.roller.planner.model.SafetyRule;
 import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
@@ -16,22 +18,22 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Checks the pods that got the new revision outside the roll, as after a {@code kubectl delete}.
- * The roll has no baseline of such a pod, so the older pods of its StatefulSet stand in for one.
+ * The pods that got the new revision without a baseline from the old one, because they were deleted
+ * outside the roll, or were down when the roll restarted them. The older pods of the same
+ * StatefulSet stand in for that baseline.
  */
-public final class UncheckedPods {
-  private UncheckedPods() {}
-
+public record UncheckedPods(List<NodeAssessment> nodes, RollHistory history) {
   /** Returns why no healthy node may stop yet, if an unchecked pod casts doubt on its revision. */
-  public static Optional<BlockReason> check(List<NodeAssessment> nodes, RollPolicy policy) {
+  public Optional<BlockReason> check(RollPolicy policy) {
     for (NodeAssessment node : nodes) {
-      List<NodeAssessment> older = findOlderPods(node, nodes);
-      // Other rules wait or halt for a pod that is down, unless the operator has excused it.
-      if (older.isEmpty() || !node.selected() || node.isConfirmedDown() || PodChecks.isAway(node)) {
+      List<NodeAssessment> older = findOlderPods(node);
+      boolean isExcused = !node.selected() || policy.isExempt(node.nodeId(), SafetyRule.UNKNOWN);
+      // Other rules wait or halt for a pod that is down.
+      if (older.isEmpty() || isExcused || node.isConfirmedDown() || PodChecks.isAway(node)) {
         continue;
       }
       String subject =
-          "pod %s (node %d) got the new revision outside the roll, and "
+          "pod %s (node %d) got the new revision unchecked, and "
               .formatted(node.pod().orElseThrow().name(), node.nodeId());
       Optional<ListenerReport> report = node.checks().listeners().toOptional();
       if (!node.isReady() || report.isEmpty()) {
@@ -48,17 +50,17 @@ public final class UncheckedPods {
   }
 
   /** Returns whether the node has a revision that the roll has yet to give to older pods. */
-  public static boolean isUnchecked(NodeAssessment node, List<NodeAssessment> nodes) {
-    return !findOlderPods(node, nodes).isEmpty();
+  public boolean contains(NodeAssessment node) {
+    return !findOlderPods(node).isEmpty();
   }
 
   /**
    * After an undo, the pods that the roll never touched have the desired revision too. They are not
    * unchecked, and they are older than the outdated pods.
    */
-  private static List<NodeAssessment> findOlderPods(
-      NodeAssessment node, List<NodeAssessment> nodes) {
-    if (node.pod().isEmpty() || !(node.change() instanceof NodeChange.Untouched)) {
+  private List<NodeAssessment> findOlderPods(NodeAssessment node) {
+    boolean isAtRest = node.change() instanceof NodeChange.Untouched || node.hasPassed();
+    if (node.pod().isEmpty() || !isAtRest || history.forNode(node.nodeId()).hasTriedRevision()) {
       return List.of();
     }
     PlatformStatus status = node.platform().orElseThrow();
@@ -67,7 +69,7 @@ public final class UncheckedPods {
     }
     List<NodeAssessment> older = new ArrayList<>();
     for (NodeAssessment other : nodes) {
-      if (other.pod().isPresent()) {
+      if (other.pod().isPresent() && other.selected() && other.roles().equals(node.roles())) {
         PlatformStatus otherStatus = other.platform().orElseThrow();
         boolean awaitsSameRevision =
             otherStatus.isOutdated()
@@ -85,7 +87,10 @@ public final class UncheckedPods {
   private static Optional<String> compare(
       ListenerReport report, List<NodeAssessment> older, RollPolicy policy) {
     List<ListenerReport> references =
-        older.stream().flatMap(node -> node.checks().listeners().toOptional().stream()).toList();
+        older.stream()
+            .flatMap(node -> node.checks().listeners().toOptional().stream())
+            .filter(reference -> reference.obstacle().isEmpty())
+            .toList();
     if (references.isEmpty()) {
       return Optional.empty();
     }
@@ -93,7 +98,9 @@ public final class UncheckedPods {
     references.forEach(reference -> expected.retainAll(reference.confirmed()));
     Set<String> losses = report.findLost(expected);
     if (!losses.isEmpty()) {
-      return Optional.of(String.join(", and ", losses) + ". Undo or correct the change");
+      return Optional.of(
+          String.join(", and ", losses)
+              + ". Undo or correct the change or, if you intend it, pass --ignore-listener");
     }
     Map<String, String> security = references.getFirst().security();
     boolean isComparable =

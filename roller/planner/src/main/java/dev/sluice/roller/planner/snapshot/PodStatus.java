@@ -37,7 +37,8 @@ public record PodStatus(
     Optional<String> latestWarning) {
   /**
    * The StatefulSet controller tries to add a missing claim to a pod, which the API server forbids,
-   * and then creates no higher pod, even with {@code Parallel} (processReplica, runForAll).
+   * and then ends its pass (processReplica). Even with {@code Parallel}, it creates no higher pod
+   * outside the failing batch of ordinals (slowStartBatch).
    *
    * @param lowerIds the Kafka nodes whose pods must be replaced first
    */

@@ -2,7 +2,6 @@
 package dev.sluice.roller.runtime.observe.check;
 
 import dev.sluice.roller.planner.change.Change;
-import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.config.SecurityConfigs;
 import dev.sluice.roller.planner.journal.NodeHistory;
 import dev.sluice.roller.planner.journal.RollHistory;
@@ -75,8 +74,12 @@ final class ListenerMonitor implements AutoCloseable {
   private final ParallelProbeRunner runner;
   private final Map<Integer, Entry> entries = new HashMap<>();
 
-  /** The latest result for the process that started at the given time. */
-  private record Entry(Instant processStartedAt, Observed<Result> result) {}
+  /**
+   * The latest result for the process that started at the given time.
+   *
+   * @param isPartial whether only the properties of a baseline were tested
+   */
+  private record Entry(Instant processStartedAt, Observed<Result> result, boolean isPartial) {}
 
   /**
    * The listeners of one node.
@@ -113,15 +116,18 @@ final class ListenerMonitor implements AutoCloseable {
       NodeHistory nodeHistory = history.forNode(node.id());
       Optional<Change> change = nodeHistory.change().pending();
       boolean beingStopped = nodeHistory.isReplacing(Optional.of(process.since()));
-      // A pod that got its revision outside the roll blocks the roll for as long as it fails.
+      // A pod that got its revision without a baseline blocks the roll for as long as it fails.
       boolean mayBeUnchecked =
           process.pod().isPresent()
               && hasOutdatedNode
               && !process.isOutdated()
-              && nodeHistory.change() instanceof NodeChange.Untouched;
+              && change.isEmpty()
+              && !nodeHistory.hasTriedRevision();
       boolean isDue =
           isDue(node.id(), change, snapshot.now())
-              || (mayBeUnchecked && hasOldFailure(node.id(), snapshot.now()));
+              || (mayBeUnchecked
+                  && !policy.skippedNodes().contains(node.id())
+                  && needsFullProbe(node.id(), snapshot.now()));
       if (status.servesRequests() && !beingStopped && isDue) {
         var expected = propertiesToTest(node.id(), change, policy);
         targets.add(new AdvertisedListenerProbe.Target(clusterId, node, expected));
@@ -181,10 +187,15 @@ final class ListenerMonitor implements AutoCloseable {
       Callable<Result> probe = () -> probeNode(target, policy.verify().ignoredListeners());
       probes.put(nodeId, runner.submit("listeners of " + nodeId, deadlineNanos, probe));
     }
-    for (var probe : probes.entrySet()) {
-      int nodeId = probe.getKey();
+    for (AdvertisedListenerProbe.Target target : targets) {
+      int nodeId = target.node().id();
       PlatformStatus process = snapshot.node(nodeId).platform().toOptional().orElseThrow();
-      entries.put(nodeId, new Entry(process.since(), probe.getValue().await()));
+      entries.put(
+          nodeId,
+          new Entry(
+              process.since(),
+              Objects.requireNonNull(probes.get(nodeId)).await(),
+              target.expected().isPresent()));
     }
   }
 
@@ -233,7 +244,11 @@ final class ListenerMonitor implements AutoCloseable {
     return predatesChange || isOld || isFailing;
   }
 
-  private boolean hasOldFailure(int nodeId, Instant now) {
+  private boolean needsFullProbe(int nodeId, Instant now) {
+    Entry entry = entries.get(nodeId);
+    if (entry != null && entry.isPartial()) {
+      return true;
+    }
     return report(nodeId) instanceof Known<ListenerReport>(var report, Instant observedAt)
         && observedAt.plus(REPEAT_INTERVAL).isBefore(now)
         && report.checks().stream()
