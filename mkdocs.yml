@@ -96,6 +96,8 @@ nav:
           - Troubleshoot: roller/troubleshooting.md
       - Kubernetes:
           - Roll pods: roller/kubernetes.md
+          - Pipelines: roller/pipelines.md
+          - Volumes, probes and scaling: roller/kubernetes-changes.md
           - Node drains: roller/node-drains.md
           - Strimzi: roller/strimzi.md
           - Bitnami: roller/bitnami.md
