@@ -59,7 +59,7 @@ class ClientPropertiesTest {
     var file = write("");
 
     assertThatThrownBy(() -> ClientProperties.load(file, false))
-        .hasMessageContaining("has no valid sasl.jaas.config");
+        .hasMessageContainingAll("has no sasl.jaas.config", "JAVA_OPTS");
   }
 
   @Test

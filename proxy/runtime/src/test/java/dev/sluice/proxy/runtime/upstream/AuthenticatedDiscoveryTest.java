@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.proxy.runtime.upstream;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler;
 import static dev.sluice.proxy.runtime.ProxyFixture.NAME;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.toMap;
@@ -188,18 +190,18 @@ class AuthenticatedDiscoveryTest {
   }
 
   @Test
-  void shouldStopTokenRefreshThreadsOfReplacedCredentials() throws Exception {
+  void shouldStopRenewingTokenOfReplacedCredentials() throws Exception {
     acceptedPassword = "";
     try (var proxy = start(config(oauth("first")))) {
       proxy.awaitServing(NAME);
       assertThat(reload(proxy, config(oauth("second"))).outcome()).isEqualTo(Outcome.APPLIED);
-      await().until(() -> tokenRefreshThreads() == 1);
+      await().until(() -> CountingTokenHandler.OPEN.get() == 1);
     }
-    await().until(() -> tokenRefreshThreads() == 0);
+    await().until(() -> CountingTokenHandler.OPEN.get() == 0);
   }
 
   @Test
-  void shouldStopTokenRefreshThreadWhenFilterFailsToInitialize() throws Exception {
+  void shouldStopRenewingTokenWhenFilterFailsToInitialize() throws Exception {
     acceptedPassword = "";
     var filter = new ScriptedFilter(ApiSelector.NONE);
     filter.onInitialize(
@@ -227,7 +229,7 @@ class AuthenticatedDiscoveryTest {
 
       assertThat(reload(proxy, withFilter).toString()).contains("cannot start");
     }
-    await().until(() -> tokenRefreshThreads() == 0);
+    await().until(() -> CountingTokenHandler.OPEN.get() == 0);
   }
 
   @Test
@@ -309,10 +311,18 @@ class AuthenticatedDiscoveryTest {
     }
   }
 
-  private static long tokenRefreshThreads() {
-    return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> thread.getName().startsWith("kafka-expiring-relogin-thread"))
-        .count();
+  /** Each token has a handler of its own, which is closed when the token is no longer renewed. */
+  public static final class CountingTokenHandler extends OAuthBearerUnsecuredLoginCallbackHandler {
+    static final AtomicInteger OPEN = new AtomicInteger();
+
+    public CountingTokenHandler() {
+      OPEN.incrementAndGet();
+    }
+
+    @Override
+    public void close() {
+      OPEN.decrementAndGet();
+    }
   }
 
   private static String plain(String password) {
@@ -327,8 +337,9 @@ class AuthenticatedDiscoveryTest {
     return """
     sasl.mechanism=OAUTHBEARER
     sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="%s";
+    sasl.login.callback.handler.class=%s
     """
-        .formatted(subject);
+        .formatted(subject, CountingTokenHandler.class.getName());
   }
 
   private VirtualClusterConfig config(String properties) throws IOException {
