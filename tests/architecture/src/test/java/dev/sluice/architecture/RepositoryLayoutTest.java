@@ -27,6 +27,7 @@ class RepositoryLayoutTest {
   @ValueSource(strings = {"proxy/", "roller/"})
   void shouldKeepProductsIndependent(String product) throws Exception {
     var allowed = new ArrayList<>(select(product, "/project"));
+    allowed.addAll(select("sasl", "/project"));
     assertThat(select(product, DEPENDENCIES + "[not(scope='test')]"))
         .as("production dependencies of %s", product)
         .isNotEmpty()
@@ -36,6 +37,11 @@ class RepositoryLayoutTest {
     assertThat(select(product, DEPENDENCIES))
         .as("test dependencies of %s", product)
         .isSubsetOf(allowed);
+  }
+
+  @Test
+  void shouldKeepSharedModuleIndependent() throws Exception {
+    assertThat(select("sasl", DEPENDENCIES)).isEmpty();
   }
 
   @Test
