@@ -24,6 +24,7 @@ import dev.sluice.roller.planner.policy.RollPolicy;
 import dev.sluice.roller.planner.snapshot.ClusterSnapshot;
 import dev.sluice.roller.planner.snapshot.Pause;
 import dev.sluice.roller.planner.snapshot.PlatformStatus;
+import dev.sluice.roller.planner.snapshot.PlatformStatus.RestartTrigger;
 import dev.sluice.roller.planner.snapshot.StorageReport;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -182,17 +184,51 @@ class PodRulesTest {
 
     assertThat(roll.last.message())
         .startsWith("halted")
-        .contains("pod kafka-0 (node 0) got the new revision unchecked", "listener CLIENT");
+        .contains("pod kafka-0 (node 0) got its revision unchecked", "listener CLIENT");
     assertThat(roll.unverified).singleElement().asString().contains("kafka-0 was replaced before");
 
-    cluster.requestRestart("a wrong correction", 0);
+    cluster.requestRestart(RestartTrigger.POD_ANNOTATION, "a wrong correction", 0);
     roll.runUntil(_ -> !roll.restartedIds.isEmpty());
     roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
     assertThat(roll.last.message()).as("its broken baseline proves nothing").startsWith("halted");
 
+    cluster.desiredRevision("3");
+    roll.runUntil(_ -> roll.restartedIds.size() > 1);
     cluster.brokenListeners(0);
     roll.runUntil(decision -> decision instanceof RollDecision.Done);
-    assertThat(roll.restartedIds).containsExactly(0, 1, 2);
+    assertThat(roll.restartedIds).containsExactly(0, 0, 1, 2);
+  }
+
+  @Test
+  void shouldGoOnOncePodThatWasReplacedBeforeRollHasItsListenerBack() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    cluster.restart(0).brokenListeners(0, "CLIENT").advanceTime(Duration.ofMinutes(1));
+    var roll = new PodRoll(cluster);
+    roll.runUntil(decision -> decision instanceof RollDecision.Halt);
+
+    cluster.brokenListeners(0);
+    roll.runUntil(decision -> decision instanceof RollDecision.Done);
+
+    assertThat(roll.restartedIds).containsExactly(1, 2);
+  }
+
+  @Test
+  void shouldTryNextRevisionOnlyOnPodThatPreviousOneBrokeOutsideRoll() {
+    var cluster = MockCluster.create().combined(0, 1, 2).activeController(2).allOutdated();
+    cluster.restart(2).brokenListeners(2, "CLIENT").advanceTime(Duration.ofMinutes(1));
+    var roll = new PodRoll(cluster.desiredRevision("3"));
+
+    roll.runUntil(
+        decision -> decision instanceof RollDecision.Halt || roll.restartedIds.size() > 1);
+
+    assertThat(roll.restartedIds).containsExactly(2);
+    assertThat(roll.last.message()).contains("node 2 failed verification", "listener CLIENT");
+
+    cluster.desiredRevision("4");
+    roll.runUntil(_ -> roll.restartedIds.size() > 1);
+    cluster.brokenListeners(2);
+    roll.runUntil(decision -> decision instanceof RollDecision.Done);
+    assertThat(roll.restartedIds).startsWith(2, 2).containsExactlyInAnyOrder(2, 2, 0, 1);
   }
 
   @Test
@@ -213,6 +249,44 @@ class PodRulesTest {
     roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
 
     assertThat(roll.last.message()).startsWith("halted").contains("ssl.client.auth changed");
+  }
+
+  @Test
+  void shouldNeedNoWaiverToReturnDeletedPodToRevisionOfOldestPods() {
+    PodRoll roll = undoRevisionOfDeletedPod(cluster -> cluster.brokenListeners(0, "CLIENT"));
+
+    assertThat(roll.last).as(roll.last.message()).isInstanceOf(RollDecision.Done.class);
+    assertThat(roll.restartedIds).containsExactly(0);
+  }
+
+  @Test
+  void shouldHaltIfUndoLeavesDeletedPodWorseThanOldestPods() {
+    PodRoll withoutListener =
+        undoRevisionOfDeletedPod(cluster -> cluster.brokenListeners(0, "CLIENT", "INTERNAL"));
+    PodRoll withoutTls =
+        undoRevisionOfDeletedPod(
+            cluster -> cluster.security(0, Map.of(SecurityConfigs.PROTOCOLS, "CLIENT:PLAINTEXT")));
+
+    assertThat(withoutListener.last.message()).startsWith("halted").contains("listener INTERNAL");
+    assertThat(withoutTls.last.message()).startsWith("halted").contains("protect less");
+  }
+
+  /**
+   * The undone revision has the listener CLIENT and requires certificates. The old one does not.
+   */
+  private static PodRoll undoRevisionOfDeletedPod(Consumer<MockCluster> afterRestart) {
+    var open = Map.of(SecurityConfigs.PROTOCOLS, "CLIENT:SSL", "ssl.client.auth", "none");
+    var strict = Map.of(SecurityConfigs.PROTOCOLS, "CLIENT:SSL", "ssl.client.auth", "required");
+    var cluster = MockCluster.create().brokers(0, 1, 2);
+    cluster.brokenListeners(1, "CLIENT").security(1, open);
+    cluster.brokenListeners(2, "CLIENT").security(2, open);
+    cluster.outdated(0).restart(0).security(0, strict).advanceTime(Duration.ofMinutes(1));
+    var roll = new PodRoll(cluster.desiredRevision("1"));
+
+    roll.runUntil(_ -> !roll.restartedIds.isEmpty());
+    afterRestart.accept(cluster.security(0, open));
+    roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
+    return roll;
   }
 
   @Test

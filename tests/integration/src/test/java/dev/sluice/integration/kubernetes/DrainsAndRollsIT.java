@@ -175,9 +175,7 @@ class DrainsAndRollsIT {
     kafka.awaitReady();
     kubernetes.kubectl("rollout", "undo", "statefulset/combined");
 
-    // The deleted pod had the bad listener at its baseline.
-    roller.runCommandIn(
-        roller.awaitHalt("no longer uses SASL_PLAINTEXT"), "annotate configmap [^']*waive=");
+    roller.eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(2, 2, 0));
     awaitIdle();
     assertThat(replacements()).containsExactlyInAnyOrder(2, 2, 0);
     for (String pod : kafka.names()) {

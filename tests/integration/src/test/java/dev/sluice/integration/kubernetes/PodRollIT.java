@@ -95,7 +95,7 @@ class PodRollIT {
   }
 
   @Test
-  void shouldRecreateOutdatedPodsOneByOneWhenBudgetAllows() throws Exception {
+  void shouldAddVolumeFromLowestPodUpWhenBudgetAllows() throws Exception {
     kubernetes.helm(ProxyRelease.upgrade());
     var addresses = addresses();
     long earlierDenials = countMissingPermissions();
@@ -104,7 +104,9 @@ class PodRollIT {
     try (var proxied = CheckedTraffic.start(ProxyRelease.BOOTSTRAP_SERVERS, Map.of());
         var monitor = new MinIsrMonitor(KafkaStatefulSets.PLAINTEXT_SERVERS)) {
       setDisruptionBudget(0);
-      pipeline.upgrade(yaml -> yaml.replace("revision: one", "revision: two"));
+      kafka.names().forEach(pod -> kubernetes.provisionVolume("archive-" + pod));
+      kubernetes.kubectl("delete", "statefulset", "combined", "--cascade=orphan");
+      pipeline.upgrade(yaml -> withArchiveVolume(yaml).replace("revision: one", "revision: two"));
       assertThat(roller.get("/api/v1/rolls/current")).doesNotContain("no action required");
       try (var wait = pipeline.startWait("--wait")) {
         wait.awaitOutput("PodDisruptionBudget kafka allows no evictions");
@@ -115,7 +117,7 @@ class PodRollIT {
         setDisruptionBudget(1);
 
         // The standby must continue in the middle of the restart of the second pod.
-        roller.eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(1, 1, 0));
+        roller.eventually(() -> assertThat(replacements()).containsExactly(1, 1, 0));
         kubernetes.kubectl(
             "delete", "pod", roller.awaitLeader().getMetadata().getName(), "--grace-period=1");
         assertThat(Pipeline.awaitExit(wait, 0)).contains("[1/3 done]", "are not compared");
@@ -137,13 +139,19 @@ class PodRollIT {
         kubernetes.podEvents().stream()
             .skip(earlierEvents)
             .filter(event -> event.contains("combined"));
-    assertThat(ChartGuide.restartedPods(podEvents.toList())).hasSameElementsAs(kafka.names());
+    assertThat(ChartGuide.restartedPods(podEvents.toList())).isEqualTo(kafka.names());
     assertThat(kubernetes.kubectl("get", "event", "--field-selector=source=sluice"))
         .contains(kafka.names())
         .contains("revision changed from");
     assertThat(countMissingPermissions()).as(roller::logs).isEqualTo(earlierDenials);
     assertThat(PodHttp.get(roller.awaitLeader(), RollerRelease.PORT, "/metrics", "").statusCode())
         .isEqualTo(401);
+  }
+
+  private static String withArchiveVolume(String statefulSet) {
+    return statefulSet.replace(
+            "volumeMounts: [", "volumeMounts: [ { name: archive, mountPath: /archive },")
+        + "    - { metadata: { name: archive }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }\n";
   }
 
   @Test
@@ -185,27 +193,8 @@ class PodRollIT {
   }
 
   @Test
-  void shouldReplaceLowestPodFirstWhenVolumeIsAdded() throws Exception {
-    kafka.names().forEach(pod -> kubernetes.provisionVolume("archive-" + pod));
-    int earlierEvents = kubernetes.podEvents().size();
-
-    kubernetes.kubectl("delete", "statefulset", "combined", "--cascade=orphan");
-    pipeline.upgrade(
-        yaml ->
-            yaml.replace(
-                    "volumeMounts: [", "volumeMounts: [ { name: archive, mountPath: /archive },")
-                + "    - { metadata: { name: archive }, spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }\n");
-    pipeline.awaitRoll(0);
-
-    var podEvents =
-        kubernetes.podEvents().stream()
-            .skip(earlierEvents)
-            .filter(event -> event.contains("combined"));
-    assertThat(ChartGuide.restartedPods(podEvents.toList())).isEqualTo(kafka.names());
-  }
-
-  @Test
   void shouldBreakNoSecondPodAfterDeletedOneHasGotBadRevision() throws Exception {
+    String goodRevision = currentRevisionNumber();
     Path hold = Files.createFile(kafka.volume("combined-0").resolve("hold"));
     kubernetes.kubectl("delete", "pod", "combined-0", "--wait=false");
     kafka.patchContainer(
@@ -214,14 +203,22 @@ class PodRollIT {
     Files.delete(hold);
 
     assertThat(pipeline.awaitRoll(3))
-        .contains("pod combined-0 (node 0) got the new revision unchecked", "listener CLIENT");
+        .contains("pod combined-0 (node 0) got its revision unchecked", "listener CLIENT");
     assertThat(replacements()).containsExactly(1, 0, 0);
 
-    kubernetes.kubectl("rollout", "undo", "statefulset/combined");
-    // The deleted pod had the bad listener at its baseline.
-    roller.runCommandIn(pipeline.awaitRoll(3), "annotate configmap [^']*waive=");
-    pipeline.awaitRoll(0);
+    kafka.updateRevision("unrelated");
+    assertThat(pipeline.awaitRoll(3)).contains("node 0 failed verification", "listener CLIENT");
     assertThat(replacements()).containsExactly(2, 0, 0);
+
+    kubernetes.kubectl("rollout", "undo", "statefulset/combined", "--to-revision=" + goodRevision);
+    pipeline.awaitRoll(0);
+    assertThat(replacements()).containsExactly(3, 0, 0);
+  }
+
+  private static String currentRevisionNumber() {
+    String name =
+        kubernetes.kubectl("get", "statefulset/combined", "-o=jsonpath={.status.updateRevision}");
+    return kubernetes.kubectl("get", "controllerrevision", name, "-o=jsonpath={.revision}");
   }
 
   /** The pod stays ready and in sync, but Sluice can no longer observe it. */

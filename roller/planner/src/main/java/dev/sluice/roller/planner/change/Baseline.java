@@ -108,10 +108,15 @@ public record Baseline(
     }
     StorageReport data = waiver.check() == Check.STORAGE ? StorageReport.EMPTY : storage;
     Map<String, String> settings = waiver.check() == Check.SECURITY ? waiver.security() : security;
+    return withListeners(kept, settings).withStorage(data);
+  }
+
+  /** Returns a copy that expects other listener properties and security settings. */
+  public Baseline withListeners(List<ListenerProperty> properties, Map<String, String> settings) {
     return new Baseline(
-        kept,
+        properties,
         replicationEndpoint,
-        data,
+        storage,
         canaries,
         hasHook,
         settings,

@@ -510,6 +510,9 @@ public record RollHistory(
   private NodeHistory beginAction(
       NodeHistory before, NodeAssessment node, RollDecision.Execute batch) {
     Baseline baseline = baselineOf(node);
+    if (node.isActive()) {
+      baseline = OlderPods.of(node, batch.nodes(), this).standInFor(baseline);
+    }
     RequiredAction action = batch.actionFor(node.nodeId());
     Instant now = batch.time();
     if (action instanceof RequiredAction.Restart(List<RestartReason> reasons)) {

@@ -428,7 +428,7 @@ public sealed interface BlockReason {
   }
 
   /**
-   * A pod has got the new revision outside the roll, and has not shown that the revision works.
+   * A pod has got its revision outside the roll, and has not shown that the revision works.
    *
    * @param failed whether the pod fails a check, rather than awaiting one
    */

@@ -317,7 +317,7 @@ public sealed interface HaltReason {
   record UpToDateNodeDown(int nodeId, NodeState state) implements HaltReason {
     @Override
     public String message() {
-      return "node %d is down although it is up to date, so other nodes may also fail if restarted; it is %s. This roll will not start it"
+      return "node %d is down although it is up to date, so other nodes may also fail if restarted; it is %s. This roll will not start it. If the latest change broke it, undo or correct that change"
           .formatted(nodeId, state.message());
     }
   }

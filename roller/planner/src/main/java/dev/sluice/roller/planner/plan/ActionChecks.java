@@ -202,6 +202,10 @@ record ActionChecks(
     pending.removeIf(node -> node.pod().flatMap(PodStatus::noAvailableNode).isPresent());
     // A controller that must follow a lower pod cannot go first if that pod is the active one.
     pending.removeIf(node -> PodChecks.checkClaimOrder(node, assumedReadyIds).isPresent());
+    // The same holds for a controller that waits for an unchecked pod.
+    for (BlockedNode waiting : checkUncheckedPods(List.of(pending))) {
+      pending.removeIf(node -> node.nodeId() == waiting.nodeId());
+    }
     if (pending.isEmpty()) {
       return Optional.empty();
     }
