@@ -85,16 +85,18 @@ class BitnamiRollIT {
   @Test
   void shouldRollWithGuidesValuesForOtherNameAndPlaintextClients() throws Exception {
     try (var kubernetes = new TestKubernetes()) {
-      List<String> pods = startKafka(kubernetes, "events", "PLAINTEXT");
+      var _ = startKafka(kubernetes, "events", "PLAINTEXT");
       var guide = new ChartGuide(kubernetes, dir, GUIDE);
       String[] blocks = Files.readString(Path.of("../..", GUIDE)).split("```yaml illustration", -1);
       Files.writeString(dir.resolve("plaintext.yaml"), blocks[1].split("```", -1)[0]);
       Files.writeString(dir.resolve("names.yaml"), blocks[2].split("```", -1)[0]);
 
       guide.run(guide.next("helm install").strip() + " -f names.yaml -f plaintext.yaml");
+      kubernetes.kubectl("annotate", "pod", "events-controller-0", "sluice.dev/restart=test");
 
-      assertRollsEveryPod(guide, pods);
       guide.assertRollEndsWithOnlyNote("no credentials for listeners CONTROLLER, INTERNAL,");
+      assertThat(ChartGuide.restartedPods(guide.kafkaPodEvents()))
+          .containsExactly("events-controller-0");
     }
   }
 
