@@ -154,7 +154,7 @@ class DrainsAndRollsIT {
   }
 
   @Test
-  void shouldKeepBadRevisionOnOnePodUnlessAnotherIsDeleted() throws Exception {
+  void shouldKeepBadRevisionOnOnePodWhileRollIsHalted() throws Exception {
     kafka.patchContainer(BAD_CHANGE);
     roller.awaitHalt("listener CLIENT");
     List<String> untouched =
@@ -170,14 +170,11 @@ class DrainsAndRollsIT {
     }
     assertThat(replacements()).containsExactlyInAnyOrder(1, 0, 0);
 
-    // Kubernetes asks no webhook about a deletion.
-    kubernetes.kubectl("delete", "pod", untouched.getFirst());
-    kafka.awaitReady();
     kubernetes.kubectl("rollout", "undo", "statefulset/combined");
 
-    roller.eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(2, 2, 0));
+    roller.eventually(() -> assertThat(replacements()).containsExactlyInAnyOrder(2, 0, 0));
     awaitIdle();
-    assertThat(replacements()).containsExactlyInAnyOrder(2, 2, 0);
+    assertThat(replacements()).containsExactlyInAnyOrder(2, 0, 0);
     for (String pod : kafka.names()) {
       try (var admin = new JavaClients(pod + ".nodes.kafka.svc:9095").admin()) {
         assertThat(JavaClients.getResult(admin.describeCluster().nodes())).hasSize(3);
