@@ -213,6 +213,32 @@ class PodRulesTest {
   }
 
   @Test
+  void shouldHoldBackHealthyPodOfPartialRollWhileDeletedPodFails() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    cluster.restart(0).advanceTime(Duration.ofMinutes(1)).desiredRevision("3");
+    cluster.restart(1).brokenListeners(1, "CLIENT").advanceTime(Duration.ofMinutes(1));
+    var roll = new PodRoll(cluster);
+
+    roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
+
+    assertThat(roll.last.message()).startsWith("halted").contains("pod kafka-1");
+  }
+
+  @Test
+  void shouldExpectPodOfPartialRollToKeepListenerThatOlderPodsLack() {
+    var cluster = MockCluster.create().brokers(0, 1, 2).allOutdated();
+    cluster.brokenListeners(1, "CLIENT").brokenListeners(2, "CLIENT");
+    cluster.restart(0).advanceTime(Duration.ofMinutes(1));
+    var roll = new PodRoll(cluster.desiredRevision("3"));
+
+    roll.runUntil(_ -> !roll.restartedIds.isEmpty());
+    cluster.brokenListeners(0, "CLIENT");
+    roll.runUntil(decision -> !(decision instanceof RollDecision.Wait));
+
+    assertThat(roll.last.message()).contains("node 0 failed verification", "listener CLIENT");
+  }
+
+  @Test
   void shouldTryNextRevisionOnlyOnPodThatPreviousOneBrokeOutsideRoll() {
     var cluster = MockCluster.create().combined(0, 1, 2).activeController(2).allOutdated();
     cluster.restart(2).brokenListeners(2, "CLIENT").advanceTime(Duration.ofMinutes(1));

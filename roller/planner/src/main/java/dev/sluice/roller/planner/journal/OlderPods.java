@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.journal;
 
+import dev.sluice.roller.planner.config.SecurityConfigs;
+import java.util.Optional;
 import dev.sluice.roller.planner.change.Baseline;
 import dev.sluice.roller.planner.change.NodeChange;
 import dev.sluice.roller.planner.model.NodeAssessment;
@@ -39,6 +41,9 @@ public record OlderPods(List<NodeAssessment> pods) {
     if (older.isEmpty()) {
       return NONE;
     }
+    if (older.stream().anyMatch(other -> reportOf(other).isPresent())) {
+      older.removeIf(other -> reportOf(other).isEmpty());
+    }
     older.sort(Comparator.comparing(OlderPods::createdAt));
     String oldestRevision = statusOf(older.getFirst()).runningRevision();
     if (oldestRevision.equals(statusOf(node).runningRevision())) {
@@ -48,7 +53,7 @@ public record OlderPods(List<NodeAssessment> pods) {
     return new OlderPods(older);
   }
 
-  /** A missing pod runs no revision. */
+  /** The name of a revision includes that of its StatefulSet. A missing pod runs no revision. */
   private static boolean isPeer(NodeAssessment other, NodeAssessment node) {
     return other.pod().isPresent()
         && other.selected()
@@ -80,20 +85,29 @@ public record OlderPods(List<NodeAssessment> pods) {
     return settings.size() == 1 ? settings.getFirst() : Map.of();
   }
 
-  /** Replaces what the unchecked pod's baseline has with what is known of these pods. */
+  /**
+   * Returns the baseline for a restart of the unchecked pod. A pod that is no worse than these pods
+   * must keep all that it has, unless the restart undoes its revision.
+   */
   Baseline standInFor(Baseline own) {
     List<ListenerProperty> listeners = commonListeners();
     Map<String, String> security = commonSecurity();
+    boolean protectsLess =
+        !security.isEmpty() && !SecurityConfigs.findWeakened(security, own.security()).isEmpty();
+    if (areOutdated() && !protectsLess && own.listeners().containsAll(listeners)) {
+      return own;
+    }
     return own.withListeners(
         listeners.isEmpty() ? own.listeners() : listeners,
         security.isEmpty() ? own.security() : security);
   }
 
   private List<ListenerReport> reports() {
-    return pods.stream()
-        .flatMap(pod -> pod.checks().listeners().toOptional().stream())
-        .filter(report -> report.obstacle().isEmpty())
-        .toList();
+    return pods.stream().flatMap(pod -> reportOf(pod).stream()).toList();
+  }
+
+  private static Optional<ListenerReport> reportOf(NodeAssessment node) {
+    return node.checks().listeners().toOptional().filter(report -> report.obstacle().isEmpty());
   }
 
   private static PlatformStatus statusOf(NodeAssessment node) {

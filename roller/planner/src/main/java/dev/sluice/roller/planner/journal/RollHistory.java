@@ -510,15 +510,15 @@ public record RollHistory(
   private NodeHistory beginAction(
       NodeHistory before, NodeAssessment node, RollDecision.Execute batch) {
     Baseline baseline = baselineOf(node);
-    if (node.isActive()) {
-      baseline = OlderPods.of(node, batch.nodes(), this).standInFor(baseline);
-    }
     RequiredAction action = batch.actionFor(node.nodeId());
     Instant now = batch.time();
     if (action instanceof RequiredAction.Restart(List<RestartReason> reasons)) {
       boolean causesOutage = !batch.outages().isEmpty();
       // A node that fails its readiness check may still serve, and must then shut down cleanly.
       boolean serves = node.isActive() || node.servesRequests();
+      if (serves) {
+        baseline = OlderPods.of(node, batch.nodes(), this).standInFor(baseline);
+      }
       var restart =
           new Restart(
               now,

@@ -95,13 +95,14 @@ record ActionChecks(
   /** The unchecked pod itself may restart, for example to load a corrected Secret. */
   private List<BlockedNode> checkUncheckedPods(List<List<NodeAssessment>> batches) {
     List<BlockedNode> blocked = new ArrayList<>();
-    var unchecked = new UncheckedPods(cluster.nodes(), cluster.history());
-    Optional<BlockReason> problem = unchecked.check(cluster.policy());
-    if (problem.isPresent()) {
+    SortedMap<Integer, BlockReason> doubts =
+        new UncheckedPods(cluster.nodes(), cluster.history()).findDoubts(cluster.policy());
+    if (!doubts.isEmpty()) {
+      BlockReason reason = doubts.firstEntry().getValue();
       batches.stream()
           .flatMap(List::stream)
-          .filter(node -> !unchecked.contains(node))
-          .forEach(node -> blocked.add(new BlockedNode(node.nodeId(), problem.get())));
+          .filter(node -> !doubts.containsKey(node.nodeId()))
+          .forEach(node -> blocked.add(new BlockedNode(node.nodeId(), reason)));
     }
     return blocked;
   }
@@ -202,7 +203,7 @@ record ActionChecks(
     pending.removeIf(node -> node.pod().flatMap(PodStatus::noAvailableNode).isPresent());
     // A controller that must follow a lower pod cannot go first if that pod is the active one.
     pending.removeIf(node -> PodChecks.checkClaimOrder(node, assumedReadyIds).isPresent());
-    // The same holds for a controller that waits for an unchecked pod.
+    // Nor can a controller that waits for an unchecked pod, which may be the active one.
     for (BlockedNode waiting : checkUncheckedPods(List.of(pending))) {
       pending.removeIf(node -> node.nodeId() == waiting.nodeId());
     }

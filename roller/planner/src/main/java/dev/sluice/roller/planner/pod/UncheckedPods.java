@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.pod;
 
+import java.util.TreeMap;
+import java.util.SortedMap;
 import static java.util.stream.Collectors.joining;
 
 import dev.sluice.roller.planner.journal.OlderPods;
@@ -18,30 +20,33 @@ import java.util.Optional;
 
 /** Holds the roll back while a pod is worse than the {@link OlderPods} that stand in for it. */
 public record UncheckedPods(List<NodeAssessment> nodes, RollHistory history) {
-  /** Returns why no healthy node may stop yet, if an unchecked pod casts doubt on its revision. */
-  public Optional<BlockReason> check(RollPolicy policy) {
+  /** Returns why no other healthy node may stop yet, by the ID of each pod that casts doubt. */
+  public SortedMap<Integer, BlockReason> findDoubts(RollPolicy policy) {
+    SortedMap<Integer, BlockReason> doubts = new TreeMap<>();
     for (NodeAssessment node : nodes) {
-      var older = OlderPods.of(node, nodes, history);
-      boolean isExcused = !node.selected() || policy.isExempt(node.nodeId(), SafetyRule.UNKNOWN);
-      // Other rules wait or halt for a pod that is down.
-      if (!older.areOutdated() || isExcused || node.isConfirmedDown() || PodChecks.isAway(node)) {
-        continue;
-      }
-      String subject =
-          "pod %s (node %d) got its revision unchecked, and "
-              .formatted(node.pod().orElseThrow().name(), node.nodeId());
-      Optional<ListenerReport> report = node.checks().listeners().toOptional();
-      if (!node.isReady() || report.isEmpty()) {
-        String state = node.isReady() ? "has not been checked yet" : "is " + node.state().message();
-        return Optional.of(new BlockReason.UncheckedPod(subject + state, false));
-      }
-      Optional<String> defect = compare(report.get(), older, policy);
-      if (defect.isPresent()) {
-        String problem = subject + "compared with the older pods, " + defect.get();
-        return Optional.of(new BlockReason.UncheckedPod(problem, true));
-      }
+      check(node, policy).ifPresent(reason -> doubts.put(node.nodeId(), reason));
     }
-    return Optional.empty();
+    return doubts;
+  }
+
+  private Optional<BlockReason> check(NodeAssessment node, RollPolicy policy) {
+    var older = OlderPods.of(node, nodes, history);
+    boolean isExcused = !node.selected() || policy.isExempt(node.nodeId(), SafetyRule.UNKNOWN);
+    // Other rules wait or halt for a pod that is down.
+    if (!older.areOutdated() || isExcused || node.isConfirmedDown() || PodChecks.isAway(node)) {
+      return Optional.empty();
+    }
+    String subject =
+        "pod %s (node %d) got its revision unchecked, and "
+            .formatted(node.pod().orElseThrow().name(), node.nodeId());
+    Optional<ListenerReport> report = node.checks().listeners().toOptional();
+    if (!node.isReady() || report.isEmpty()) {
+      String state = node.isReady() ? "has not been checked yet" : "is " + node.state().message();
+      return Optional.of(new BlockReason.UncheckedPod(subject + state, false));
+    }
+    return compare(report.get(), older, policy)
+        .map(defect -> subject + "compared with the older pods, " + defect)
+        .map(problem -> new BlockReason.UncheckedPod(problem, true));
   }
 
   /**
@@ -56,6 +61,9 @@ public record UncheckedPods(List<NodeAssessment> nodes, RollHistory history) {
       ListenerReport report, OlderPods older, RollPolicy policy) {
     List<ListenerProperty> expected = older.commonListeners();
     List<ListenerProperty> lost = report.findFirstLost(expected);
+    if (!lost.isEmpty() && report.obstacle().isPresent()) {
+      return Optional.of(String.join("", report.findLost(expected)) + ". Undo or correct the change");
+    }
     if (!lost.isEmpty()) {
       return Optional.of(
           "%s. Undo or correct the change or, if you intend it, add --ignore-listener=%s to the roller's options, which are extraArgs in its chart"

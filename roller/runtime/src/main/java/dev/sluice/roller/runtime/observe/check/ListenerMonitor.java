@@ -103,10 +103,11 @@ final class ListenerMonitor implements AutoCloseable {
       throws InterruptedException {
     List<AdvertisedListenerProbe.Target> targets = new ArrayList<>();
     ClusterSnapshot snapshot = observation.snapshot();
-    boolean hasOutdatedNode =
+    List<PlatformStatus> outdated =
         snapshot.nodes().values().stream()
             .flatMap(node -> node.platform().toOptional().stream())
-            .anyMatch(PlatformStatus::isOutdated);
+            .filter(PlatformStatus::isOutdated)
+            .toList();
     for (RollNode node : observation.nodes()) {
       NodeStatus status = snapshot.node(node.id());
       if (!(status.platform() instanceof Known<PlatformStatus>(var process, _))) {
@@ -119,8 +120,7 @@ final class ListenerMonitor implements AutoCloseable {
       // A pod that got its revision without a baseline blocks the roll for as long as it fails.
       boolean mayBeUnchecked =
           process.pod().isPresent()
-              && hasOutdatedNode
-              && !process.isOutdated()
+              && outdated.stream().anyMatch(other -> runDifferentRevisions(other, process))
               && change.isEmpty()
               && !nodeHistory.hasTriedRevision();
       boolean isDue =
@@ -135,6 +135,12 @@ final class ListenerMonitor implements AutoCloseable {
     }
     probeAll(targets, snapshot, policy);
     probeAll(targets.stream().filter(this::needsSecondAttempt).toList(), snapshot, policy);
+  }
+
+  /** Returns whether two pods are meant to run the same revision, but do not. */
+  private static boolean runDifferentRevisions(PlatformStatus first, PlatformStatus second) {
+    return first.desiredRevision().equals(second.desiredRevision())
+        && !first.runningRevision().equals(second.runningRevision());
   }
 
   private void forgetEarlierProcess(int nodeId, Instant processStartedAt) {
