@@ -45,7 +45,6 @@ nav:
       - Does it work with my Kafka?: deployments.md
       - Guarantees: guarantees.md
       - Limitations: limitations.md
-      - Origins: origins.md
   - Proxy:
       - Get started: proxy/getting-started.md
       - Virtual cluster lifecycle: proxy/lifecycle.md
@@ -79,8 +78,6 @@ nav:
       - Prepare:
           - Secured clusters: roller/secured-clusters.md
           - Kerberos and OAuth: roller/kerberos.md
-          - Safety rules: roller/safety.md
-          - What "OK" means: roller/node-checks.md
           - Client impact: roller/client-impact.md
           - Bad changes: roller/bad-changes.md
           - Production checklist: roller/production.md
@@ -111,6 +108,8 @@ nav:
       - Tenant APIs: reference/tenant-apis.md
       - Filter API guarantees: reference/filter-guarantees.md
       - Your own restart commands: reference/own-commands.md
+      - Safety rules: reference/safety-rules.md
+      - What "OK" means: reference/node-checks.md
       - Node states: reference/node-states.md
       - Bad change results: reference/bad-changes.md
       - Glossary: reference/glossary.md
@@ -122,4 +121,5 @@ nav:
       - Security: design/security.md
       - Performance: design/performance.md
       - Testing: design/testing.md
+      - Origins: design/origins.md
       - Decision records: adr/README.md

@@ -31,7 +31,9 @@ public record MarkdownCodeBlock(Path page, int line, String language, String tex
                     "README.md",
                     "CONTRIBUTING.md",
                     "deploy/monitoring/README.md",
-                    "docs/reference/own-commands.md")
+                    "docs/reference/own-commands.md",
+                    "docs/reference/node-checks.md",
+                    "docs/reference/safety-rules.md")
                 .map(ROOT::resolve),
             pagesIn("docs"),
             guidePages().stream())
