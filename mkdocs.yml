@@ -75,6 +75,7 @@ nav:
           - Migrate from Kroxylicious: proxy/migrating-from-kroxylicious.md
   - Roller:
       - Get started: roller/getting-started.md
+      - How a roll works: roller/concepts.md
       - Prepare:
           - Secured clusters: roller/secured-clusters.md
           - Kerberos and OAuth: roller/kerberos.md
@@ -103,6 +104,9 @@ nav:
       - Configuration: reference/configuration.md
       - Metrics: reference/metrics.md
       - Grafana and alerts: source/deploy/monitoring/README.md
+      - The proxy's status: reference/proxy-status.md
+      - Client errors: reference/client-errors.md
+      - What AuditLog records: reference/audit-log.md
       - Client compatibility: reference/compatibility.md
       - Kafka APIs: reference/apis.md
       - Tenant APIs: reference/tenant-apis.md
@@ -110,6 +114,8 @@ nav:
       - Your own restart commands: reference/own-commands.md
       - Safety rules: reference/safety-rules.md
       - What "OK" means: reference/node-checks.md
+      - Configuration changes: reference/config-changes.md
+      - Special cases of hooks: reference/hooks.md
       - Node states: reference/node-states.md
       - Bad change results: reference/bad-changes.md
       - Glossary: reference/glossary.md

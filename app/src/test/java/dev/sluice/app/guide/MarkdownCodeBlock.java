@@ -31,7 +31,12 @@ public record MarkdownCodeBlock(Path page, int line, String language, String tex
                     "README.md",
                     "CONTRIBUTING.md",
                     "deploy/monitoring/README.md",
+                    "docs/reference/audit-log.md",
+                    "docs/reference/client-errors.md",
+                    "docs/reference/config-changes.md",
+                    "docs/reference/hooks.md",
                     "docs/reference/own-commands.md",
+                    "docs/reference/proxy-status.md",
                     "docs/reference/node-checks.md",
                     "docs/reference/safety-rules.md")
                 .map(ROOT::resolve),

@@ -52,7 +52,7 @@ class AuditedApisTest {
 
   @Test
   void shouldListAuditedApisInGuide() throws IOException {
-    var guide = Files.readString(Path.of("../../docs/proxy/filters.md"));
+    var guide = Files.readString(Path.of("../../docs/reference/audit-log.md"));
 
     assertThat(AuditLogFilterFactory.DEFAULT_APIS)
         .allSatisfy(api -> assertThat(guide).containsPattern("\\| .*\\b" + api.name + "\\b"));
