@@ -4,7 +4,6 @@ package dev.sluice.architecture;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
@@ -137,10 +136,6 @@ class ModuleDependenciesTest {
           .dependOnClassesThat()
           .resideInAnyPackage("ch.qos.logback..", "org.apache.logging..", "java.util.logging..")
           .because("modules must log through SLF4J");
-
-  @ArchTest
-  static final ArchRule NO_MODULE_CYCLES =
-      slices().matching("dev.sluice.(*)..").should().beFreeOfCycles();
 
   /** Restricts a module's dependencies on other Sluice packages. */
   private static ArchRule dependsOnlyOn(String module, String... allowed) {

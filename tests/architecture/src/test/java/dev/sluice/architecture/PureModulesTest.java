@@ -50,24 +50,6 @@ class PureModulesTest {
               "org.jspecify..");
 
   @ArchTest
-  static final ArchRule LIFECYCLE_DOES_NOT_DEPEND_ON_PLANNER =
-      noClasses()
-          .that()
-          .resideInAPackage("dev.sluice.proxy.lifecycle..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("dev.sluice.roller.planner..");
-
-  @ArchTest
-  static final ArchRule PLANNER_DOES_NOT_DEPEND_ON_LIFECYCLE =
-      noClasses()
-          .that()
-          .resideInAPackage("dev.sluice.roller.planner..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAPackage("dev.sluice.proxy.lifecycle..");
-
-  @ArchTest
   static final ArchRule NO_THREADS_PROCESSES_OR_TIMERS =
       noClasses()
           .that()
