@@ -226,7 +226,8 @@ final class Reconciler {
     public void onDecision(Observation observation, RollDecision decision) {
       RollDecision reported = decision;
       if (betweenRolls && hasNothingToChange(decision)) {
-        // A change that cannot be seen stays a wait, which has an alert.
+        // If a serving node cannot be compared with its desired state, a change could be missed.
+        // Keep reporting a wait instead of an idle roller, so that an alert can fire.
         boolean mayMissChange =
             decision instanceof RollDecision.Wait
                 && decision.nodes().stream().anyMatch(Reconciler::cannotBeCompared);

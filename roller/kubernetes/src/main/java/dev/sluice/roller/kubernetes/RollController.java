@@ -158,7 +158,8 @@ public final class RollController {
         awaitChange(owners);
       }
     }
-    // A pipeline that may not read the lease cannot see that the last outcome has no roller now.
+    // Withdraw the last outcome. A pipeline that may not read the Lease could not otherwise tell
+    // that the roller which reported that outcome has stopped.
     if (lease.isHeld()) {
       lastRecorder.ifPresent(recorder -> recorder.recordPending("waiting: the roller has stopped"));
     }

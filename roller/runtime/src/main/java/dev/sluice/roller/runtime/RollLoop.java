@@ -235,7 +235,9 @@ public final class RollLoop {
   }
 
   /**
-   * Comes before the checkpoint, so that no failure is journaled while its revision has a proof.
+   * Saves which pod revisions are known to work. Call this before the decision is journaled.
+   * Otherwise, a crash in between could leave a failed node in the journal while its revision still
+   * counts as safe for evictions.
    */
   private void recordRevisions(RollDecision decision, RollHistory history) {
     RevisionHistory before = journal.revisions();

@@ -105,7 +105,8 @@ public final class StatusRecorder implements RollListener {
    */
   public boolean recordEnd(RollOutcome outcome) throws IOException {
     if (outcome instanceof RollOutcome.Halted) {
-      // An undo that arrived after the roll's last observation must not get this halt as its own.
+      // Record the halt only if nothing new was requested during the roll. Otherwise, a pipeline
+      // that has just undone the bad change would take this halt for the result of its undo.
       DesiredState after = source.desiredState().read();
       if (after.asksNothingBeyond(before)) {
         saveOutcome(State.HALTED, outcome.message(), after);

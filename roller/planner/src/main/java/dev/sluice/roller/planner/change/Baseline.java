@@ -43,7 +43,10 @@ public record Baseline(
   /** The baseline of a node that did not run. */
   public static final Baseline NONE = of(NodeChecks.NONE, false);
 
-  /** A waiver of these checks changes the baseline, so that they still find a later difference. */
+  /**
+   * The checks that stay active after the operator has waived their failure. The waiver changes the
+   * baseline instead, so that the check can still find a later difference.
+   */
   static final Set<Check> COMPARED_CHECKS = Set.of(Check.LISTENERS, Check.SECURITY, Check.STORAGE);
 
   public static Baseline of(NodeChecks checks, boolean voter) {
@@ -138,7 +141,10 @@ public record Baseline(
         config);
   }
 
-  /** Takes over the dynamic configs of a later baseline, because the next start meets those. */
+  /**
+   * Returns a copy with the dynamic configs of a later baseline, because the node will next start
+   * with the dynamic configs that Kafka stores now.
+   */
   Baseline withOverridesOf(Baseline later) {
     if (config.isEmpty() || later.config.isEmpty()) {
       return this;

@@ -310,7 +310,8 @@ public final class NodeStateMachine {
       // Dropping the remaining steps may leave the node down, so allow a repair to start it.
       Change inherited = unaccepted.get().withoutCommands().withRetry();
       if (state.startedDuringHook()) {
-        // No command will replace that process now, so it is the one to verify.
+        // A process started while the whileStopped hook ran. The new roll drops the commands that
+        // would have replaced that process, so verify it as the result of the restart.
         inherited = inherited.withRestart(inherited.restart().map(Restart::withUnknownProcess));
       }
       return new Applying(inherited, Steps.NONE, Progress.NONE);

@@ -267,7 +267,8 @@ final class ConfigDiffCalculator {
     boolean hidesTarget =
         setting.hasOverride() && !setting.isEquivalent(setting.override(), setting.target());
     if (hidesTarget) {
-      // Sluice took its own override from the file, so the file has been edited since then.
+      // An override that Sluice has set was copied from the file. If that override now differs from
+      // the file, the file has been edited since.
       boolean changeRequested =
           isEdited(setting) || inheritsEdit(setting) || !wouldOverwriteOperator(setting);
       if (changeRequested) {

@@ -36,7 +36,8 @@ public record RestartComparison(
     boolean ignoresRetention = false;
     for (ConfigConflict conflict : diff.conflicts()) {
       String key = conflict.key();
-      // Taking a key out of the file is a way to leave it to the dynamic config.
+      // A key that was removed from the file is no hidden edit, because the operator may have
+      // removed it to let the dynamic config decide.
       boolean isInFile =
           values.desiredSetting(key) != null || values.desiredSetting(catalog.baseKey(key)) != null;
       if (conflict.kind() == ConfigConflict.Kind.IGNORED_RETENTION) {

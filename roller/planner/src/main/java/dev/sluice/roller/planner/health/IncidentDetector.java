@@ -80,7 +80,11 @@ record IncidentDetector(
     return incidents;
   }
 
-  /** Compares by name, so that no number of other outages can hide one of the roll's own. */
+  /**
+   * Finds the partitions that have newly got the problem, if the roll has a part in it and did not
+   * announce it. Compares partition names instead of counts, so that unrelated outages cannot hide
+   * an outage that the roll has caused.
+   */
   private Optional<Incident> findPartitionOutage(
       Incident.Type type, Predicate<PartitionCursor> hasProblem) {
     Predicate<PartitionCursor> unannounced =

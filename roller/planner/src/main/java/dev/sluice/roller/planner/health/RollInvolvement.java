@@ -45,7 +45,7 @@ final class RollInvolvement {
       NodeHistory nodeHistory = history.forNode(node.id());
       if (nodeHistory.isChangedByRoll()) {
         involvedIds.add(node.id());
-        // On a single machine, the host tells no nodes apart.
+        // If one machine holds the whole cluster, including the host would involve every node.
         if (!hosts.isSingleMachine()) {
           involvedIds.addAll(hosts.nodesOnHostOf(node.id()));
         }

@@ -244,7 +244,10 @@ public final class HostChecks {
     return Optional.empty();
   }
 
-  /** A dependent service that is no known node may be a node whose own status cannot be read. */
+  /**
+   * Blocks a node whose stop would take down a service that Sluice does not recognize, while the
+   * host of a responding Kafka node is unknown. That service could be that Kafka node.
+   */
   private Optional<BlockReason> checkDependentsKnown(NodeAssessment node) {
     if (groups.findOtherDependents(node.nodeId()).isEmpty()) {
       return Optional.empty();

@@ -73,7 +73,10 @@ public final class HookDigests {
     }
   }
 
-  /** The cure for a whileStopped hook that has failed by rebooting its host is {@code --reboot}. */
+  /**
+   * Returns the steps that the operator may change after a step has failed. A whileStopped hook
+   * can fail by rebooting its host, and the operator then moves the reboot to {@code --reboot}.
+   */
   private static Set<MaintenanceStep> correctableWith(MaintenanceStep failedStep) {
     if (failedStep == MaintenanceStep.WHILE_STOPPED) {
       return Set.of(MaintenanceStep.WHILE_STOPPED, MaintenanceStep.REBOOT);

@@ -51,8 +51,9 @@ public record RestartSteps(List<MaintenanceStep> configured, RollDirection direc
   }
 
   /**
-   * Returns whether the batch must repeat its beforeStop hooks, as after a week's pause. The latest
-   * hook counts for all, or two slow hooks could take turns at expiring.
+   * Returns whether the batch must repeat its beforeStop hooks, as after a week's pause. That is so
+   * only if even the latest hook is too old. Otherwise, the result of one slow hook could expire
+   * while another hook is repeated, and the batch would never start.
    */
   boolean hasStaleHooks(RollDecision.Execute batch) {
     Instant oldestValid = batch.time().minus(HOOK_VALIDITY);

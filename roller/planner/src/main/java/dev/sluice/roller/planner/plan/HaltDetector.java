@@ -48,7 +48,10 @@ public record HaltDetector(List<NodeAssessment> nodes, RollHistory history, Roll
     return Optional.empty();
   }
 
-  /** Skips the pods that are away, which look like nodes that their restart has not helped. */
+  /**
+   * Returns the first reason to halt, ignoring the pods that Kubernetes is expected to bring back,
+   * as after a drain. Such a pod would look like a node that is still down after its restart.
+   */
   private Optional<HaltReason> findFirstPresent(
       Function<NodeAssessment, Optional<HaltReason>> check) {
     return findFirst(node -> PodChecks.isAway(node) ? Optional.empty() : check.apply(node));

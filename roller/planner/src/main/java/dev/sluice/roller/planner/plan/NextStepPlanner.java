@@ -197,8 +197,9 @@ public final class NextStepPlanner {
   }
 
   /**
-   * Neither goes on nor ends while a pod is away. Broken nodes are still restarted, because the pod
-   * may be waiting for one of them.
+   * Keeps the roll from continuing or finishing while it waits for Kubernetes to bring a pod back,
+   * as after a drain. Broken nodes are still restarted, because the pod may be waiting for one of
+   * them.
    */
   private Optional<RollDecision> waitForPodsThatAreAway() {
     if (!mustWaitForPods()) {
@@ -211,7 +212,8 @@ public final class NextStepPlanner {
   }
 
   private boolean mustWaitForPods() {
-    // A pod that awaits a lower pod comes back only if the roll goes on, as far as that is safe.
+    // Do not wait if all of these pods are missing until pods with lower ordinals are replaced.
+    // Only the roll replaces those, so it must go on as far as the safety checks allow.
     return !policy.continueWithNodesDown()
         && !podsThatAreAway().stream().allMatch(PodChecks::awaitsLowerPod);
   }
@@ -471,7 +473,10 @@ public final class NextStepPlanner {
     return changing;
   }
 
-  /** The node is verified after that restart, so the restart must not wait for the node. */
+  /**
+   * Returns whether the node's canary or verify hook waits for another node on its host to restart.
+   * The roll must not wait for this node then, or each would wait for the other.
+   */
   private boolean waitsForRestartOfNeighbor(NodeAssessment node) {
     var neighbors = new Neighbors(node.nodeId(), snapshot, history, cluster.hosts());
     boolean atClientChecks = node.awaits(Check.CANARY) || node.awaits(Check.HOOK);

@@ -225,7 +225,8 @@ public final class RollPlanBuilder {
   }
 
   /**
-   * While pods lack a claim, each restart can unblock a node of any stage, as it does in a roll.
+   * Plans the restarts step by step while some pods lack a volume claim. Those pods must be
+   * replaced in the order of their ordinals, so each restart can unblock a node of any stage.
    */
   private void addStepsInClaimOrder() {
     boolean addedStep =
@@ -284,7 +285,10 @@ public final class RollPlanBuilder {
     return suggestParallelism(partitions, NodeAssessment.ids(remaining), trialCount);
   }
 
-  /** Returns how many of the brokers restart alone, up to the first one that is a trial. */
+  /**
+   * Returns how many of the brokers restart alone. They do so up to and including the first broker
+   * on which a bad change would show, as {@code TrialRules} decides.
+   */
   private int countTrialBrokers(List<NodeAssessment> brokers) {
     BatchSelector selector = finder.batchSelector();
     boolean needsTrial = selector.needsTrialBroker();

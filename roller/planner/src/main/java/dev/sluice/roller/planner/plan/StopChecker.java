@@ -68,7 +68,11 @@ public record StopChecker(ClusterAssessment cluster, SafetyChecks safety) {
     return unsafe;
   }
 
-  /** Such a repair was known to break min ISR, and killing it would leave the node broken. */
+  /**
+   * Returns whether the restart repairs a broken node, and the roll has announced an outage for it.
+   * Such a stop was known to break min ISR. A warning could lead the operator to kill the stop
+   * command, which would leave the node broken.
+   */
   private boolean isRepairWithAnnouncedOutage(NodeAssessment node) {
     Optional<Restart> restart = cluster.history().forNode(node.nodeId()).pendingRestart();
     return restart.isPresent() && restart.get().isRepair() && restart.get().causesOutage();

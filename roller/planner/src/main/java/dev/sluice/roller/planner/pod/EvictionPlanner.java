@@ -114,7 +114,8 @@ public final class EvictionPlanner {
     if (reason.isEmpty()) {
       reason = findConcurrentRoll(node.get(), snapshot).or(() -> describe(blocked, others));
     } else {
-      // Only the roll's reason names the pod that the operator has to look at.
+      // If a roll blocks the eviction too, add that reason, because only it names the pod that has
+      // failed or is still unchecked.
       for (BlockedNode held : blocked) {
         if (held.reason() instanceof BlockReason.HeldByRoll) {
           reason = Optional.of(reason.get() + ". Also, " + held.message());

@@ -64,7 +64,10 @@ public final class PodChecks {
     return Optional.of(new BlockReason.ForbiddenByPlatform(order.get().description()));
   }
 
-  /** While a pod is missing for lack of a claim, only the lower pods that it awaits may stop. */
+  /**
+   * Blocks the node while another pod is missing because pods with lower ordinals lack a volume
+   * claim. Only those pods may stop, because replacing them brings the missing pod back.
+   */
   public static Optional<BlockReason> checkMissingPods(
       NodeAssessment node, List<NodeAssessment> nodes, Set<Integer> replacedIds) {
     for (NodeAssessment missing : nodes) {
@@ -104,7 +107,8 @@ public final class PodChecks {
       return true;
     }
     if (pod.phase() != Phase.SCHEDULED) {
-      // Nothing shows that a drain is the cause, so a pending change may be what lets it run.
+      // The pod is missing or unscheduled, and no cordon or node failure explains that. If it still
+      // needs a restart, that restart may be what lets it run, so the roll must not just wait.
       return node.hasPassed() || !node.needsRestart();
     }
     return node.state() instanceof NodeState.Starting

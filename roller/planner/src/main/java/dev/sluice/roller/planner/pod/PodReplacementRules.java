@@ -48,8 +48,9 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJour
     if (!status.isRunning()) {
       return Optional.empty();
     }
-    // This holds even if the pod fits no other node. While the evicted pod is missing, min ISR may
-    // never allow the roll to replace the lower pods, so the evicted pod would never come back.
+    // Deny this even if the pod fits no other Kubernetes node. The StatefulSet would recreate the
+    // pod only after the roll has replaced the pods with lower ordinals that lack a volume claim.
+    // While the evicted pod is missing, min ISR may never allow those restarts.
     if (pod.claimOrder().isPresent()) {
       return Optional.of(describeClaimOrder(pod.claimOrder().get()));
     }
@@ -62,12 +63,16 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJour
         && configDiff instanceof Observed.Missing<ConfigDiff>(String reason)) {
       return Optional.of("it may come back with a changed configuration; " + reason);
     }
-    // A pod without another node stays down until the uncordon, whatever the lower pods do. Denying
-    // its eviction would keep two such pods on one node from ever being drained.
+    // A pod that fits no other Kubernetes node stays down until the uncordon, whether or not the
+    // pods with lower ordinals are ready. Denying its eviction would keep a Kubernetes node with
+    // two such pods from ever being drained.
     return pod.noAvailableNode().isPresent() ? Optional.empty() : findOrderConflict(pod, approvals);
   }
 
-  /** Names what the pod would come back with, unless that is what it has, or has proved itself. */
+  /**
+   * Names the new revision or configuration that the replacement pod would start with. Returns
+   * empty if nothing would change, or if a pod has already shown that the change works.
+   */
   private Optional<String> findUnprovedChange(
       NodeAssessment node, PlatformStatus status, List<NodeAssessment> nodes) {
     if (status.isOutdated() && !isProved(status.desiredRevision(), nodes)) {
@@ -98,8 +103,11 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJour
   }
 
   /**
-   * A configuration has no revision, and differs from node to node. So its proof is another node
-   * with the same roles that has all of its own, and has passed in a roll that has seen no failure.
+   * Returns whether {@code other} shows that the changed configuration of {@code node} works.
+   * Configurations have no revision and differ between nodes, so they cannot be matched directly.
+   * Instead, {@code other} must have the same roles, be ready, and have no config change pending.
+   * If Sluice rolls or has rolled the cluster, {@code other} must have passed its checks in the
+   * unfinished roll, and that roll must have no failed node and no blocking incident.
    */
   private boolean provesConfigFor(NodeAssessment node, NodeAssessment other) {
     boolean hasConfig = other.configDiff().isPresent() && !hasChangedConfig(other);
@@ -164,7 +172,9 @@ public record PodReplacementRules(Map<Integer, PlatformStatus> pods, PodRollJour
   }
 
   /**
-   * Adds the other pods that only the operator can bring back, which every denial may be due to.
+   * Adds to a denial the pods that cannot come back now: those whose Kubernetes node is not ready,
+   * that no node can take, or that are missing because of a volume claim. Any denial may be due to
+   * such a pod, so the operator needs to see it.
    */
   String withPodsThatAreAway(String reason) {
     var text = new StringBuilder(PodStatus.describeUnreadyNodes(pods.values())).append(reason);

@@ -71,7 +71,7 @@ public sealed interface PodRollJournal {
       }
     }
     for (Incident incident : history().health().incidents()) {
-      // A kill says something about the old process, and nothing about the change.
+      // An unclean shutdown concerns the old process, so it is no evidence against the change.
       if (incident.type() != Incident.Type.UNCLEAN_SHUTDOWN) {
         problems.add(incident.message());
       }

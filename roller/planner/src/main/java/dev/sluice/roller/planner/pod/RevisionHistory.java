@@ -112,21 +112,25 @@ public record RevisionHistory(List<String> proved, SortedMap<Integer, String> ru
   }
 
   /**
-   * The checks compare a node with its baseline. They prove nothing if the node was down then, or
-   * already had this revision.
+   * Returns whether the node has just passed the checks of a restart that tested its revision. The
+   * checks compare the node with its state before the restart, so they show nothing if the node was
+   * down then, or already had this revision. The repair of a failed node counts as a test.
    */
   private static boolean hasJustPassedTrial(NodeAssessment node, RollHistory history) {
     NodeHistory nodeHistory = history.forNode(node.nodeId());
     return node.hasPassed() && nodeHistory.hasPendingRestart() && nodeHistory.hasTriedRevision();
   }
 
-  /** Errs on the side of failure, which costs only that a drain waits for the roll. */
+  /**
+   * Returns whether the node's revision may be faulty, and so must no longer count as proved. A
+   * wrong yes is cheap: it only makes a drain wait for the roll.
+   */
   private static boolean mayHaveFailed(
       NodeAssessment node, RollDecision decision, RollHistory history) {
     if (node.needsRepair()) {
       return node.platform().orElseThrow().isOutdated(); // The operator has corrected its revision.
     }
-    // A kill says something about the old process, and nothing about the new revision.
+    // An unclean shutdown concerns the old process, so it is no evidence against the new revision.
     boolean harmWasSeen =
         history.blockingIncidents().stream()
             .anyMatch(incident -> incident.type() != Incident.Type.UNCLEAN_SHUTDOWN);

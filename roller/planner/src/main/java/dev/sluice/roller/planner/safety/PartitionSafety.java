@@ -388,9 +388,10 @@ public final class PartitionSafety {
   }
 
   /**
-   * Returns whether the leader's repair may take a short partition offline. That needs evidence
-   * from this observation that waiting cannot help, and that clients already suffer. How the leader
-   * has failed does not matter, so a wrong verdict cannot cause an outage.
+   * Returns whether the restart of a broken leader may take the partition offline. The partition
+   * must be below min ISR or have no follower in sync. This observation must also show that waiting
+   * cannot help, and that clients already suffer. Which check the leader has failed does not
+   * matter, so a check that fails wrongly cannot cause an outage.
    */
   private boolean awaitsLeaderRepair(PartitionCursor partition) {
     return isStuckBehindRepair(partition)

@@ -182,9 +182,10 @@ public final class StartOrder {
   }
 
   /**
-   * Returns whether Kafka rejects Sluice, as when its login has expired, while every other broker
-   * runs. The partitions could spare the node when the roll stopped it, and still have those
-   * brokers.
+   * Returns whether Kafka rejects Sluice, as when its login has expired, while every broker runs
+   * that the roll has not stopped. The node may then start although the partitions cannot be
+   * described: they could spare the node when the roll stopped it, and their other brokers still
+   * run.
    */
   private boolean onlySluiceIsLockedOut(NodeAssessment stopped) {
     for (NodeAssessment other : nodes.values()) {

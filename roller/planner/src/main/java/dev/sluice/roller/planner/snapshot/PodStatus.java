@@ -36,9 +36,12 @@ public record PodStatus(
     Optional<String> blindSpot,
     Optional<String> latestWarning) {
   /**
-   * The StatefulSet controller tries to add a missing claim to a pod, which the API server forbids,
-   * and then ends its pass (processReplica). Even with {@code Parallel}, it creates no higher pod
-   * outside the failing batch of ordinals (slowStartBatch).
+   * The pods that must be replaced before this pod, because they have lower ordinals and lack a
+   * PersistentVolumeClaim that the StatefulSet now declares.
+   *
+   * <p>The StatefulSet controller tries to add the missing claim to such a pod, which the API
+   * server forbids, and then ends its pass (processReplica). Even with {@code Parallel}, it creates
+   * no pod with a higher ordinal outside the failing batch of ordinals (slowStartBatch).
    *
    * @param lowerIds the Kafka nodes whose pods must be replaced first
    */

@@ -227,7 +227,8 @@ public final class StepScheduler {
     if (allSteps.stream().anyMatch(Steps::isRunning)) {
       return true;
     }
-    // Another host's failure is no reason to leave this node down for want of one more reading.
+    // A failed step normally ends the wait. But if this node's host only could not be read, keep
+    // waiting, because the next successful read may let the node start.
     boolean awaitsReading = reason instanceof BlockReason.HostUnreadable;
     if (!awaitsReading && allSteps.stream().anyMatch(Steps::isFailed)) {
       return false;

@@ -54,7 +54,10 @@ public record Neighbors(int nodeId, ClusterSnapshot snapshot, RollHistory histor
     return unit.isPresent() && !unit.get().dependents().isEmpty();
   }
 
-  /** On a single machine, the host tells no nodes apart. */
+  /**
+   * Returns the other nodes on the host. Returns none if one machine holds the whole cluster,
+   * because every node would then be a neighbor.
+   */
   private List<Integer> ids() {
     if (hosts.isSingleMachine()) {
       return List.of();

@@ -47,8 +47,9 @@ final class RemoteStorageCheck {
     if (succeeded) {
       return CheckResult.passed();
     }
-    // Retention may have emptied one partition. But a leader without the remote metadata raises the
-    // log start offset of all, for good (RemoteLogManager.findLogStartOffset).
+    // No sampled partition has remote records any more. Retention could explain that for one
+    // partition. But a leader that lacks the remote metadata permanently raises the log start
+    // offset of all its partitions (RemoteLogManager.findLogStartOffset).
     return new CheckResult.Failing(
         "it finds no remote records of %s any more; undo any change to its remote metadata settings, and waive this check if Kafka has already raised the log start offset"
             .formatted(reads.getFirst().partition()));

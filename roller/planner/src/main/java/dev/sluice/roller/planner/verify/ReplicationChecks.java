@@ -196,7 +196,10 @@ final class ReplicationChecks {
     return CheckResult.passed();
   }
 
-  /** Withholds the blame for a lag if the controls cannot follow the same leaders. */
+  /**
+   * Avoids blaming the node for its lag if brokers outside its batch cannot follow the same leaders
+   * either.
+   */
   private CheckResult compareWithControls(CheckResult.Pending lagging) {
     // No follower has been seen to fetch at its first measurement, so name no suspect that early.
     // The repair delay is never longer than the timeout after which the node would be blamed.

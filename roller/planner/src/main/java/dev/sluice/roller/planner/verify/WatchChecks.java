@@ -52,7 +52,10 @@ record WatchChecks(ChangedNode node) {
     return CheckResult.passed();
   }
 
-  /** Watches each node for the soak time until one has been a trial, to catch a late fault. */
+  /**
+   * Holds the node back for the soak time, to catch a late fault. The wait is skipped once a node
+   * with the same roles, on which a bad change would have shown, has passed the same change.
+   */
   CheckResult soak() {
     Duration soak = node.policy().verify().soak();
     if (!soak.isPositive() || !node.change().nodeServedBefore() || peerHasPassedSameChange()) {

@@ -122,7 +122,10 @@ public final class RollMarker {
     return history.withMarkId(Optional.of(id));
   }
 
-  /** A journal's own mark can be waived only for a rollback. Its failures have their own IDs. */
+  /**
+   * Applies a waiver of the mark that this journal has left. Such a waiver only gives up a
+   * rollback. The failures in this journal must be waived by their separate IDs.
+   */
   private RollHistory waiveOwn(String markId, RollHistory history) {
     RollHistory waived = history.afterMarkWaived();
     if (!waived.equals(history)) {
@@ -265,7 +268,8 @@ public final class RollMarker {
             newMark(
                 history.rolledBackIds(), history.rolledBackIds(), history, /* rolledBack= */ true));
       } else if (!rollEnded && inheritsRollback && !history.revertedIds().isEmpty()) {
-        // The waiver was for this roll. Its next run may have yet another journal.
+        // This roll has waived another journal's mark of a rollback, and is unfinished. Keep the
+        // rolled-back nodes in a mark, because the next run may use yet another journal.
         write(newMark(history.revertedIds(), List.of(), history, /* rolledBack= */ true));
         notices.accept(
             "This roll is unfinished, so it leaves %s in place of the waived mark.".formatted(id));

@@ -102,7 +102,8 @@ public record DiscoveredNodes(List<RollNode> nodes, Map<Integer, String> unmanag
     }
     configured.ifPresent(node -> roles.addAll(node.roles()));
     if (roles.isEmpty() && topology.observerIds().contains(id)) {
-      // A standby controller. A broker looks the same only if it has no replicas to protect.
+      // A quorum observer with no known role is taken for a standby controller. A broker could be
+      // mistaken for one only if it hosts no replicas, so no partition is at risk.
       roles.add(NodeRole.CONTROLLER);
     }
     return roles;

@@ -7,8 +7,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tells whose the Kafka processes are that run outside every installed unit of a host, as in a
- * container. Such a process shows no node ID, so they are counted. Thread-safe.
+ * Attributes to nodes the Kafka processes that run outside every installed systemd unit of a host,
+ * as in a container. Such a process shows no node ID, so this class compares the number of these
+ * processes with the number of nodes whose Kafka runs outside its unit. Thread-safe.
  */
 final class DetachedProcesses {
   /** The latest status of each node whose unit is up, while its Kafka runs elsewhere. */

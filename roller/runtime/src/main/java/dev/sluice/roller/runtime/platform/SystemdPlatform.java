@@ -91,7 +91,8 @@ public final class SystemdPlatform implements Platform {
         nodes,
         skippedIds,
         node -> {
-          // A stopped node is judged by the processes of its neighbors, which may not be read yet.
+          // Do not yet require proof that a stopped node has no process. That proof counts the
+          // Kafka processes of the other nodes on its host, whose status may not have been read.
           StatusCommandOutput status = readStatus(node, /* needsProofOfStop= */ false);
           if (!skippedIds.contains(node.id())) {
             answersByNode.put(

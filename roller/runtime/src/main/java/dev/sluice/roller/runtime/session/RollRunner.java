@@ -238,7 +238,7 @@ public final class RollRunner {
         journal.append(JournalEntry.Request.of(request, history));
       }
       if (!marker.waivedIds().isEmpty()) {
-        // A waived mark goes only once the journal holds what the mark knew.
+        // Journal what the waived marks recorded, such as rolled-back nodes, before removing them.
         journal.checkpoint(history, cluster.clock().instant());
         marker.sync();
       }

@@ -168,8 +168,9 @@ final class CoordinatorTracker {
   }
 
   /**
-   * A producer's epoch never falls (TransactionMetadata.prepareIncrementProducerEpoch). A single
-   * missing ID among many may have been deleted during the move.
+   * Returns whether a coordinator has lost state: a producer's epoch has fallen, which Kafka never
+   * does (TransactionMetadata.prepareIncrementProducerEpoch), or at least half of the sampled IDs
+   * are gone. Fewer IDs may simply have been deleted while the leadership moved.
    */
   private static boolean isLost(Map<String, Producer> before, Map<String, Producer> after) {
     int missing = 0;

@@ -107,7 +107,11 @@ final class HostMonitor {
     }
   }
 
-  /** A stop after a beforeStop hook takes a batch, for which the host is read anyway. */
+  /**
+   * Returns whether the node has steps left or has taken services down, so that its host must be
+   * read at every observation. The beforeStop hook does not count, because the stop after it needs
+   * a new batch, for which the host is read anyway.
+   */
   private static boolean mayActOnHost(NodeHistory history) {
     Steps steps = history.change().steps();
     boolean hasSteps = !steps.isEmpty() && steps.current() != MaintenanceStep.BEFORE_STOP;

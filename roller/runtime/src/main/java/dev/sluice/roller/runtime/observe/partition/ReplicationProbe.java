@@ -26,7 +26,10 @@ import org.apache.kafka.common.TopicPartition;
 public final class ReplicationProbe {
   private static final int MAX_PARTITIONS = 1_000;
 
-  /** A high watermark that moves must also reach the log end of this long ago. */
+  /**
+   * How far a high watermark that advances may trail the log end. The partition counts as held back
+   * if its high watermark is below the log end offset of this long ago.
+   */
   private static final Duration MAX_DELAY = Duration.ofSeconds(3);
 
   private final CatchUpProbe catchUp = new CatchUpProbe();
