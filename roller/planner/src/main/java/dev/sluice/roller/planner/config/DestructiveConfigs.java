@@ -28,7 +28,7 @@ public final class DestructiveConfigs {
 
   /**
    * Returns whether a change between two different values is destructive on a broker. A value that
-   * is null or cannot be parsed is assumed to be the worst case.
+   * is null or cannot be parsed counts as the worst case, except where removing a key is harmless.
    *
    * @param key the primary name of the setting, without a listener prefix
    */
