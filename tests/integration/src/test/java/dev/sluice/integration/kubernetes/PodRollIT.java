@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.kubernetes;
 
+import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -157,14 +158,20 @@ class PodRollIT {
   @Test
   void shouldReplacePodThatFailsToStartWhenRevisionIsUndoneBeforeHalt() {
     var halts = roller.haltMessages();
+    long earlierAdvice = countAdviceToUndoCrash();
 
-    assertUndoRepairsOnlyBrokenPod(CRASH, () -> awaitAdviceToUndo("CrashLoopBackOff"));
+    assertUndoRepairsOnlyBrokenPod(
+        CRASH,
+        () ->
+            roller.eventually(
+                () -> assertThat(countAdviceToUndoCrash()).isGreaterThan(earlierAdvice)));
 
     assertThat(roller.haltMessages()).isEqualTo(halts);
   }
 
-  private static void awaitAdviceToUndo(String cause) {
-    roller.eventually(() -> assertThat(roller.logs()).containsPattern(cause + ".*you can undo it"));
+  /** The logs include those of earlier tests, in which a liveness probe has crashed a pod too. */
+  private static long countAdviceToUndoCrash() {
+    return Pattern.compile("CrashLoopBackOff.*you can undo it").matcher(roller.logs()).results().count();
   }
 
   @Test
