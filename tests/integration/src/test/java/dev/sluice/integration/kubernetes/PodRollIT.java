@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.integration.kubernetes;
 
-import java.util.regex.Pattern;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterAll;
@@ -171,7 +171,10 @@ class PodRollIT {
 
   /** The logs include those of earlier tests, in which a liveness probe has crashed a pod too. */
   private static long countAdviceToUndoCrash() {
-    return Pattern.compile("CrashLoopBackOff.*you can undo it").matcher(roller.logs()).results().count();
+    return Pattern.compile("CrashLoopBackOff.*you can undo it")
+        .matcher(roller.logs())
+        .results()
+        .count();
   }
 
   @Test

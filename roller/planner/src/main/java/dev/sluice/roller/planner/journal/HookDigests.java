@@ -74,8 +74,8 @@ public final class HookDigests {
   }
 
   /**
-   * Returns the steps that the operator may change after a step has failed. A whileStopped hook
-   * can fail by rebooting its host, and the operator then moves the reboot to {@code --reboot}.
+   * Returns the steps that the operator may change after a step has failed. A whileStopped hook can
+   * fail by rebooting its host, and the operator then moves the reboot to {@code --reboot}.
    */
   private static Set<MaintenanceStep> correctableWith(MaintenanceStep failedStep) {
     if (failedStep == MaintenanceStep.WHILE_STOPPED) {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.journal;
 
-import dev.sluice.roller.planner.config.SecurityConfigs;
-import java.util.Optional;
 import dev.sluice.roller.planner.change.Baseline;
 import dev.sluice.roller.planner.change.NodeChange;
+import dev.sluice.roller.planner.config.SecurityConfigs;
 import dev.sluice.roller.planner.model.NodeAssessment;
 import dev.sluice.roller.planner.snapshot.ListenerProperty;
 import dev.sluice.roller.planner.snapshot.ListenerReport;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The pods that stand in for the baseline of an <em>unchecked</em> pod: one that got its revision

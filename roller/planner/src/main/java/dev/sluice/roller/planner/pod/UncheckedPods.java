@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.sluice.roller.planner.pod;
 
-import java.util.TreeMap;
-import java.util.SortedMap;
 import static java.util.stream.Collectors.joining;
 
 import dev.sluice.roller.planner.journal.OlderPods;
@@ -17,6 +15,8 @@ import dev.sluice.roller.planner.verify.ClientChecks;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** Holds the roll back while a pod is worse than the {@link OlderPods} that stand in for it. */
 public record UncheckedPods(List<NodeAssessment> nodes, RollHistory history) {
@@ -62,7 +62,8 @@ public record UncheckedPods(List<NodeAssessment> nodes, RollHistory history) {
     List<ListenerProperty> expected = older.commonListeners();
     List<ListenerProperty> lost = report.findFirstLost(expected);
     if (!lost.isEmpty() && report.obstacle().isPresent()) {
-      return Optional.of(String.join("", report.findLost(expected)) + ". Undo or correct the change");
+      return Optional.of(
+          String.join("", report.findLost(expected)) + ". Undo or correct the change");
     }
     if (!lost.isEmpty()) {
       return Optional.of(
