@@ -52,7 +52,7 @@
     <javalin.version>7.3.0</javalin.version>
     <!-- Version 3 needs Jackson 3. -->
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
-    <jetty.version>12.1.17</jetty.version>
+    <jetty.version>12.1.16</jetty.version>
     <jose4j.version>0.9.7</jose4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <kafka.version>4.4.0</kafka.version>
